@@ -28,7 +28,7 @@ test('all members see the same events, with the same ids', () => {
   for (const name of members) expect(eventsAt(bus, name)).toEqual(events);
 });
 
-test('members that are gone are told as left or lost', () => {
+test('departed members are reported as left or lost', () => {
   const bus = new Bus();
   for (const name of members) bus.add(name);
   bus.view(members);

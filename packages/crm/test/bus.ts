@@ -1,6 +1,6 @@
 /**
- * Controllers of several nodes on one agreed order, without messaging: views and quorum are what the test says, and every
- * message is delivered to all members of the view in the order in which it was sent.
+ * Connects several controllers without the messaging layer. The test dictates views and quorum, and every message is
+ * delivered to all members of the view in the order in which it was sent.
  */
 import { type Cib, cibDigest, type ReplicaState } from '@systole/cib';
 import { epoch, instant, seededRandom } from '@systole/kernel';
@@ -32,19 +32,19 @@ interface QueuedMessage {
 
 export class Bus {
   readonly nodes = new Map<string, Node>();
-  /** What the policy engine answers; by default that nothing is to be done. */
+  /** The policy engine's result. The default is an empty transition. */
   plan: (cib: Cib) => Transition = () => transition([]);
-  /** What the policy engine fails with, if it fails. */
+  /** If set, the policy engine fails with this message. */
   planFailure: string | undefined;
   now = 0;
   #order: QueuedMessage[] = [];
   #view = { number: 0, members: [] as readonly string[] };
   #sequence = 0;
   #incarnation = 0;
-  /** The number of the view that each node was last in. */
+  /** The number of each node's last view. */
   readonly #came = new Map<string, number>();
 
-  /** A node that starts, with what its disk had. */
+  /** Starts a node, optionally with a saved CIB. */
   add(name: string, saved?: { readonly state: ReplicaState; readonly lineage: number }): void {
     this.#incarnation += 1;
     const controller = new Controller({
@@ -76,8 +76,8 @@ export class Bus {
   }
 
   /**
-   * All members install and activate a view; `cause` says how those that are missing went. With `missedBy` the view is over
-   * before these have activated it, and before anything was said in it.
+   * Installs and activates a view on all its members. `cause` is the departure cause of the missing nodes. With
+   * `missedBy`, the view ends before those members activate it, and before any message is delivered.
    */
   view(
     names: readonly string[],
@@ -115,7 +115,7 @@ export class Bus {
     if (missedBy === undefined) this.run();
   }
 
-  /** One input to one node; what it sends waits in the order. */
+  /** Passes one input to one node, and queues the messages that it sends. */
   give(name: string, input: CrmInput): void {
     const node = this.node(name);
     for (const effect of node.controller.step(input, instant(this.now))) {
@@ -124,13 +124,13 @@ export class Bus {
     }
   }
 
-  /** A message that no controller has made takes its place in the order. */
+  /** Queues a message that no controller has sent. */
   say(from: string, message: unknown): void {
     const effect = { type: 'send', messageId: -1, service: 'agreed', message: message as ControllerMessage } as const;
     this.#order.push({ from, effect, view: this.#view.number });
   }
 
-  /** Delivers and answers until nothing is under way. */
+  /** Delivers messages and answers scheduling requests until none are left. */
   run(): void {
     for (let turns = 0; turns < 1000; turns++) {
       const message = this.#order.shift();
@@ -140,25 +140,25 @@ export class Bus {
       }
       if (!this.#answerSchedules()) return;
     }
-    throw new Error('the controllers do not come to rest');
+    throw new Error('the controllers never become idle');
   }
 
-  /** The view ends under the next message: only these members deliver it. */
+  /** Delivers the next message transitionally, and only to these members. */
   deliverOnlyTo(names: readonly string[]): void {
     const message = this.#order.shift();
-    if (message === undefined) throw new Error('nothing is in the order');
+    if (message === undefined) throw new Error('no message is queued');
     this.#deliver(message, names);
   }
 
-  /** What is under way is lost with the view, and no rejection arrives. Returns the messages' ids. */
+  /** Drops all queued messages without rejecting them, and returns their ids. */
   loseOrder(): readonly number[] {
     return this.#order.splice(0).map(({ effect }) => effect.messageId);
   }
 
-  /** Delivers the next message of the order, and answers nothing. */
+  /** Delivers the next message, without answering scheduling requests. */
   deliverOne(): void {
     const message = this.#order.shift();
-    if (message === undefined) throw new Error('nothing is in the order');
+    if (message === undefined) throw new Error('no message is queued');
     this.#deliver(message);
   }
 
@@ -176,7 +176,7 @@ export class Bus {
     }
   }
 
-  /** Members of another release, by what their controllers can do. */
+  /** Feature set overrides, to simulate members of other releases. */
   readonly features = new Map<string, number>();
 
   #asSent(from: string, message: ControllerMessage): unknown {
@@ -222,12 +222,12 @@ export class Bus {
     return unfinished.id !== current?.id;
   }
 
-  /** One digest, if the replicas of these nodes are the same. */
+  /** The distinct CIB digests of these nodes: exactly one if their replicas are equal. */
   digests(names: readonly string[]): ReadonlySet<string> {
     return new Set(names.map((name) => cibDigest(this.cib(name))));
   }
 
-  /** An operator's change of an option. */
+  /** Sets a cluster option, as an operator would. */
   setOption(name: string, requestId: string, option: string, value: string): void {
     const { version } = this.cib(name);
     const set = { id: `set-${option}`, pairs: [{ id: `set-${option}-1`, name: option, value }] };

@@ -1,4 +1,4 @@
-/** Whether a node that is back may have begun what the others have begun as well. */
+/** Detection of resources that a returning node and the other members may both have started. */
 import { type Configuration, emptyCib, emptyConfiguration, type Primitive, type ResourceHistory } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { isConflictFree, isAnyNodeLost } from '../src/status/conflicting-starts.ts';
@@ -31,14 +31,14 @@ function two(): Bus {
   return bus;
 }
 
-describe('a node that comes back', () => {
+describe('a returning node', () => {
   const status = (history: readonly ResourceHistory[]) => {
     const { version, header, status: before } = two().cib('alpha');
     const nodes = before.nodes.map((state) => (state.name === 'alpha' ? { ...state, history } : state));
     return { version, header, configuration, status: { ...before, nodes } };
   };
 
-  test('has kept the rules unless what it began may run elsewhere, and is to be one', () => {
+  test('conflicts only if it started a single-instance resource that may be running elsewhere', () => {
     const web = [{ resource: 'web', operation: 'start' }];
     expect(isConflictFree(status([]), 'beta', web)).toBe(true);
     expect(isConflictFree(status([ran('web', 'stop')]), 'beta', web)).toBe(true);
@@ -46,7 +46,7 @@ describe('a node that comes back', () => {
     expect(isConflictFree(status([ran('web', 'start')]), 'beta', [])).toBe(true);
   });
 
-  test('may run instances of a clone that others run, but not promote one beside a promoted one', () => {
+  test('may run clone instances alongside others, but not a second promoted instance', () => {
     const began = (operation: string) => [{ resource: 'each', operation }];
     expect(isConflictFree(status([ran('each', 'start')]), 'beta', began('start'))).toBe(true);
     expect(isConflictFree(status([ran('each', 'promote')]), 'beta', began('start'))).toBe(true);
@@ -56,7 +56,7 @@ describe('a node that comes back', () => {
     );
   });
 
-  test('tells what it began while the others were lost to it, and all hear whether it is well', () => {
+  test('reports what it started while partitioned, and all members learn whether it conflicts', () => {
     const bus = two();
     const heard = () => bus.effects('alpha', 'memberJoined').at(-1);
     expect(heard()).toMatchObject({ node: 'beta', isConflictFree: true });
@@ -77,7 +77,7 @@ describe('a node that comes back', () => {
     expect(heard()).toMatchObject({ node: 'beta', incarnation: 7, isConflictFree: false });
   });
 
-  test('begins alone while another is out of sight and not fenced', () => {
+  test('counts a start as independent while another node is lost and not fenced', () => {
     const bus = two();
     expect(isAnyNodeLost(bus.cib('alpha'), 'alpha')).toBe(false);
     bus.view(['alpha']);

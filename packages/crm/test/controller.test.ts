@@ -13,8 +13,8 @@ function cluster(names: readonly string[] = three): Bus {
   return bus;
 }
 
-describe('a node that is no member', () => {
-  test('is planned for as one to which nobody can connect, where that is forbidden', () => {
+describe('a remote node', () => {
+  test('is planned as unreachable if no member may connect to it', () => {
     const bus = cluster();
     bus.setOption('alpha', 'r1', 'systole-remote-nodes', 'false');
     bus.run();
@@ -23,7 +23,7 @@ describe('a node that is no member', () => {
     expect(factOf(bus.cib('alpha').configuration, connectionsFact)).toBeUndefined();
   });
 
-  test('and was configured while members did not know remote nodes is not lost: nobody has connected to it', () => {
+  test('is not considered lost if it was configured before members supported remote nodes', () => {
     const bus = new Bus();
     for (const name of three) bus.add(name);
     bus.features.set('gamma', 4);
@@ -43,7 +43,7 @@ describe('a node that is no member', () => {
     expect(nodeState(bus.cib('beta'), 'r1')).toMatchObject(state);
   });
 
-  test('gets no operation through a member, which would run it on itself', () => {
+  test('gets no operations through a member that would run them locally', () => {
     const bus = cluster();
     bus.plan = () => transition([{ ...action('r1', 'monitor'), via: 'beta' }]);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
@@ -56,7 +56,7 @@ describe('a node that is no member', () => {
 });
 
 describe('a view', () => {
-  test('has the member of the highest rank as DC, and all know it', () => {
+  test('has the highest-ranked member as its DC on all members', () => {
     const bus = cluster();
 
     expect(three.map((name) => bus.node(name).controller.state.dc)).toEqual(['alpha', 'alpha', 'alpha']);
@@ -64,7 +64,7 @@ describe('a view', () => {
     expect(bus.node('beta').controller.state.state).toBe('following');
   });
 
-  test('leaves all members with the same CIB, in which each is a member', () => {
+  test('ends with the same CIB on all members, listing each of them', () => {
     const bus = cluster();
 
     expect(bus.digests(three).size).toBe(1);
@@ -72,7 +72,7 @@ describe('a view', () => {
       expect(isJoined(bus.cib('gamma'), name, incarnation)).toBe(true);
   });
 
-  test('of members that came together needs no messages before its DC plans', () => {
+  test('needs no messages before planning if all members come from the same view', () => {
     const bus = cluster();
     const before = bus.effects('beta', 'send').length;
     bus.view(['beta', 'gamma']);
@@ -82,7 +82,7 @@ describe('a view', () => {
     expect(sent.map(({ message }) => message.type)).toEqual(['settled']);
   });
 
-  test('that ended before a member had activated it parts nobody: all came together still', () => {
+  test('does not separate its members if it ends before one of them has activated it', () => {
     const bus = cluster(['alpha', 'beta', 'gamma', 'delta']);
     bus.view(['beta', 'gamma', 'delta'], { missedBy: ['delta'] });
     bus.view(['beta', 'gamma', 'delta']);
@@ -92,7 +92,7 @@ describe('a view', () => {
     expect(bus.digests(['beta', 'gamma', 'delta']).size).toBe(1);
   });
 
-  test('of members that did not come together parts them still, if it ended before it was activated', () => {
+  test('still treats members from different views as separate if it ends before activation', () => {
     const bus = cluster();
     bus.view(['alpha']);
     bus.view(three, { missedBy: three });
@@ -102,7 +102,7 @@ describe('a view', () => {
     expect(bus.digests(three).size).toBe(1);
   });
 
-  /** An operator's change at `name` that takes gamma, which is a member, out of the configuration. */
+  /** Removes gamma from the configuration while it is a member, through a change submitted on `name`. */
   const removeGamma = (bus: Bus, name: string): void => {
     const cib = bus.cib(name);
     const nodes = cib.configuration.nodes.filter((node) => node.name !== 'gamma');
@@ -110,7 +110,7 @@ describe('a view', () => {
     bus.give(name, { type: 'request', requestId: 'remove', request: { type: 'change', change, user: 'test' } });
   };
 
-  test('enters a member again that was taken out of the configuration', () => {
+  test('re-registers a member that was removed from the configuration', () => {
     const bus = cluster();
     removeGamma(bus, 'beta');
     bus.run();
@@ -118,15 +118,15 @@ describe('a view', () => {
     expect(bus.cib('beta').configuration.nodes.map(({ name }) => name)).toEqual(['alpha', 'beta', 'gamma']);
   });
 
-  test('is not planned for without such a member, also where it is taken out while the policy engine works', () => {
+  test('is not planned without a removed member, even if the removal happens while the policy engine is running', () => {
     const bus = cluster();
     const asked: number[] = [];
     bus.plan = (cib) => {
       asked.push(cib.configuration.nodes.length);
       return transition([]);
     };
-    bus.setOption('alpha', 'r1', 'cluster-name', 'x'); // asks the policy engine
-    removeGamma(bus, 'alpha'); // in the order before it has answered
+    bus.setOption('alpha', 'r1', 'cluster-name', 'x'); // starts the policy engine
+    removeGamma(bus, 'alpha'); // ordered before the policy engine responds
     bus.run();
 
     expect(asked).not.toContain(2);
@@ -137,13 +137,13 @@ describe('a view', () => {
     ['ignore', 0],
     ['stop', 1],
   ] as const)(
-    'without quorum under no-quorum-policy=%s is planned for %i times without such a member',
+    'without quorum and with no-quorum-policy=%s is planned %i times without the removed member',
     ([policy, plans]) => {
       const bus = cluster();
       bus.setOption('alpha', 'r1', 'no-quorum-policy', policy);
       bus.run();
       removeGamma(bus, 'alpha');
-      bus.deliverOne(); // gamma is out; quorum goes before it has been entered again
+      bus.deliverOne(); // gamma is removed; quorum is lost before it is registered again
       for (const name of three) bus.give(name, { type: 'quorum', state: 'lost', reason: 'as the test says' });
       const asked: number[] = [];
       bus.plan = (cib) => {
@@ -157,7 +157,7 @@ describe('a view', () => {
     },
   );
 
-  test('takes over the CIB of the highest lineage, however high the version of another', () => {
+  test('adopts the CIB with the highest lineage, regardless of versions', () => {
     const bus = cluster();
     bus.view(['alpha', 'beta']);
     bus.setOption('alpha', 'r1', 'cluster-name', 'new');
@@ -182,7 +182,7 @@ describe('a view', () => {
   });
 });
 
-test('a private attribute is agreed on like others, and no decision is made again because of it', () => {
+test('replicates a private attribute without replanning', () => {
   const bus = cluster();
   const decisions = (): number => three.flatMap((name) => bus.effects(name, 'schedule')).length;
   const set = (requestId: string, more: { readonly isPrivate?: true }): void => {
@@ -198,8 +198,8 @@ test('a private attribute is agreed on like others, and no decision is made agai
   expect(decisions()).toBeGreaterThan(before);
 });
 
-describe('a member that goes', () => {
-  test('has told before how soon its watchdog resets it, once all members know of that', () => {
+describe('a departing member', () => {
+  test('has reported its watchdog timeout, once all members support that', () => {
     const join = { type: 'join', incarnation: 3, history: [], attributes: {}, watchdogMs: 0 } as const;
     const told = (features: number): number | undefined => {
       const applied = applyMessage(emptyCib, 'gamma', join, features);
@@ -212,7 +212,7 @@ describe('a member that goes', () => {
     expect([told(5), told(6)]).toEqual([undefined, 0]);
   });
 
-  test('without shutting down is unclean, with its history, and loses its transient attributes', () => {
+  test('is unclean after a crash, keeps its history and loses its transient attributes', () => {
     const bus = cluster();
     bus.give('gamma', {
       type: 'request',
@@ -228,14 +228,14 @@ describe('a member that goes', () => {
     expect(bus.digests(['alpha', 'beta']).size).toBe(1);
   });
 
-  test('in order is clean', () => {
+  test('is clean after a graceful shutdown', () => {
     const bus = cluster();
     bus.view(['alpha', 'beta'], { cause: 'left' });
 
     expect(nodeState(bus.cib('beta'), 'gamma')).toMatchObject({ inCluster: 'false', expected: 'down', history: [] });
   });
 
-  test('and comes back after a restart counts as a member only once it has told what runs on it', () => {
+  test('counts as a member after a restart only once it has reported its resources', () => {
     const bus = cluster();
     bus.view(['alpha', 'beta']);
     bus.add('gamma');
@@ -247,7 +247,7 @@ describe('a member that goes', () => {
   });
 });
 
-/** The fencer of alpha has done what it was asked for. */
+/** Completes a fencing request on alpha successfully. */
 function fencingEnds(bus: Bus, asked: Effect<'fence'> | undefined): void {
   const { requestId = '', target = '', action: done = 'reboot', incarnation } = asked ?? {};
   const run = incarnation === undefined ? {} : { incarnation };
@@ -264,7 +264,7 @@ function fencingEnds(bus: Bus, asked: Effect<'fence'> | undefined): void {
   bus.run();
 }
 
-/** As an agent on beta does. */
+/** Writes an attribute, as an agent on beta would. */
 function writeAttribute(bus: Bus, name: string): void {
   const request = { type: 'setAttributes', node: 'beta', values: { [name]: '1' } } as const;
   bus.give('beta', { type: 'request', requestId: name, request });
@@ -272,7 +272,7 @@ function writeAttribute(bus: Bus, name: string): void {
 }
 
 describe('the DC', () => {
-  test('gives an action to its node, and goes on when the result is delivered', () => {
+  test('sends an action to its node and continues when the result is delivered', () => {
     const bus = cluster();
     let plans = 0;
     bus.plan = () =>
@@ -297,7 +297,7 @@ describe('the DC', () => {
     expect(nodeState(bus.cib('alpha'), 'beta')?.history[0]?.operations.map(({ id }) => id)).toEqual(['web_last_0']);
   });
 
-  test.each(['cancelled', 'forgotten'])('does not wait for the result of what was %s, and plans anew', (type) => {
+  test.each(['cancelled', 'forgotten'])('stops waiting for an operation that was %s, and replans', (type) => {
     const bus = cluster();
     let plans = 0;
     const monitor = { ...action('beta', 'monitor'), intervalMs: 10_000 };
@@ -313,7 +313,7 @@ describe('the DC', () => {
     expect(plans).toBe(2);
   });
 
-  test('carries out a transition of more actions than a function takes arguments', () => {
+  test('executes a transition with more actions than the maximum argument count', () => {
     const bus = cluster();
     const others = Array.from({ length: 150_000 }, (_, index) => action('gamma', 'start', `r${index}`));
     const orderings = others.map((_, index) => [0, index + 1] as const);
@@ -323,7 +323,7 @@ describe('the DC', () => {
     expect(bus.effects('beta', 'execute')).toHaveLength(1);
   });
 
-  test('goes on when an agent writes an attribute with which the same had been planned, and looks again afterwards', () => {
+  test('continues after an attribute change that does not affect the plan, and replans afterwards', () => {
     const bus = cluster();
     const isDone = (cib: Cib): boolean => (nodeState(cib, 'gamma')?.history.length ?? 0) > 0;
     const steps = transition([action('beta', 'start'), action('gamma', 'start', 'db')], [[0, 1]]);
@@ -342,7 +342,7 @@ describe('the DC', () => {
     expect(bus.node('alpha').controller.state.state).toBe('dc.idle');
   });
 
-  test('begins nothing more when an agent writes an attribute with which something else had been planned', () => {
+  test('starts no more actions after an attribute change that affects the plan', () => {
     const bus = cluster();
     const isMarked = (cib: Cib): boolean => transientAttributes(nodeState(cib, 'beta')).has('score');
     const then = (cib: Cib): string => (isMarked(cib) ? 'beta' : 'gamma');
@@ -355,7 +355,7 @@ describe('the DC', () => {
     expect(bus.effects('gamma', 'execute')).toEqual([]);
   });
 
-  test('begins nothing more when a ticket is revoked that the transition needs', () => {
+  test('starts no more actions after a required ticket is revoked', () => {
     const bus = cluster();
     const isGranted = (cib: Cib): boolean => cib.status.tickets.some((ticket) => ticket.isGranted);
     const setTicket = (isGranted: boolean): void => {
@@ -376,7 +376,7 @@ describe('the DC', () => {
     expect(bus.wasAborted('alpha')).toBe(true);
   });
 
-  test('begins nothing more when the policy engine fails with a new attribute', () => {
+  test('starts no more actions if the policy engine fails after an attribute change', () => {
     const bus = cluster();
     bus.plan = () => transition([action('beta', 'start')]);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
@@ -386,7 +386,7 @@ describe('the DC', () => {
     expect(bus.wasAborted('alpha')).toBe(true);
   });
 
-  test('plans anew when an action fails, and the failure is counted at all members', () => {
+  test('replans when an action fails, and all members count the failure', () => {
     const bus = cluster();
     let plans = 0;
     bus.plan = () => (plans++ === 0 ? transition([action('beta', 'start')]) : transition([]));
@@ -399,7 +399,7 @@ describe('the DC', () => {
     expect(bus.digests(three).size).toBe(1);
   });
 
-  test('plans anew after it has cleared failures, which may have kept a resource from starting', () => {
+  test('replans after clearing failures, which may have blocked a start', () => {
     const bus = cluster();
     bus.plan = (cib) => transition(nodeState(cib, 'beta')?.history.length === 0 ? [action('beta', 'start')] : []);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
@@ -415,7 +415,7 @@ describe('the DC', () => {
     expect(bus.node('alpha').controller.transitions.records.at(-1)?.cause).toBe('cleared failures');
   });
 
-  test('pauses before each further transition once three in a row have failed', () => {
+  test('pauses before each transition after three consecutive failures', () => {
     const bus = cluster();
     bus.plan = () => transition([action('beta', 'monitor')]);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
@@ -439,12 +439,12 @@ describe('the DC', () => {
     }
     expect(bus.effects('beta', 'execute')).toHaveLength(6);
 
-    failLast(); // a pause begins; in a new view nothing is waited for
+    failLast(); // starts a pause, which a new view ends
     bus.view(['alpha', 'beta']);
     expect(bus.effects('beta', 'execute')).toHaveLength(7);
   });
 
-  test('does not wait for a member that is gone', () => {
+  test('does not wait for a departed member', () => {
     const bus = cluster();
     let plans = 0;
     bus.plan = () => (plans++ === 0 ? transition([action('gamma', 'start')]) : transition([]));
@@ -456,7 +456,7 @@ describe('the DC', () => {
     expect(bus.node('alpha').controller.state.state).toBe('dc.idle');
   });
 
-  test('does not wait for a member that was in another view meanwhile, and is back: it told its results there', () => {
+  test('does not wait for a member that returned from another view, where it delivered its results', () => {
     const bus = cluster();
     let plans = 0;
     bus.plan = () => (plans++ === 0 ? transition([action('gamma', 'start')]) : transition([]));
@@ -469,7 +469,7 @@ describe('the DC', () => {
     expect(bus.node('alpha').controller.state.state).toBe('dc.idle');
   });
 
-  test('fences through its fencer, and the node is clean at all members once that is delivered', () => {
+  test('requests fencing, and all members mark the node clean when the result is delivered', () => {
     const bus = cluster();
     const fence = { ...action('gamma', 'reboot'), kind: 'fence', key: 'stonith-gamma-reboot' } as const;
     let plans = 0;
@@ -486,7 +486,7 @@ describe('the DC', () => {
     expect(bus.node('alpha').controller.state.isSettled).toBe(true);
   });
 
-  test('notes that a node was let back, which ends when the node is fenced, also where its daemon lives on', () => {
+  test('records that a node was unfenced, and clears that when it is fenced, even if its daemon survives', () => {
     const bus = cluster();
     const meta = { digests_all: 'disks:fence_scsi:abc,', digests_secure: 'disks:fence_scsi:def,' };
     const unfence = { ...action('gamma', 'on'), kind: 'fence', key: 'stonith-gamma-on', meta } as const;
@@ -510,7 +510,7 @@ describe('the DC', () => {
     expect(noted()).toEqual([]);
   });
 
-  test('hears too late that a node was fenced which has come back since: it stays a member', () => {
+  test('ignores a late fencing result for a node that has since rejoined', () => {
     const bus = cluster();
     const fence = { ...action('gamma', 'reboot'), kind: 'fence', key: 'stonith-gamma-reboot' } as const;
     bus.plan = (cib) => (nodeState(cib, 'gamma')?.inCluster === 'false' ? transition([fence]) : transition([]));
@@ -523,7 +523,7 @@ describe('the DC', () => {
     expect(nodeState(bus.cib('beta'), 'gamma')).toMatchObject({ expected: 'member', inCluster: 'true' });
   });
 
-  test('never asks its fencer without quorum', () => {
+  test('never requests fencing without quorum', () => {
     const bus = cluster();
     bus.plan = () => transition([{ ...action('gamma', 'reboot'), kind: 'fence', key: 'stonith-gamma-reboot' }]);
     bus.view(['alpha'], { quorum: 'lost' });
@@ -532,7 +532,7 @@ describe('the DC', () => {
     expect(bus.reports('alpha', 'fencing.refused')).not.toEqual([]);
   });
 
-  test('starts nothing without quorum where the others rely on watchdogs', () => {
+  test('starts nothing without quorum if other nodes rely on watchdog fencing', () => {
     const bus = cluster();
     bus.setOption('alpha', 'r1', 'fencing-watchdog-timeout', '10s');
     bus.run();
@@ -543,7 +543,7 @@ describe('the DC', () => {
     expect(bus.reports('alpha', 'operation.refused')).toHaveLength(1);
   });
 
-  test('lets a node go only when it is known what runs there', () => {
+  test('lets a node shut down only once its resources are known', () => {
     const bus = cluster();
     const shutdown = { ...action('beta', 'do_shutdown'), kind: 'cluster', meta: { op_no_wait: 'true' } } as const;
     const probe = { ...action('beta', 'monitor'), expectedExitCode: 7 };
@@ -555,7 +555,7 @@ describe('the DC', () => {
     expect(bus.effects('beta', 'leave')).toHaveLength(0);
   });
 
-  test('that is no longer DC forgets its transition', () => {
+  test('discards its transition when it steps down', () => {
     const bus = cluster();
     bus.plan = () => transition([action('beta', 'start')]);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
@@ -569,7 +569,7 @@ describe('the DC', () => {
   });
 });
 
-describe('a node whose quorum is not held', () => {
+describe('a node without quorum', () => {
   test('resets itself under no-quorum-policy=fence, if it ever had quorum', () => {
     const bus = cluster();
     bus.setOption('alpha', 'r1', 'no-quorum-policy', 'fence');
@@ -584,7 +584,7 @@ describe('a node whose quorum is not held', () => {
     expect(never.effects('gamma', 'resetSelf')).toHaveLength(0);
   });
 
-  test('begins no start that it is ordered to, and says so', () => {
+  test('refuses start commands and reports the refusal', () => {
     const bus = cluster();
     let plans = 0;
     bus.plan = () => (plans++ === 0 ? transition([action('beta', 'start')]) : transition([]));
@@ -597,7 +597,7 @@ describe('a node whose quorum is not held', () => {
     expect(nodeState(bus.cib('gamma'), 'beta')?.history[0]?.operations).toEqual([]);
   });
 
-  test('stops what it is ordered to stop', () => {
+  test('executes stop commands', () => {
     const bus = cluster();
     let plans = 0;
     bus.plan = () => (plans++ === 0 ? transition([action('beta', 'stop')]) : transition([]));
@@ -606,7 +606,7 @@ describe('a node whose quorum is not held', () => {
     expect(bus.effects('beta', 'execute')).toHaveLength(1);
   });
 
-  test('changes no configuration', () => {
+  test('rejects configuration changes', () => {
     const bus = cluster();
     bus.view(['alpha'], { quorum: 'lost' });
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
@@ -618,7 +618,7 @@ describe('a node whose quorum is not held', () => {
 });
 
 describe('a change', () => {
-  test('is answered when it is delivered, and is in every replica then', () => {
+  test('is acknowledged on delivery, when every replica has it', () => {
     const bus = cluster();
     bus.setOption('beta', 'r1', 'cluster-name', 'x');
     expect(bus.answer('beta', 'r1')).toBeUndefined();
@@ -629,7 +629,7 @@ describe('a change', () => {
     expect(bus.cib('gamma').configuration.options).toHaveLength(1);
   });
 
-  test('that meets another state is a conflict, and changes nothing anywhere', () => {
+  test('is a conflict if the state has changed, and modifies no replica', () => {
     const bus = cluster();
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
     bus.setOption('beta', 'r2', 'cluster-name', 'y');
@@ -640,7 +640,7 @@ describe('a change', () => {
     expect(bus.digests(three).size).toBe(1);
   });
 
-  test('whose view ends before it has its place is made in the next', () => {
+  test('is applied in the next view if its view ends before it is ordered', () => {
     const bus = cluster();
     bus.setOption('beta', 'r1', 'cluster-name', 'x');
     bus.view(['beta', 'gamma']);
@@ -649,7 +649,7 @@ describe('a change', () => {
     expect(bus.cib('gamma').configuration.options).toHaveLength(1);
   });
 
-  test('without edits is answered when all that was sent before it has its place', () => {
+  test('without edits is acknowledged once all earlier messages are ordered', () => {
     const bus = cluster();
     bus.setOption('beta', 'r1', 'cluster-name', 'x');
     const change = { base: bus.cib('beta').version, edits: [] };
@@ -663,7 +663,7 @@ describe('a change', () => {
 });
 
 describe('idle', () => {
-  test('means that the policy engine has seen everything that has happened', () => {
+  test('means that the policy engine has seen every change', () => {
     const bus = cluster();
     expect(three.every((name) => bus.node(name).controller.state.isSettled)).toBe(true);
     bus.plan = () => transition([action('beta', 'start')]);
@@ -673,7 +673,7 @@ describe('idle', () => {
     expect(three.some((name) => bus.node(name).controller.state.isSettled)).toBe(false);
   });
 
-  test('is not what a policy engine that cannot plan makes of the cluster', () => {
+  test('is not reported when the policy engine fails', () => {
     const bus = cluster();
     const settledBefore = bus.reports('beta', 'cluster.settled').length;
     bus.planFailure = 'out of memory';
@@ -686,8 +686,8 @@ describe('idle', () => {
   });
 });
 
-describe('a node that is to leave', () => {
-  test('asks the DC, and leaves when the DC says that nothing runs on it any more', () => {
+describe('a node that is shutting down', () => {
+  test('notifies the DC, and leaves when the DC reports that its resources are stopped', () => {
     const bus = cluster();
     const shutDown = {
       ...action('beta', 'do_shutdown'),
@@ -706,7 +706,7 @@ describe('a node that is to leave', () => {
     expect(bus.effects('beta', 'leave')).toMatchObject([{ isClean: true }]);
   });
 
-  test('leaves once the policy engine can plan again, without other news', () => {
+  test('leaves once the policy engine recovers, without any other change', () => {
     const bus = cluster();
     const shutDown = { ...action('beta', 'do_shutdown'), kind: 'cluster', key: 'do_shutdown-beta' } as const;
     bus.plan = () => transition([shutDown]);
@@ -723,8 +723,8 @@ describe('a node that is to leave', () => {
   });
 });
 
-describe('the input of a decision', () => {
-  test('is kept for each transition, by the question that it answers, and not where nothing is left to do', () => {
+describe('the policy engine input', () => {
+  test('is saved for each transition under its schedule id, but not for an empty plan', () => {
     const bus = cluster();
     expect(bus.effects('alpha', 'keepInput')).toEqual([]);
 
@@ -741,8 +741,8 @@ describe('the input of a decision', () => {
   });
 });
 
-describe('the input of a failure', () => {
-  test('is kept once in a row, not with each attempt', () => {
+describe('the input of a failed policy engine run', () => {
+  test('is saved once, not on every retry', () => {
     const bus = cluster();
     const attempt = (value: string): void => {
       bus.setOption('alpha', `r${value}`, `option-${value}`, value);
@@ -764,9 +764,9 @@ describe('the input of a failure', () => {
   });
 });
 
-describe('messages that make no sense', () => {
+describe('invalid messages', () => {
   test.for([{ type: 'perform' }, { type: 'nonsense' }, 'text', null, { type: 'state', replica: {} }])(
-    '%j is refused and changes nothing',
+    '%j is rejected and changes nothing',
     (message) => {
       const bus = cluster();
       const before = bus.digests(three);

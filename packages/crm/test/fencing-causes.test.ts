@@ -1,4 +1,4 @@
-/** Why a node was fenced is known when it is back, and has forgotten. */
+/** The cause of a fencing remains known after the node has rebooted and lost its own state. */
 import type { OperationRecord } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { notedCause } from '../src/index.ts';
@@ -15,7 +15,7 @@ const failed = (operation: string, callId: number): OperationRecord => ({
   status: 2,
 });
 
-/** Alpha leads, and fences gamma at the next news; what gamma tells of itself comes before. */
+/** Alpha is the DC and fences gamma in its next transition. `prepare` runs before that. */
 function fencing(prepare: (bus: Bus) => void): Bus {
   const bus = new Bus();
   for (const name of ['alpha', 'beta', 'gamma']) bus.add(name);
@@ -47,8 +47,8 @@ test.each([
     (bus: Bus) => bus.view(['alpha', 'beta']),
     'it was lost without shutting down, and its resources may still be running',
   ],
-  ['the policy engine says so', () => undefined, 'it was asked for'],
-])('that %s is told by the members that stay', (_, prepare, cause) => {
+  ['the policy engine gave a reason', () => undefined, 'it was asked for'],
+])('the remaining members report that %s', (_, prepare, cause) => {
   const bus = fencing(prepare);
   expect(bus.reports('alpha', 'fencing.requested')[0]?.text).toBe(`fencing gamma (reboot): ${cause}`);
   const at = 1_700_000_000_000;
@@ -57,7 +57,7 @@ test.each([
   expect(notedCause(bus.cib('beta'), 'beta', at)).toBeUndefined();
 });
 
-test('the DC after one that had itself fenced knows the cause, and not only that it is lost', () => {
+test('the next DC knows why its predecessor was fenced, not only that it was lost', () => {
   const bus = fencing(() => undefined);
   bus.view(['alpha', 'beta']);
   const at = 1_700_000_000_000;

@@ -20,7 +20,7 @@ function setAttribute(bus: Bus, value: string, more: { readonly isPrivate?: true
 
 const noteOn = (bus: Bus): string | undefined => transientAttributes(nodeState(bus.cib('alpha'), 'beta')).get('note');
 
-describe('a message that its view did not deliver', () => {
+describe('a message that was not delivered in its view', () => {
   test('is sent once in the next view, even if its rejection arrives later', () => {
     const bus = cluster();
     setAttribute(bus, 'first');
@@ -35,7 +35,7 @@ describe('a message that its view did not deliver', () => {
     expect(noteOn(bus)).toBe('second');
   });
 
-  test('is not sent again after its client has been told that the outcome is unknown', () => {
+  test('is not resent after its client was notified that the outcome is unknown', () => {
     const bus = cluster();
     bus.setOption('beta', 'q', 'batch-limit', '7');
     const [messageId] = bus.loseOrder();
@@ -45,7 +45,7 @@ describe('a message that its view did not deliver', () => {
     expect(clusterOption(bus.cib('beta').configuration, 'batch-limit')).toBe(0);
   });
 
-  test('is refused at once if it is too large', () => {
+  test('is rejected immediately if it is too large', () => {
     const bus = cluster();
     bus.setOption('beta', 'q', 'batch-limit', '7');
     for (const messageId of bus.loseOrder()) bus.give('beta', { type: 'rejected', messageId, reason: 'tooLarge' });
@@ -53,7 +53,7 @@ describe('a message that its view did not deliver', () => {
   });
 });
 
-describe('a change whose sender is cut off', () => {
+describe('a change whose sender is partitioned', () => {
   function cutOff(deliveredTo: readonly string[]): Bus {
     const bus = cluster();
     bus.setOption('gamma', 'q', 'batch-limit', '7');
@@ -106,7 +106,7 @@ describe('a change whose sender is cut off', () => {
     expect(bus.answer('gamma', 'q')).toMatchObject({ ok: false, code: 'timedOut' });
   });
 
-  test.for([false, true])('is no split brain if only the sender has applied it (restarted: %s)', (isRestarted) => {
+  test.for([false, true])('is not a split brain if only the sender has applied it (restarted: %s)', (isRestarted) => {
     const bus = cutOff(['gamma']);
     bus.view(['gamma'], { quorum: 'lost' });
     const { replica, lineage, lastCommit } = bus.node('gamma').controller;

@@ -5,8 +5,14 @@ import { action, Bus, transition } from './bus.ts';
 
 const migration = { source: 'delta', target: 'gamma' };
 
-/** A result of `resource` at `from`, as its resource manager tells it. */
-function tell(bus: Bus, from: string, operationId: string, resource: string, more: Partial<OperationRecord>): void {
+/** Delivers an operation result for `resource` from node `from`. */
+function deliverResult(
+  bus: Bus,
+  from: string,
+  operationId: string,
+  resource: string,
+  more: Partial<OperationRecord>,
+): void {
   bus.give(from, {
     type: 'operationEnded',
     operationId,
@@ -21,12 +27,14 @@ function tell(bus: Bus, from: string, operationId: string, resource: string, mor
   bus.run();
 }
 
-/** `vm` migrates from delta to gamma by an order of alpha, which is lost then; beta leads, and wants it at home. */
+/**
+ * Alpha commands `vm` to migrate from delta to gamma and is then lost. Beta becomes the DC and wants to move `vm` back.
+ */
 function orphaned(others: readonly string[]): Bus {
   const bus = new Bus();
   for (const name of ['alpha', 'beta', 'gamma', 'delta']) bus.add(name);
   bus.view(['alpha', 'beta', 'gamma', 'delta']);
-  tell(bus, 'gamma', 'probe', 'vm', { operation: 'monitor', exitCode: 7 });
+  deliverResult(bus, 'gamma', 'probe', 'vm', { operation: 'monitor', exitCode: 7 });
   bus.plan = () => transition([{ ...action('delta', 'migrate_to', 'vm'), ...migration }]);
   bus.setOption('alpha', 'r1', 'cluster-name', 'x');
   bus.run();
@@ -61,8 +69,8 @@ function fencingEnded(bus: Bus, outcome: 'ok' | 'failed'): void {
   bus.run();
 }
 
-describe('a resource that migrates by the order of a DC that is gone', () => {
-  test('is left alone until that has ended, and the cluster does not call itself settled meanwhile', () => {
+describe('a migration started by a DC that has failed', () => {
+  test('is left alone until it finishes, and the cluster is not idle in the meantime', () => {
     const bus = orphaned(['beta', 'gamma', 'delta']);
     expect(started(bus)).toEqual(['start web']);
     expect(bus.node('beta').controller.state.isSettled).toBe(false);
@@ -73,17 +81,17 @@ describe('a resource that migrates by the order of a DC that is gone', () => {
       return transition([]);
     };
     fencingEnded(bus, 'failed');
-    tell(bus, 'beta', bus.effects('beta', 'execute')[0]?.operationId ?? '', 'web', {});
+    deliverResult(bus, 'beta', bus.effects('beta', 'execute')[0]?.operationId ?? '', 'web', {});
     expect(bus.node('beta').controller.state.isSettled).toBe(false);
     plans = 0;
     const { source, target } = migration;
     const record = { id: 'vm_migrate_to_0', operation: 'migrate_to', migrateSource: source, migrateTarget: target };
-    tell(bus, 'delta', 'of alpha', 'vm', record);
+    deliverResult(bus, 'delta', 'of alpha', 'vm', record);
     expect(plans).toBe(1);
     expect(bus.node('beta').controller.state.isSettled).toBe(true);
   });
 
-  test('is not started in the transition that fences its source: it may be at its target', () => {
+  test('prevents a start in the transition that fences the source, because the resource may be on the target', () => {
     const bus = orphaned(['beta', 'gamma']);
     expect(started(bus)).toEqual(['start web']); // the start of vm waits for the fencing
     bus.plan = () => transition([]);

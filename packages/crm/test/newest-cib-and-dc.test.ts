@@ -9,15 +9,15 @@ const member = (name: string, lineage: number, epoch: number, updates = 0, featu
 });
 
 describe('the newest CIB', () => {
-  test('is of the latest quorate view, whatever the versions say', () => {
+  test('is the one from the latest quorate view, regardless of versions', () => {
     expect(newestCibHolderOf([member('a', 4, 9, 99), member('b', 5, 3)]).name).toBe('b');
   });
 
-  test('is of the highest version where the lineage is the same', () => {
+  test('is the one with the highest version if the lineages are equal', () => {
     expect(newestCibHolderOf([member('a', 4, 9), member('b', 4, 9, 1), member('c', 4, 8, 70)]).name).toBe('b');
   });
 
-  test('is of the higher rank where nothing else decides', () => {
+  test('is the one from the higher-ranked member in a tie', () => {
     expect(newestCibHolderOf([member('a', 4, 9), member('b', 4, 9)]).name).toBe('a');
   });
 });
@@ -29,26 +29,26 @@ describe('members that have lost their CIB', () => {
     ...(lineage === undefined ? {} : { previous: { lineage, version: member(name, 0, lineage).version } }),
   });
 
-  test('count for nothing beside one that has a CIB', () => {
+  test('are ignored if another member has a CIB', () => {
     const all = [lost('a', 9), member('b', 4, 3), lost('c')];
     expect(newestCibHolderOf(all).name).toBe('b');
     expect(losersOf(all)).toEqual([]);
   });
 
-  test('agree on nothing among themselves, or with a new node', () => {
+  test('do not agree on a CIB among themselves or with a new node', () => {
     expect(losersOf([lost('b'), member('c', 0, 0, 5), lost('a', 2)])).toEqual(['a', 'b']);
     expect(losersOf([member('a', 0, 0), member('b', 0, 0, 2)])).toEqual([]);
   });
 
-  test('go on with the newest record that is left, when an operator says so', () => {
+  test('continue with the newest remaining record if an operator forces it', () => {
     const all = [member('c', 0, 0, 5), lost('a', 2), lost('b', 7), { ...lost('d'), isForced: true }];
     expect(losersOf(all)).toEqual([]);
     expect(newestCibHolderOf(all).name).toBe('b');
   });
 });
 
-describe('the leader', () => {
-  test('is the highest in rank of those with the oldest program', () => {
+describe('the DC', () => {
+  test('is the highest-ranked member with the lowest feature set', () => {
     expect(dcOf([member('a', 1, 1, 0, 2), member('b', 1, 1), member('c', 1, 1)])).toBe('b');
   });
 });

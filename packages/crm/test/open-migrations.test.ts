@@ -9,10 +9,10 @@ import { mayReceive } from '../src/status/open-migrations.ts';
 import { action } from './bus.ts';
 
 const agent = { class: 'ocf', provider: 'systole', type: 'vm' };
-/** The digest of no parameters. */
+/** The digest of an empty parameter set. */
 const digest = 'f2317cad3d54cec5d7d7aa7d0bf35cf8';
 
-/** Three members, a fence device, and `vm`, which may migrate and is wanted on n3 from now on. */
+/** Three members, a fence device, and `vm`, which can migrate and now prefers n3. */
 function configured(): Cib {
   const imported = importCib(`<cib validate-with="pacemaker-3.9"><configuration>
     <crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes>
@@ -24,8 +24,8 @@ function configured(): Cib {
   return withQuorum(imported.value.cib, true);
 }
 
-/** A cluster to which messages are told one after another. */
-class Told {
+/** Applies messages to a CIB one by one. */
+class Scenario {
   cib = configured();
   forgotten: Applied['forgotten'] = [];
   #calls = 0;
@@ -101,8 +101,8 @@ class Told {
   }
 }
 
-/** Whether `vm` is looked for on n2 before it starts anywhere; a plan without a start is well, too. */
-function isLookedForFirst({ cib }: Told): boolean {
+/** Whether `vm` is probed on n2 before it starts anywhere. Also true for a plan without a start. */
+function isProbedFirst({ cib }: Scenario): boolean {
   const { actions, orderings } = schedule(cib, { now: 10_000_000 }).transition;
   const find = (isIt: (one: TransitionAction) => boolean): readonly number[] =>
     [...actions.entries()].filter(([, one]) => one.resource === 'vm' && isIt(one)).map(([index]) => index);
@@ -114,54 +114,56 @@ function isLookedForFirst({ cib }: Told): boolean {
   return starts.every((start) => later.has(start));
 }
 
-/** The four ways to lose the only record that names n2, where `vm` is by then. */
-const ways: readonly (readonly [string, (told: Told) => void])[] = [
+/** The four ways to lose the only record of the migration to n2. */
+const ways: readonly (readonly [string, (scenario: Scenario) => void])[] = [
   [
-    'another DC orders it to migrate elsewhere',
-    (told) => {
-      told.ordered('n1', 'migrate_to', 'n3', 'n3');
-      told.ended('n1', 'migrate_to', { exitCode: 1, migrateTarget: 'n3' });
+    'another DC migrates it elsewhere',
+    (scenario) => {
+      scenario.ordered('n1', 'migrate_to', 'n3', 'n3');
+      scenario.ended('n1', 'migrate_to', { exitCode: 1, migrateTarget: 'n3' });
     },
   ],
-  ["the source's daemon is killed, comes back and finds it gone", (told) => told.join('n1', 9)],
-  ['the source is fenced by an operator', (told) => told.fenced('n1')],
+  ["the source's daemon is killed, comes back and finds it gone", (scenario) => scenario.join('n1', 9)],
+  ['the source is fenced by an operator', (scenario) => scenario.fenced('n1')],
   [
-    'it is cleaned up on the source alone',
-    (told) => told.say('n2', { type: 'cleaned', resource: 'vm', node: 'n1', isWhole: true }),
+    'it is cleaned up on the source only',
+    (scenario) => scenario.say('n2', { type: 'cleaned', resource: 'vm', node: 'n1', isWhole: true }),
   ],
   [
     "the source is fenced for another resource's failed stop",
-    (told) => {
-      told.ended('n1', 'stop', { exitCode: 1 }, 'db');
-      told.fenced('n1');
+    (scenario) => {
+      scenario.ended('n1', 'stop', { exitCode: 1 }, 'db');
+      scenario.fenced('n1');
     },
   ],
 ];
 
-describe('a virtual machine that migrates is not started a second time when', () => {
-  test.for(ways)('%s while it is on its way', ([, lose]) => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    lose(told);
-    // Either it is still known that it is on its way, and nothing is done with it; or it is looked for.
-    expect(movingResources(told.cib).length > 0 || (!told.knowsVmOn('n2') && isLookedForFirst(told))).toBe(true);
+describe('a migrating virtual machine is not started twice when', () => {
+  test.for(ways)('%s during the migration', ([, lose]) => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    lose(scenario);
+    // Either the migration is still known and `vm` is left alone, or `vm` is probed first.
+    expect(movingResources(scenario.cib).length > 0 || (!scenario.knowsVmOn('n2') && isProbedFirst(scenario))).toBe(
+      true,
+    );
   });
 
-  test.for(ways)('%s after it has left', ([, lose]) => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    told.ended('n1', 'migrate_to');
-    told.ordered('n2', 'migrate_from');
-    lose(told);
-    expect(isLookedForFirst(told)).toBe(true);
+  test.for(ways)('%s after it has left the source', ([, lose]) => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    scenario.ended('n1', 'migrate_to');
+    scenario.ordered('n2', 'migrate_from');
+    lose(scenario);
+    expect(isProbedFirst(scenario)).toBe(true);
   });
 
-  test('a monitor of the source ends after the order to migrate', () => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    told.ended('n1', 'monitor', { id: 'vm_monitor_10000', intervalMs: 10_000, exitCode: 1 });
+  test('a monitor on the source finishes after the migration command', () => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    scenario.ended('n1', 'monitor', { id: 'vm_monitor_10000', intervalMs: 10_000, exitCode: 1 });
     expect(
-      nodeState(told.cib, 'n1')
+      nodeState(scenario.cib, 'n1')
         ?.history.find(({ id }) => id === 'vm')
         ?.operations.map(({ id }) => id),
     ).toContain('vm_pending_0');
@@ -173,12 +175,12 @@ const omit = (record: OperationRecord, name: string): OperationRecord =>
 
 test.for([
   ['has not left', (): void => undefined],
-  ['has left', (told: Told): void => told.ended('n1', 'migrate_to')],
-] as const)('a node that leaves in order may run what is on its way there: it %s its source', ([, happens]) => {
-  const told = new Told();
-  told.ordered('n1', 'migrate_to');
-  happens(told);
-  const { cib } = applyDepartures(told.cib, [{ name: 'n2', incarnation: 2, cause: 'left' }]);
+  ['has left', (scenario: Scenario): void => scenario.ended('n1', 'migrate_to')],
+] as const)('a node that leaves gracefully may be running an incoming migration: it %s its source', ([, happens]) => {
+  const scenario = new Scenario();
+  scenario.ordered('n1', 'migrate_to');
+  happens(scenario);
+  const { cib } = applyDepartures(scenario.cib, [{ name: 'n2', incarnation: 2, cause: 'left' }]);
   const { actions, orderings } = schedule(cib, { now: 10_000_000 }).transition;
   const fencing = actions.findIndex(({ kind, node }) => kind === 'fence' && node === 'n2');
   const start = actions.findIndex(({ key, kind }) => key === 'vm_start_0' && kind === 'rsc');
@@ -186,132 +188,134 @@ test.for([
   expect(start < 0 || orderings.some(([first]) => first === fencing)).toBe(true);
 });
 
-describe('what is known of a target', () => {
-  test('is nothing while the resource is on its way there, whatever it says', () => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    told.ended('n2', 'stop');
-    expect(told.knowsVmOn('n2')).toBe(false);
-    told.join('n2', 9, ['vm']);
-    expect(told.knowsVmOn('n2')).toBe(false);
-    told.ended('n1', 'migrate_to', { exitCode: 1 });
-    expect(isLookedForFirst(told)).toBe(true);
+describe("a migration target's history", () => {
+  test('is ignored during the migration', () => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    scenario.ended('n2', 'stop');
+    expect(scenario.knowsVmOn('n2')).toBe(false);
+    scenario.join('n2', 9, ['vm']);
+    expect(scenario.knowsVmOn('n2')).toBe(false);
+    scenario.ended('n1', 'migrate_to', { exitCode: 1 });
+    expect(isProbedFirst(scenario)).toBe(true);
   });
 
-  test('goes with that of the node from which it may have gone on', () => {
-    const told = new Told();
-    told.ended('n1', 'migrate_to');
-    told.ended('n2', 'migrate_to', { migrateSource: 'n2', migrateTarget: 'n3' });
-    told.ended('n1', 'migrate_to'); // and back, as n1 tells it
-    told.fenced('n1');
-    expect([told.knowsVmOn('n2'), told.knowsVmOn('n3')]).toEqual([false, false]);
+  test('is cleared together with that of a node from which the resource may have migrated on', () => {
+    const scenario = new Scenario();
+    scenario.ended('n1', 'migrate_to');
+    scenario.ended('n2', 'migrate_to', { migrateSource: 'n2', migrateTarget: 'n3' });
+    scenario.ended('n1', 'migrate_to'); // and back, as reported by n1
+    scenario.fenced('n1');
+    expect([scenario.knowsVmOn('n2'), scenario.knowsVmOn('n3')]).toEqual([false, false]);
   });
 
-  test('stays when it has told how the resource is there, and the source then goes', () => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    told.ended('n1', 'migrate_to');
-    told.ended('n2', 'migrate_from');
-    told.ended('n1', 'stop');
-    told.fenced('n1');
-    expect(told.knowsVmOn('n2')).toBe(true);
-    expect(told.forgotten).toEqual([]);
+  test('is kept if the target has reported the resource before the source departs', () => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    scenario.ended('n1', 'migrate_to');
+    scenario.ended('n2', 'migrate_from');
+    scenario.ended('n1', 'stop');
+    scenario.fenced('n1');
+    expect(scenario.knowsVmOn('n2')).toBe(true);
+    expect(scenario.forgotten).toEqual([]);
   });
 
-  test('stays when the source comes back with the record of a migration that was over', () => {
-    const told = new Told();
-    told.ended('n1', 'migrate_to');
-    told.ended('n2', 'migrate_from');
-    const history = nodeState(told.cib, 'n1')?.history ?? [];
+  test('is kept if the source rejoins with the record of a completed migration', () => {
+    const scenario = new Scenario();
+    scenario.ended('n1', 'migrate_to');
+    scenario.ended('n2', 'migrate_from');
+    const history = nodeState(scenario.cib, 'n1')?.history ?? [];
     const asTold = history.map((entry) => ({
       ...entry,
       operations: entry.operations.map((record) => omit(record, 'isClosed')),
     }));
-    told.say('n1', { type: 'join', incarnation: 9, history: asTold, attributes: {} });
-    told.fenced('n1');
-    expect(told.knowsVmOn('n2')).toBe(true);
+    scenario.say('n1', { type: 'join', incarnation: 9, history: asTold, attributes: {} });
+    scenario.fenced('n1');
+    expect(scenario.knowsVmOn('n2')).toBe(true);
   });
 
-  test('counts for nothing when a source comes back with a migration that nobody knew of', () => {
-    const told = new Told();
-    const sent = told.record('migrate_to', { exitCode: 1, status: 2 });
-    const stopped = told.record('stop');
-    told.say('n2', { type: 'cleaned', resource: 'vm', node: 'n1', isWhole: true });
-    told.ended('n2', 'stop', { lastChange: 5000 });
+  test('is discarded if a source rejoins with a previously unknown migration', () => {
+    const scenario = new Scenario();
+    const sent = scenario.record('migrate_to', { exitCode: 1, status: 2 });
+    const stopped = scenario.record('stop');
+    scenario.say('n2', { type: 'cleaned', resource: 'vm', node: 'n1', isWhole: true });
+    scenario.ended('n2', 'stop', { lastChange: 5000 });
     const history = [{ id: 'vm', agent, operations: [stopped, sent] }];
-    told.say('n1', { type: 'join', incarnation: 9, history, attributes: {} });
-    const { actions } = schedule(withClusterFacts(told.cib), { now: 10_000_000 }).transition;
+    scenario.say('n1', { type: 'join', incarnation: 9, history, attributes: {} });
+    const { actions } = schedule(withClusterFacts(scenario.cib), { now: 10_000_000 }).transition;
     expect(actions.some(({ key, node }) => key === 'vm_stop_0' && node === 'n2')).toBe(true);
   });
 
-  test('is forgotten by its resource manager as well, whose next run would bring it back', () => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    told.fenced('n1');
-    expect(told.forgotten).toEqual([{ node: 'n2', resource: 'vm' }]);
+  test("is also cleared in the target's LRM, which would otherwise restore it after a restart", () => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    scenario.fenced('n1');
+    expect(scenario.forgotten).toEqual([{ node: 'n2', resource: 'vm' }]);
   });
 
-  test('stays where nobody can look, if it may run there', () => {
-    const told = new Told();
-    told.ordered('n1', 'migrate_to');
-    told.ended('n1', 'migrate_to');
-    told.ordered('n2', 'migrate_from');
-    told.cib = {
-      ...told.cib,
+  test('is kept if the target cannot be probed and may be running the resource', () => {
+    const scenario = new Scenario();
+    scenario.ordered('n1', 'migrate_to');
+    scenario.ended('n1', 'migrate_to');
+    scenario.ordered('n2', 'migrate_from');
+    scenario.cib = {
+      ...scenario.cib,
       status: {
-        ...told.cib.status,
-        nodes: told.cib.status.nodes.map((state) => (state.name === 'n2' ? { ...state, inCluster: 'false' } : state)),
+        ...scenario.cib.status,
+        nodes: scenario.cib.status.nodes.map((state) =>
+          state.name === 'n2' ? { ...state, inCluster: 'false' } : state,
+        ),
       },
     };
-    told.fenced('n1');
-    expect(told.knowsVmOn('n2')).toBe(true);
+    scenario.fenced('n1');
+    expect(scenario.knowsVmOn('n2')).toBe(true);
   });
 
-  test.for(ways)('counts for nothing when it comes back with it, and meanwhile %s', ([, lose]) => {
-    const told = new Told();
-    const history = [{ id: 'vm', agent, operations: [told.record('monitor', { exitCode: 7 })] }];
-    told.ordered('n1', 'migrate_to');
-    told.cib = applyDepartures(told.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }]).cib;
-    told.ended('n1', 'migrate_to');
-    lose(told);
+  test.for(ways)('is discarded when the target rejoins with it, if in the meantime %s', ([, lose]) => {
+    const scenario = new Scenario();
+    const history = [{ id: 'vm', agent, operations: [scenario.record('monitor', { exitCode: 7 })] }];
+    scenario.ordered('n1', 'migrate_to');
+    scenario.cib = applyDepartures(scenario.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }]).cib;
+    scenario.ended('n1', 'migrate_to');
+    lose(scenario);
 
-    told.say('n2', { type: 'join', incarnation: 20, history, attributes: {} });
+    scenario.say('n2', { type: 'join', incarnation: 20, history, attributes: {} });
 
-    expect(told.forgotten).toEqual([{ node: 'n2', resource: 'vm' }]);
-    expect(isLookedForFirst(told)).toBe(true);
+    expect(scenario.forgotten).toEqual([{ node: 'n2', resource: 'vm' }]);
+    expect(isProbedFirst(scenario)).toBe(true);
   });
 
-  test('is not noted as arrived while a member of an earlier release would not note it', () => {
-    const told = new Told(8);
-    told.ordered('n1', 'migrate_to');
-    told.cib = applyDepartures(told.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }], 8).cib;
-    told.fenced('n1');
-    expect(told.knowsVmOn('n2')).toBe(false);
+  test('does not record an arrival while a member of an older release would not', () => {
+    const scenario = new Scenario(8);
+    scenario.ordered('n1', 'migrate_to');
+    scenario.cib = applyDepartures(scenario.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }], 8).cib;
+    scenario.fenced('n1');
+    expect(scenario.knowsVmOn('n2')).toBe(false);
   });
 
-  test('stays while a member of an earlier release would keep it', () => {
-    const told = new Told(1);
-    told.ordered('n1', 'migrate_to');
-    told.fenced('n1');
-    expect(told.knowsVmOn('n2')).toBe(true);
+  test('is kept while a member of an older release would keep it', () => {
+    const scenario = new Scenario(1);
+    scenario.ordered('n1', 'migrate_to');
+    scenario.fenced('n1');
+    expect(scenario.knowsVmOn('n2')).toBe(true);
   });
 });
 
-test('a node may receive what is sent there until it has told of it', () => {
-  const told = new Told();
-  const isExpected = (): readonly boolean[] => ['n1', 'n2', 'n3'].map((node) => mayReceive(told.cib, node));
+test('a target may receive the resource until it has reported it', () => {
+  const scenario = new Scenario();
+  const isExpected = (): readonly boolean[] => ['n1', 'n2', 'n3'].map((node) => mayReceive(scenario.cib, node));
   expect(isExpected()).toEqual([false, false, false]);
-  told.ordered('n1', 'migrate_to');
+  scenario.ordered('n1', 'migrate_to');
   expect(isExpected()).toEqual([false, true, false]);
-  // Without its source, which sends on: that nothing runs here now says nothing of the next moment.
-  told.cib = applyDepartures(told.cib, [{ name: 'n1', incarnation: 1, cause: 'lost' }]).cib;
-  told.ended('n2', 'stop');
+  // The source may still be sending, so "not running" here is not conclusive.
+  scenario.cib = applyDepartures(scenario.cib, [{ name: 'n1', incarnation: 1, cause: 'lost' }]).cib;
+  scenario.ended('n2', 'stop');
   expect(isExpected()).toEqual([false, true, false]);
-  told.join('n1', 1);
+  scenario.join('n1', 1);
   expect(isExpected()).toEqual([false, false, false]);
 
-  told.ended('n1', 'migrate_to');
+  scenario.ended('n1', 'migrate_to');
   expect(isExpected()).toEqual([false, true, false]);
-  told.ended('n2', 'migrate_from');
+  scenario.ended('n2', 'migrate_from');
   expect(isExpected()).toEqual([false, false, false]);
 });

@@ -38,7 +38,7 @@ const attributes = (cib: Cib): Record<string, string> =>
 const ids = (cib: Cib): readonly string[] => nodeState(cib, 'alpha')?.history[0]?.operations.map(({ id }) => id) ?? [];
 
 describe('a failure', () => {
-  test('of a start is fatal unless the configuration says otherwise', () => {
+  test('of a start is fatal unless configured otherwise', () => {
     const failed = outcome({ operation: 'start' }, false);
     expect(attributes(withResult(start, failed))['fail-count-web#start_0']).toBe('INFINITY');
 
@@ -53,7 +53,7 @@ describe('a failure', () => {
     );
   });
 
-  test('of a recurring monitor counts one more each time, with its time', () => {
+  test('of a recurring monitor increments the fail count and records the time', () => {
     const failed = outcome({ id: 'web_last_failure_0', operation: 'monitor', intervalMs: 10_000 }, false);
     const after = withResult(withResult(start, failed), failed);
     expect(attributes(after)).toEqual({
@@ -62,7 +62,7 @@ describe('a failure', () => {
     });
   });
 
-  test('that somebody told counts as well', () => {
+  test('reported by an operator also counts', () => {
     const told = outcome({ operation: 'asyncmon' }, false);
     expect(attributes(withResult(start, told))['fail-count-web#asyncmon_0']).toBe('1');
   });
@@ -86,7 +86,7 @@ describe('the history', () => {
     transitionKey: '1:1:0:tr',
   };
 
-  test('has an operation that may make a resource active from the moment it is ordered', () => {
+  test('records an activating operation as soon as it is commanded', () => {
     expect(ids(withPending(start, pending))).toEqual(['web_pending_0']);
     expect(ids(withPending(start, { ...pending, operation: 'monitor' }))).toEqual([]);
   });
@@ -96,7 +96,7 @@ describe('the history', () => {
     expect(ids(withPending(start, { ...pending, operation }, false))).toEqual([]);
   });
 
-  test('keeps the last result beside what is pending, and drops that with the next', () => {
+  test('keeps the last result next to a pending record, until the next result replaces both', () => {
     const before = withResult(start, outcome({ operation: 'stop' }, true));
     const during = withPending(before, pending);
     expect(ids(during)).toEqual(['web_last_0', 'web_pending_0']);
@@ -104,23 +104,23 @@ describe('the history', () => {
   });
 });
 
-describe('the record of a failure', () => {
+describe('a failure record', () => {
   const monitor = { id: 'web_last_failure_0', operation: 'monitor', intervalMs: 10_000, callId: 2 };
   const failed = withResult(withResult(start, outcome({}, true)), outcome(monitor, false));
 
-  test('goes with its count when a later start or stop tells how the resource is (simulator, seed 91492)', () => {
+  test("is cleared with its fail count once a later start or stop establishes the resource's state", () => {
     const restarted = withResult(failed, outcome({ callId: 4 }, true));
     expect(ids(withoutOldFailure(restarted, 'alpha', 'web'))).toEqual(['web_last_0']);
   });
 
-  test('stays as long as it is the last that is known', () => {
+  test('is kept while it is the latest record', () => {
     const stuck = withResult(failed, outcome({ operation: 'stop', callId: 4 }, false));
     for (const cib of [failed, stuck]) expect(withoutOldFailure(cib, 'alpha', 'web')).toBe(cib);
   });
 });
 
-describe('a node that leaves in order', () => {
-  test('keeps the history of what it leaves running, and of nothing else', () => {
+describe('a node that leaves gracefully', () => {
+  test('keeps only the history of resources that it leaves running', () => {
     const running = withResult(start, outcome({ operation: 'start' }, true));
     expect(nodeState(leftCleanly(running, 'alpha'), 'alpha')?.history.map(({ id }) => id)).toEqual(['web']);
 
@@ -133,7 +133,7 @@ describe('a node that leaves in order', () => {
   });
 });
 
-describe('clean-up', () => {
+describe('cleanup', () => {
   test('finds the failures of a resource, of its instances, and of one operation', () => {
     const names = {
       'fail-count-web#monitor_10000': '1',
@@ -150,7 +150,7 @@ describe('clean-up', () => {
     expect(failureAttributes(cib, 'alpha', {})).toHaveLength(4);
   });
 
-  test('does not forget what may run on a node that is not here to be asked', () => {
+  test('keeps the history of resources that may be running on an offline node', () => {
     const running = withResult(start, outcome({ operation: 'start' }, true));
     const clean = (cib: Cib) => {
       const applied = applyMessage(cib, 'beta', { type: 'cleaned', resource: 'web', isWhole: true });

@@ -37,19 +37,19 @@ describe('an outage', () => {
   test.for([
     ['runs', { history: started }, []],
     ['is stopped', {}, ['db']],
-    ['has died, and that is ignored', { history: started + died }, ['db']],
+    ['has failed with on-fail=ignore', { history: started + died }, ['db']],
     ['has recovered by itself', { history: started + died + record('monitor_1000', 'monitor', 3, 0, 1000) }, []],
     ['is stopped on purpose', { settings: meta('target-role', 'Stopped') }, []],
     ['is unmanaged', { settings: meta('is-managed', 'false') }, []],
-    ['waits for a ticket, with what follows it', sited, []],
-    ['waits for a ticket that another site has', { ...sited, tickets: lease('lent south 4') }, []],
-    ['has lost its ticket to nobody', { ...sited, tickets: lease('lent north 3') }, ['db', 'vip']],
+    ['waits for a ticket, as do its dependents', sited, []],
+    ['waits for a ticket that another site holds', { ...sited, tickets: lease('lent south 4') }, []],
+    ['has lost a ticket that no other site holds', { ...sited, tickets: lease('lent north 3') }, ['db', 'vip']],
     ['has its ticket and is stopped', { ...sited, tickets: '<ticket_state id="T" granted="true"/>' }, ['db', 'vip']],
   ] as const)('of a resource that %s', ([, given, down]) => {
     expect(outages(cibWith(given))?.begun ?? []).toEqual(down);
   });
 
-  test('ends when the resource runs, and is dropped without a word when it is no longer wanted', () => {
+  test('ends when the resource runs, and is dropped silently when the resource is disabled', () => {
     expect(outages(cibWith({ history: started }), ['db'])).toMatchObject({ down: [], ended: ['db'] });
     expect(outages(cibWith({ settings: meta('target-role', 'Stopped') }), ['db'])).toMatchObject({
       down: [],
@@ -78,14 +78,14 @@ describe('an outage', () => {
     return bus;
   }
 
-  test('is seen by all members under one id, and not raised again by the next DC', () => {
+  test('has the same id on all members, and is not raised again by the next DC', () => {
     const bus = withStoppedResource();
     bus.view(['beta']);
     expect(seen(bus, 'alpha')).toMatchObject([{ resource: 'db', isOver: false }]);
     expect(seen(bus, 'beta')).toEqual(seen(bus, 'alpha'));
   });
 
-  test('is raised at the second look while a long operation keeps the cluster busy', () => {
+  test('is raised at the second check while a long operation keeps the cluster busy', () => {
     const bus = withStoppedResource(() => transition([action('beta', 'monitor', 'other')]));
     const counts = [1, 2, 3].map(() => {
       bus.give('alpha', { type: 'timerExpired', id: 'crm.outages' });
@@ -97,7 +97,7 @@ describe('an outage', () => {
   });
 });
 
-test('only a node that was seen to vanish is said to be lost', () => {
+test('only a node that was seen to disappear is reported as lost', () => {
   const cib = cibWith({ history: started, settings: meta('is-managed', 'false') });
   const restarted = { ...cib, status: { ...cib.status, nodes: persistentNodeStates(cib) } };
   expect(absenceCause(lost(cib, 'n1'), 'n1')).toContain('lost without shutting down');

@@ -69,7 +69,7 @@ describe('a plan around operations in flight', () => {
     expect(kept(planned, running('migrate_to', { source: 'a', target: 'b' }))).toEqual(['reboot a', 'do_shutdown c']);
   });
 
-  test('orders nothing on a node that is being fenced, and fences other nodes', () => {
+  test('sends no commands to a node that is being fenced, and fences other nodes', () => {
     const planned = transition([fence('a'), fence('b'), action('a', 'start')]);
     expect(kept(planned, { id: '1', operation: 'reboot', node: 'a' })).toEqual(['reboot b']);
   });
@@ -91,7 +91,7 @@ function cluster(): Bus {
   return bus;
 }
 
-/** An operator's change makes the DC plan this. */
+/** Makes a configuration change that results in the given plan. */
 function change(bus: Bus, planned: Transition, option = `option-${bus.cib('beta').version.epoch}`, value = 'x'): void {
   bus.plan = () => planned;
   bus.setOption('beta', option, option, value);
@@ -117,7 +117,7 @@ function finish(bus: Bus, node: string, resource: string, exitCode = 0): void {
   bus.run();
 }
 
-/** Lets the time of the newest timer whose id matches pass; returns its delay. */
+/** Expires the newest timer with a matching id, and returns its delay. */
 function expire(bus: Bus, node: string, id: RegExp): number {
   const timer = bus.effects(node, 'startTimer').findLast((one) => id.test(one.id));
   if (timer === undefined) throw new Error(`no timer ${String(id)}`);
@@ -131,7 +131,7 @@ const isSettled = (bus: Bus): boolean => bus.node('gamma').controller.state.isSe
 const moveDb = transition([action('gamma', 'stop', 'db'), action('beta', 'start', 'db')], [[0, 1]]);
 
 describe.each([
-  ['that it has ordered', three, 'alpha'],
+  ['that it has started', three, 'alpha'],
   ['that it has inherited', ['beta', 'gamma'], 'beta'],
 ] as const)('a DC with a long stop in flight %s', (_, members, dc) => {
   function busy(): Bus {
@@ -144,7 +144,7 @@ describe.each([
     return bus;
   }
 
-  test('executes what is independent, continues with its result, and is not settled before', () => {
+  test('executes independent actions, continues when the result arrives, and is not idle before that', () => {
     const bus = busy();
     expect([executed(bus, 'gamma'), executed(bus, 'beta')]).toEqual([['stop db'], ['start web']]);
     expect(isSettled(bus)).toBe(false);
@@ -156,7 +156,7 @@ describe.each([
     expect(isSettled(bus)).toBe(true);
   });
 
-  test('reports to all members what waits for it', () => {
+  test('reports the waiting actions to all members', () => {
     const bus = busy();
     expire(bus, dc, /^crm\.progress$/);
     expect(bus.node('gamma').controller.state.waitingActions.actions).toEqual([
@@ -182,7 +182,7 @@ describe.each([
     expect(executed(bus, 'beta')).toEqual(['start web', 'start a']);
   });
 
-  test('orders it again when no result arrives within its timeout plus cluster-delay', () => {
+  test('resends the command if no result arrives within its timeout plus cluster-delay', () => {
     const bus = busy();
     const { operationId = '' } = bus.effects('gamma', 'execute')[0] ?? {};
     expire(bus, dc, dc === 'alpha' ? new RegExp(`^te\\.${operationId}$`) : /^te\.inherited\./);
@@ -199,7 +199,7 @@ describe.each([
   });
 });
 
-test('work that was left for after a transition does not wait for a long operation in it', () => {
+test('deferred work does not wait for a long operation in the current transition', () => {
   const bus = cluster();
   const long = transition([action('gamma', 'start', 'db')]);
   change(bus, long);
@@ -222,7 +222,7 @@ describe('an aborted transition with notifications', () => {
     ],
   );
 
-  test('sends them to the nodes that are left, before anything else is done with the clone', () => {
+  test('sends them to the remaining nodes before any other action on the clone', () => {
     const bus = cluster();
     change(bus, promotion);
     bus.plan = () => transition([action('alpha', 'stop', 'db')]);

@@ -1,4 +1,4 @@
-/** A service that ran on two nodes at once is told of until somebody has seen it. */
+/** A resource that ran on two nodes at once is reported until an operator acknowledges it. */
 import type { Edit, OperationRecord, Primitive, ResourceHistory } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { notedCopies } from '../src/index.ts';
@@ -30,7 +30,7 @@ const ran = (id: string, more?: Partial<OperationRecord>): ResourceHistory => ({
   operations: [record(id, more)],
 });
 
-/** Alpha runs `web` and an instance of a clone; gamma is away. */
+/** Alpha runs `web` and a clone instance; gamma is offline. */
 function cluster(): Bus {
   const bus = new Bus();
   for (const name of ['alpha', 'beta', 'gamma']) bus.add(name);
@@ -50,7 +50,7 @@ function joins(bus: Bus, name: string, history: readonly ResourceHistory[]): voi
   bus.run();
 }
 
-test('one that a member brings along is told by all, and stays in the status until it is cleaned up', () => {
+test('a second copy on a joining member is logged by all members, and stays in the status until cleanup', () => {
   const bus = cluster();
   expect(notedCopies(bus.cib('beta'))).toEqual([]);
   joins(bus, 'gamma', [ran('web'), ran('each')]);
@@ -61,7 +61,7 @@ test('one that a member brings along is told by all, and stays in the status unt
   const noted = [{ resource: 'web', nodes: ['alpha', 'gamma'], at: 1_700_000_000 }];
   expect(notedCopies(bus.cib('beta'))).toEqual(noted);
 
-  // Gamma goes; what happened stays.
+  // The record outlives gamma's departure.
   bus.view(['alpha', 'beta']);
   expect(notedCopies(bus.cib('beta'))).toEqual(noted);
   const cleanUp = (requestId: string, resource: string): void => {
@@ -74,7 +74,7 @@ test('one that a member brings along is told by all, and stays in the status unt
   expect(notedCopies(bus.cib('beta'))).toEqual([]);
 });
 
-test('one that a probe finds is told as well', () => {
+test('a second copy found by a probe is also reported', () => {
   const bus = cluster();
   const probe = record('web', { operation: 'monitor', callId: 3 });
   const told = { type: 'result', operationId: 'p', resource: 'web', agent, record: probe };
@@ -86,9 +86,9 @@ test('one that a probe finds is told as well', () => {
 test.each([
   ['is stopped', { operation: 'stop' }],
   ['was not found', { operation: 'monitor', exitCode: 7 }],
-  ['has moved here alive', { operation: 'migrate_from' }],
+  ['has migrated here', { operation: 'migrate_from' }],
   ['is being started', { status: -1, callId: -1, exitCode: 193 }],
-])('one that %s is none', (_, last) => {
+])('a resource that %s is not a second copy', (_, last) => {
   const bus = cluster();
   joins(bus, 'gamma', [ran('web', last)]);
   expect(notedCopies(bus.cib('beta'))).toEqual([]);

@@ -1,4 +1,4 @@
-/** Without fencing the winner of a split gives the loser the time that its stops may take. */
+/** Without fencing, the quorate partition waits long enough for the other one to stop its resources. */
 import {
   type Cib,
   type Configuration,
@@ -63,7 +63,7 @@ const cib = (resources: Configuration['resources'], nodes: readonly NodeState[],
 });
 
 describe('without fencing', () => {
-  test('the loser of a split needs as long as its longest stops may take, one after the other in a group', () => {
+  test('the other partition needs its longest stop timeout, summed over the members of a group', () => {
     const resources = [primitive('web', '5s'), group, primitive('quick')];
     expect(stoppingTime(cib(resources, [lost('n2', 'web', 'a', 'b', 'quick')]))).toEqual({
       node: 'n2',
@@ -76,7 +76,7 @@ describe('without fencing', () => {
     expect(stoppingTime(cib(resources, [lost('n2', 'web')], 'freeze'))).toBeUndefined();
   });
 
-  test('a virtual machine that was on its way to the loser may have arrived there', () => {
+  test('a virtual machine that was migrating to the other partition may have arrived', () => {
     const sent = (more: Partial<OperationRecord>, ...then: readonly OperationRecord[]): NodeState => {
       const start = { id: 'start', operation: 'start', intervalMs: 0, callId: 1, exitCode: 0, status: 0 };
       const moved = { id: 'move', operation: 'migrate_to', intervalMs: 0, callId: 2, exitCode: 0, status: 0 };
@@ -92,7 +92,7 @@ describe('without fencing', () => {
     expect(stoppingTime(cib(resources, [sent({}, stop), lost('n2')]))).toBeUndefined();
   });
 
-  test('nothing is planned before that, and the DC says why', () => {
+  test('the DC plans nothing until then, and reports why', () => {
     const readiness = new PlanningReadiness({ self: 'n1', expectedNodes: [], wallClock: () => 0 as never });
     const ask = (now: number) =>
       readiness.barrier({

@@ -5,7 +5,7 @@ import { Bus } from './bus.ts';
 
 const both = ['alpha', 'beta'];
 
-/** Each of two nodes has been alone for a while; beta was so last, and its configuration counts. */
+/** Each of two nodes has run alone for a while. Beta did so last, so its configuration wins. */
 function parted(change: (bus: Bus) => void): Bus {
   const bus = new Bus();
   for (const name of both) bus.add(name);
@@ -22,7 +22,7 @@ function parted(change: (bus: Bus) => void): Bus {
   return bus;
 }
 
-test('changes that give way to those of another part of the cluster become an earlier configuration', () => {
+test('changes superseded by another partition are kept in the history', () => {
   const bus = parted((there) => there.setOption('alpha', 'ours', 'stop-all-resources', 'true'));
 
   expect(bus.digests(both).size).toBe(1);
@@ -36,21 +36,21 @@ test('changes that give way to those of another part of the cluster become an ea
   expect(kept.ok && clusterOption(kept.value, 'stop-all-resources')).toBe(true);
 });
 
-test('it is told until somebody changes the configuration', () => {
+test('a superseded configuration is reported until the next configuration change', () => {
   const bus = parted((there) => there.setOption('alpha', 'ours', 'stop-all-resources', 'true'));
   bus.setOption('beta', 'next', 'node-action-limit', '8');
   bus.run();
   expect(lastSuperseded(bus.node('alpha').controller.replica.state)).toBeUndefined();
 });
 
-test('where one part has changed nothing, nothing gives way', () => {
+test('nothing is superseded if one partition made no changes', () => {
   const bus = parted(() => undefined);
   expect(bus.node('beta').controller.replica.state.records.map(({ command }) => command ?? '')).not.toContainEqual(
     expect.stringContaining('gave way'),
   );
 });
 
-test('meeting again, they do not tell it twice', () => {
+test('a second merge does not record it twice', () => {
   const bus = parted((there) => there.setOption('alpha', 'ours', 'stop-all-resources', 'true'));
   const { length } = bus.node('beta').controller.replica.state.records;
   bus.view(['beta']);

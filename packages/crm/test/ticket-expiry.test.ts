@@ -1,4 +1,4 @@
-/** Tickets that are lent for a time, on a bus of controllers: when the policy engine is asked, and when not. */
+/** When changes to leased tickets make the DC run the policy engine. */
 import { diff, type TicketState } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { action, Bus, transition } from './bus.ts';
@@ -20,7 +20,7 @@ const lent = (until: number, more: Partial<TicketState> = {}): TicketState => ({
   ...more,
 });
 
-/** As boothd writes them, through any member. */
+/** Writes tickets as boothd does, through any member. */
 function write(bus: Bus, ...tickets: readonly TicketState[]): void {
   const before = bus.cib('beta');
   const change = diff(before, { ...before, status: { ...before.status, tickets } });
@@ -31,7 +31,7 @@ function write(bus: Bus, ...tickets: readonly TicketState[]): void {
 const questions = (bus: Bus): number => bus.effects('alpha', 'schedule').length;
 const timers = (bus: Bus) => bus.effects('alpha', 'startTimer').filter(({ id }) => id === 'crm.tickets');
 
-test('a renewal asks nobody, and the cluster stays settled', () => {
+test('a renewal does not run the policy engine, and the cluster stays idle', () => {
   const bus = cluster();
   write(bus, lent(20));
   const asked = questions(bus);
@@ -46,10 +46,10 @@ test.each([
   ['granted', lent(20, { isGranted: false }), lent(20)],
   ['revoked', lent(20), lent(20, { isGranted: false })],
   ['in standby', lent(20), lent(20, { isStandby: true })],
-  ['renewed after its end', lent(-5), lent(20)],
-  ['cut short', lent(20), lent(-5)],
-  ['not guarded any more', lent(-5), lent(-5, { other: { owner: '1', expires: '1', 'systole-guard': 'off' } })],
-])('the policy engine is asked when a ticket is %s', (_what, before, after) => {
+  ['renewed after it expired', lent(-5), lent(20)],
+  ['shortened', lent(20), lent(-5)],
+  ['no longer guarded', lent(-5), lent(-5, { other: { owner: '1', expires: '1', 'systole-guard': 'off' } })],
+])('the policy engine runs when a ticket is %s', (_what, before, after) => {
   const bus = cluster();
   write(bus, before);
   const asked = questions(bus);
@@ -57,7 +57,7 @@ test.each([
   expect(questions(bus)).toBeGreaterThan(asked);
 });
 
-test('a ticket that is not renewed ends a transition that is under way', () => {
+test('an expired ticket aborts the current transition', () => {
   const bus = cluster();
   write(bus, lent(20));
   bus.plan = () => transition([action('beta', 'start')]);
@@ -70,7 +70,7 @@ test('a ticket that is not renewed ends a transition that is under way', () => {
   expect(bus.wasAborted('alpha')).toBe(true);
 });
 
-test('a timer that is early, or a clock that was set back, says nothing and is started again', () => {
+test('the timer is restarted if it fires early or the clock was set back', () => {
   const bus = cluster();
   write(bus, lent(20));
   const asked = questions(bus);

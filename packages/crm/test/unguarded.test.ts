@@ -32,8 +32,8 @@ const database = (meta: Readonly<Record<string, string>>): Primitive => ({
   utilization: [],
 });
 
-describe('a node whose silence proves nothing', () => {
-  test('has left in order, and left services running', () => {
+describe('a node that cannot be fenced by its watchdog', () => {
+  test('has left gracefully with resources still running', () => {
     expect(isUnguarded(left)).toBe(true);
     expect(isUnguarded({ ...left, history: [] })).toBe(false);
     expect(isUnguarded({ ...left, expected: 'member' })).toBe(false);
@@ -51,15 +51,18 @@ describe('a node whose silence proves nothing', () => {
     {
       nodes: [{ id: '1', name: 'n1', utilization: [], attributes: [{ pairs: [{ name: 'maintenance', value: '1' }] }] }],
     },
-  ])('may be any member, once nobody is left to see it go (%#)', ({ 'maintenance-mode': mode = 'false', ...more }) => {
-    const atRest = persistentNodeStates(cibWith([member], { 'maintenance-mode': mode }, more));
+  ])(
+    'may be any member, if no node remains to observe its departure (%#)',
+    ({ 'maintenance-mode': mode = 'false', ...more }) => {
+      const atRest = persistentNodeStates(cibWith([member], { 'maintenance-mode': mode }, more));
 
-    expect(atRest).toMatchObject([{ name: 'n1', history: [] }]);
-    expect(atRest.every(isUnguarded)).toBe(true);
-    expect(persistentNodeStates(cibWith(atRest, {}))).toEqual(atRest);
-  });
+      expect(atRest).toMatchObject([{ name: 'n1', history: [] }]);
+      expect(atRest.every(isUnguarded)).toBe(true);
+      expect(persistentNodeStates(cibWith(atRest, {}))).toEqual(atRest);
+    },
+  );
 
-  test('is none where all is managed, or where absent nodes count as down by the operator’s word', () => {
+  test('does not exist if all resources are managed, or if startup fencing is disabled', () => {
     expect(
       persistentNodeStates(cibWith([member], { 'maintenance-mode': 'false' }, { resources: [database({})] })),
     ).toEqual([]);

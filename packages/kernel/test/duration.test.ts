@@ -18,7 +18,7 @@ describe('the duration parser', () => {
     ['PT1M30S', 90_000],
     ['P30S', 30_000],
     ['P1W1D', 8 * 86_400_000],
-  ])('reads %s exactly', (text, ms) => {
+  ])('parses %s exactly', (text, ms) => {
     expect(readDuration(text)).toEqual({ ms });
     expect(parseDuration(text)).toEqual({ ok: true, value: ms });
   });
@@ -30,7 +30,7 @@ describe('the duration parser', () => {
     ['10s foo', 10_000, 'use one number and one unit'],
     ['10millis', 600_000, '"millis" is not a unit'],
     ['P5M', 150 * 86_400_000, 'write PT5M for minutes'],
-  ])('reads %s as Pacemaker does, and rejects it where nothing must be compatible', (text, ms, advice) => {
+  ])('parses %s as Pacemaker does, and rejects it where compatibility is not required', (text, ms, advice) => {
     expect(readDuration(text)).toMatchObject({ ms, caveat: {} });
     expect(parseDuration(text)).toEqual({ ok: false, error: expect.stringContaining(advice) as string });
   });

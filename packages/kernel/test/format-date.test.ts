@@ -12,7 +12,7 @@ const formats = [
   '%Q',
 ];
 
-/** Sunday in week 52, a leap day, New Year's Day, one in summer, one in the last century. */
+/** A Sunday in week 52, a leap day, New Year's Day, a summer day, and a day in the last century. */
 const instants = [
   '2023-01-01T00:30:05Z',
   '2024-02-29T13:07:09Z',
@@ -22,7 +22,7 @@ const instants = [
 ];
 
 describe('a timestamp', () => {
-  test.for(['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata'])('is that of date(1) in %s', (timeZone) => {
+  test.for(['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata'])('matches date(1) in %s', (timeZone) => {
     for (const text of instants) {
       const at = Date.parse(text);
       const separator = '\u0001';
@@ -35,7 +35,7 @@ describe('a timestamp', () => {
     }
   });
 
-  test('has as many digits of the fraction as it is asked for', () => {
+  test('has the requested number of fractional digits', () => {
     const at = epoch(Date.parse('2026-07-04T05:06:07.089Z'));
     expect(formatDate('%H:%M:%S.%6N', at, 'UTC')).toBe('05:06:07.089000');
     expect(formatDate('%S.%06N %S.%01N %S.%3N %N', at, 'UTC')).toBe('07.089000 07.0 07.089 089000');

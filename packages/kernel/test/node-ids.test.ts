@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { nodeIdOf, NodeIds } from '../src/node-ids.ts';
 
-describe('numbers of nodes', () => {
-  test('depend on the name alone', () => {
+describe('node ids', () => {
+  test('depend only on the name', () => {
     expect(nodeIdOf('n1')).toBe(nodeIdOf('n1'));
     const [few, many] = [NodeIds.of(['n1', 'n2']), NodeIds.of(['a', 'n2', 'n1', 'z'])];
     expect(few.ok && many.ok && few.value.id('n2') === many.value.id('n2')).toBe(true);
   });
 
-  test('are from 1 to 65535', () => {
+  test('range from 1 to 65535', () => {
     for (let index = 0; index < 5000; index++) {
       const id = nodeIdOf(`node-${index}`);
       expect(id >= 1 && id <= 65_535).toBe(true);
     }
   });
 
-  test('that two names share are refused, with both names', () => {
+  test('are rejected on a collision, with both names in the error', () => {
     const seen = new Map<number, string>();
     let pair: readonly string[] = [];
     for (let index = 0; pair.length === 0; index++) {
@@ -30,7 +30,7 @@ describe('numbers of nodes', () => {
     );
   });
 
-  test('cannot tell two nodes of one name apart, and say so', () => {
+  test('are rejected for duplicate names', () => {
     const ids = NodeIds.of(['n1', 'n2', 'n1']);
     expect(ids.ok ? '' : ids.error).toMatch(/two nodes have the name n1/);
   });

@@ -36,7 +36,7 @@ describe('a POSIX extended regular expression', () => {
     expect(match('^([a-z]+-?)+-ip$', 'a'.repeat(5000))).toBeUndefined();
   });
 
-  it('reads \\d as a digit where that is asked for', () => {
+  it('reads \\d as a digit if that option is set', () => {
     const regex = compilePosixRegex('^n\\d[\\d]$', { hasDigitEscapes: true });
     expect(regex.ok && regex.value.match('n12')).toEqual(['n12']);
   });
@@ -51,7 +51,7 @@ describe('a POSIX extended regular expression', () => {
     ['[z-a]', 'invalid character class range'],
     ['[[:digits:]]', 'invalid character class range'],
     ['(a{1000}){1000}', 'invalid repeat count'],
-  ])('%s is refused: %s', (pattern, reason) => {
+  ])('%s is rejected: %s', (pattern, reason) => {
     expect(compilePosixRegex(pattern)).toEqual({ ok: false, error: expect.stringContaining(reason) });
   });
 });

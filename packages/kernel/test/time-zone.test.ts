@@ -7,7 +7,7 @@ const noLink = (): never => {
   throw new Error('ENOENT');
 };
 
-/** What `work` answers where the environment says `zone`. */
+/** Runs `work` with the time zone environment variable set to `zone`. */
 function withZone<T>(zone: string, work: () => T): T {
   const before = process.env['TZ'];
   process.env['TZ'] = zone;
@@ -29,17 +29,17 @@ const zones = [
   'GMT',
 ];
 
-test.for(zones)('%s has the name that the runtime has for it', (zone) => {
+test.for(zones)('%s has the same name as in the runtime', (zone) => {
   const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: zone }).resolvedOptions();
   expect(withZone(zone, () => localTimeZone(noLink, zone))).toBe(timeZone);
   expect(withZone(zone, () => localTimeZone(linked(zone), undefined))).toBe(timeZone);
 });
 
-test('what is set goes before the link of the machine', () => {
+test("the environment takes precedence over the system's symlink", () => {
   expect(localTimeZone(linked('Europe/Berlin'), 'America/New_York')).toBe('America/New_York');
 });
 
-test('a zone that is named by a file is that of the link', () => {
+test('a zone given as a file is resolved through the symlink', () => {
   const file = ':/etc/localtime';
   expect(withZone(file, () => localTimeZone(linked('Europe/Berlin'), file))).toBe('Europe/Berlin');
   expect(withZone(file, () => localTimeZone(noLink, file))).toBe('UTC');

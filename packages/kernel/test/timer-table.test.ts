@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { TimerTable } from '../src/timer-table.ts';
 
 describe('timers', () => {
-  test('come due in order of time, then of setting', () => {
+  test('expire in deadline order, then in start order', () => {
     const timers = new TimerTable<string>();
     timers.start('late', instant(30), 'late');
     timers.start('b', instant(20), 'b');
@@ -16,7 +16,7 @@ describe('timers', () => {
     ]);
   });
 
-  test('set again take the place of the old; stopped ones never come', () => {
+  test('are replaced when restarted, and never expire once stopped', () => {
     const timers = new TimerTable<string>();
     timers.start('a', instant(10), 'a');
     timers.start('a', instant(40), 'a');

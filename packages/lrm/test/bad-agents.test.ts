@@ -1,4 +1,4 @@
-/** Agents that do what none should, as real processes: each gets its verdict, and nothing of it is left behind unseen. */
+/** Misbehaving agents, run as real processes. Each must get a result, and none may leave processes behind unnoticed. */
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,15 +6,15 @@ import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { Executor, ownPlaces } from '../../../test/support/executor.ts';
 import type { LrmEffect, OperationEnded } from '../src/index.ts';
 
-/** For an agent that comes to its end by itself: a busy machine may need long for megabytes. */
+/** The timeout for agents that exit by themselves. Writing megabytes can be slow on a busy machine. */
 const ampleMs = 100_000;
 vi.setConfig({ testTimeout: ampleMs + 20_000 });
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-bad-agents-'));
-const agents = join(folder, 'resource.d', 'bad');
+const directory = mkdtempSync(join(tmpdir(), 'systole-bad-agents-'));
+const agents = join(directory, 'resource.d', 'bad');
 mkdirSync(agents, { recursive: true });
 afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 const describesItself =
@@ -32,7 +32,7 @@ const isAlive = (pid: number): boolean =>
 
 let count = 0;
 
-/** An operation of an agent with this script; the script may write into `$work`. */
+/** Runs one operation of an agent with this script. The script may write to `$work`. */
 async function ask(
   script: string,
   { timeoutMs = ampleMs, metadata = describesItself, operation = 'start', meta = {} } = {},
@@ -42,11 +42,11 @@ async function ask(
   readonly effects: readonly LrmEffect[];
 }> {
   const type = `agent${(count += 1)}`;
-  const work = join(folder, type);
+  const work = join(directory, type);
   mkdirSync(work);
   writeFileSync(join(agents, type), `#!/bin/sh\nwork=${work}\n${metadata}${script}\n`);
   chmodSync(join(agents, type), 0o755);
-  const executor = new Executor({ ...ownPlaces(), ocf: [join(folder, 'resource.d')] });
+  const executor = new Executor({ ...ownPlaces(), ocf: [join(directory, 'resource.d')] });
   open.push(executor);
   const effects: LrmEffect[] = [];
   const record = await new Promise<OperationEnded['record']>((resolve) => {
@@ -80,13 +80,13 @@ const pidIn = (work: string, name = 'pid'): number => {
 const timedOut = { exitCode: 1, status: 2 };
 
 describe('an agent that', () => {
-  test('hangs is ended at its timeout, with its children', async () => {
+  test('hangs is killed at its timeout, with its children', async () => {
     const { record, work } = await ask('sleep 60 & echo $! >$work/pid; wait', { timeoutMs: 500 });
     expect(record).toMatchObject(timedOut);
     await vi.waitFor(() => expect(isAlive(pidIn(work))).toBe(false));
   });
 
-  test('hangs is ended alone with on-fail=block: what it began is left for the person who has to look', async () => {
+  test('hangs with on-fail=block is killed without its children, so that an operator can inspect them', async () => {
     const options = { timeoutMs: 500, meta: { 'on-fail': 'block' } };
     const { record, work } = await ask('echo $$ >$work/agent; sleep 60 & echo $! >$work/pid; wait', options);
     expect(record).toMatchObject(timedOut);
@@ -94,7 +94,7 @@ describe('an agent that', () => {
     expect(isAlive(pidIn(work))).toBe(true);
   });
 
-  test('ignores TERM is killed a second later, and its children that ignore it too', async () => {
+  test('ignores SIGTERM is killed a second later, with any children that also ignore it', async () => {
     const script =
       'trap "" TERM; (trap "" TERM; while :; do sleep 1; done) & echo $! >$work/pid; while :; do sleep 1; done';
     const { record, work } = await ask(script, { timeoutMs: 500 });
@@ -103,25 +103,25 @@ describe('an agent that', () => {
     await vi.waitFor(() => expect(isAlive(pidIn(work))).toBe(false));
   });
 
-  test('forks away is done when it exits; what it left, its pipes in hand, is its service and lives on', async () => {
+  test('daemonises is finished when it exits, and its service keeps running even though it holds the pipes', async () => {
     const service = 'while :; do echo noise; echo line >>$0/written; sleep 0.1; done';
     const { record, work } = await ask(`setsid sh -c '${service}' $work & echo $! >$work/pid`);
     expect(record).toMatchObject({ exitCode: 0, status: 0 });
     expect(record.execMs).toBeLessThan(3000);
-    // It goes on after a line that it has written when its agent was gone.
+    // The service survives writing a line after its agent has exited.
     const lines = (): number => readFileSync(join(work, 'written'), 'utf8').split('\n').length;
     const before = existsSync(join(work, 'written')) ? lines() : 0;
     await vi.waitFor(() => expect(lines()).toBeGreaterThan(before + 2), { timeout: 20_000 });
     expect(isAlive(pidIn(work))).toBe(true);
   });
 
-  test('escapes into a session of its own at its timeout leaves no verdict waiting', async () => {
+  test('escapes into a new session still gets a result at its timeout', async () => {
     const { record } = await ask('setsid sleep 20 & echo $! >$work/pid; sleep 60', { timeoutMs: 500 });
     expect(record).toMatchObject(timedOut);
-    pidIn(join(folder, `agent${count}`));
+    pidIn(join(directory, `agent${count}`));
   });
 
-  test('fills its pipes is read to the end, of which a bounded part is kept', async () => {
+  test('floods its pipes is read to the end, and only a bounded part is kept', async () => {
     const { record, effects } = await ask('yes 01234 | head -c 30000000; yes error | head -c 30000000 >&2; exit 0');
     expect(record).toMatchObject({ exitCode: 0, status: 0 });
     expect(JSON.stringify(effects).length).toBeLessThan(128 * 1024);
@@ -132,23 +132,23 @@ describe('an agent that', () => {
     [200, 1],
     [255, 1],
     [10, 1],
-  ] as const)('exits with the foreign code %i has failed with %i', async ([code, reported]) => {
+  ] as const)('exits with the non-OCF code %i fails with %i', async ([code, reported]) => {
     expect((await ask(`exit ${code}`)).record).toMatchObject({ exitCode: reported, status: 0 });
   });
 
-  test('is killed by a signal has failed, and the signal is named', async () => {
+  test('is killed by a signal fails, and the result names the signal', async () => {
     const { record } = await ask('kill -SEGV $$; sleep 5');
     expect(record).toMatchObject({ exitCode: 1, status: 4 });
     expect(record.exitReason).toContain('SIGSEGV');
   });
 
   test.for([
-    ['says nothing', 'if [ "$1" = meta-data ]; then exit 0; fi\n'],
+    ['prints nothing', 'if [ "$1" = meta-data ]; then exit 0; fi\n'],
     ['fails', 'if [ "$1" = meta-data ]; then exit 3; fi\n'],
     ['prints broken XML', 'if [ "$1" = meta-data ]; then echo "<resource-agent name=x><parameters>"; exit 0; fi\n'],
     ['prints megabytes', 'if [ "$1" = meta-data ]; then yes "<x>" | head -c 20000000; exit 0; fi\n'],
     ['dies', 'if [ "$1" = meta-data ]; then kill -9 $$; fi\n'],
-  ] as const)('%s when asked to describe itself runs all the same, and that is told', async ([, metadata]) => {
+  ] as const)('%s when asked for its metadata still runs, and the problem is reported', async ([, metadata]) => {
     const { record, effects } = await ask('exit 0', { metadata });
     expect(record).toMatchObject({ exitCode: 0, status: 0 });
     await vi.waitFor(() =>
@@ -158,7 +158,7 @@ describe('an agent that', () => {
     );
   });
 
-  test('prints what is no text is kept as far as it is', async () => {
+  test('prints binary data has the valid text kept', async () => {
     const { record } = await ask(
       String.raw`printf 'a\377\000b\n' >&2; echo "ocf-exit-reason:it $(printf '\377') broke" >&2; exit 1`,
     );

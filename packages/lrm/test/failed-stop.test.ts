@@ -80,7 +80,7 @@ describe('the record of a failed stop', () => {
     return last(host)?.record.other?.[failureContextName];
   };
 
-  test('says whether the definition changed since the start', () => {
+  test('states whether the definition changed since the start', () => {
     expect(contextOf(started())).toBe('unchanged');
     expect(contextOf(started({ stopTimeoutMs: 5000 }), { timeoutMs: 5000 })).toBe('unchanged');
     expect(contextOf(started(), { parameters: { ip: 'other' } })).toBe('changed');
@@ -91,7 +91,7 @@ describe('the record of a failed stop', () => {
   test.each([
     ['monitor', 'not-started'],
     ['start', 'start-failed'],
-  ])('says that only a failed %s came before', (operation, context) => {
+  ])('states that it was preceded only by a failed %s', (operation, context) => {
     const host = new VirtualHost();
     host.give(execute(operation));
     host.finish('web', 1);
@@ -103,7 +103,7 @@ describe('the record of a failed stop', () => {
     ['start', 2],
     ['start', 5],
     ['start', 6],
-  ])('says that the agent rejected its configuration in a %s that exited with %i', (operation, code) => {
+  ])('states that the agent rejected its configuration in a %s that exited with %i', (operation, code) => {
     const host = new VirtualHost();
     host.give(execute(operation));
     host.finish('web', code);

@@ -21,8 +21,8 @@ function running(): VirtualHost {
 const watched = (host: VirtualHost): readonly WatchResource[] =>
   host.effects.filter((effect) => effect.type === 'watchResource');
 
-describe('a hint that something of a resource has ended', () => {
-  test('brings the monitor forward, which decides and says what had been noticed', () => {
+describe('a hint that part of a resource has exited', () => {
+  test('triggers an early monitor, whose result includes the hint', () => {
     const host = running();
     host.give(died);
     expect(host.agents).toEqual(['web monitor']);
@@ -32,7 +32,7 @@ describe('a hint that something of a resource has ended', () => {
     expect(failure?.record.exitReason).toBe('process web (7) ended, and this monitor began 0 ms later');
   });
 
-  test('fails nothing where the monitor finds the resource running; what it consists of is looked at again', () => {
+  test('causes no failure if the monitor finds the resource running, and refreshes the watch', () => {
     const host = running();
     const before = watched(host).length;
     host.give(died);
@@ -41,14 +41,14 @@ describe('a hint that something of a resource has ended', () => {
     expect(host.timers.has(intervalTimer)).toBe(true);
   });
 
-  test('stands beside the reason that the agent gives', () => {
+  test("is reported alongside the agent's exit reason", () => {
     const host = running();
     host.give(died);
     const [failure] = endedOf(host.finish('web', 1, { stderr: 'ocf-exit-reason:no answer on port 80' }));
     expect(failure?.record.exitReason).toMatch(/^no answer on port 80; process web \(7\) ended, /);
   });
 
-  test('is followed by another monitor where one is under way, which may have looked too early', () => {
+  test('triggers another monitor if one is already running, because it may have checked too early', () => {
     const host = running();
     host.expire(intervalTimer);
     host.give(died);
@@ -59,7 +59,7 @@ describe('a hint that something of a resource has ended', () => {
     expect(host.agents).toEqual([]);
   });
 
-  test('explains the failure that a monitor under way finds by itself', () => {
+  test('explains a failure that the running monitor finds', () => {
     const host = running();
     host.expire(intervalTimer);
     host.now += 5;
@@ -69,7 +69,7 @@ describe('a hint that something of a resource has ended', () => {
     expect(host.agents).toEqual([]);
   });
 
-  test('waits for an operation that is under way', () => {
+  test('waits for a running operation', () => {
     const host = running();
     host.give(execute('notify'), died);
     expect(host.agents).toEqual(['web notify']);
@@ -83,7 +83,7 @@ describe('a hint that something of a resource has ended', () => {
       'is in maintenance',
       (host: VirtualHost) => host.give({ type: 'cancel', resource: 'web', operation: 'monitor', intervalMs: 10_000 }),
     ],
-  ])('does nothing where the resource %s', (_, before) => {
+  ])('is ignored if the resource %s', (_, before) => {
     const host = running();
     before(host);
     const { agents } = host;
@@ -91,11 +91,11 @@ describe('a hint that something of a resource has ended', () => {
     expect(host.agents).toEqual(agents);
   });
 
-  test('does not outlive a stop', () => {
+  test('is discarded by a stop', () => {
     const host = running();
     host.give(died);
     host.finish('web', 0);
-    host.give(died); // waits now: the one before was false
+    host.give(died); // delayed, because the previous hint was false
     host.give(execute('stop'));
     host.finish('web', 0);
     host.give(execute('start'));
@@ -105,7 +105,7 @@ describe('a hint that something of a resource has ended', () => {
     expect(failure?.record.exitReason).toBeUndefined();
   });
 
-  test('waits after a false one, and goes with the regular monitor if that comes first', () => {
+  test('is delayed after a false hint, and merged with the regular monitor if that comes first', () => {
     const host = running();
     host.give(died);
     host.finish('web', 0);
@@ -119,7 +119,7 @@ describe('a hint that something of a resource has ended', () => {
     expect(failure?.record.exitReason).toBe('process web (7) ended, and this monitor began 10000 ms later');
   });
 
-  test('brings forward the monitor that recurs most often', () => {
+  test('triggers the monitor with the shortest interval', () => {
     const host = running();
     host.give(execute('monitor', { intervalMs: 60_000, parameters: { OCF_CHECK_LEVEL: '20' } }));
     host.finish('web', 0);
@@ -128,10 +128,10 @@ describe('a hint that something of a resource has ended', () => {
   });
 });
 
-describe('how often hints are followed', () => {
+describe('the hint rate limit', () => {
   const at = (seconds: number): Instant => (1_000_000 + 1000 * seconds) as Instant;
 
-  test('ten at once and then one in six seconds, so that what dies again and again is not restarted in a loop', () => {
+  test('allows a burst of ten and then one per six seconds, to prevent a restart loop', () => {
     let history = noHints;
     for (let count = 0; count < 10; count += 1) {
       expect(hintWaitMs(history, at(0))).toBe(0);
@@ -144,7 +144,7 @@ describe('how often hints are followed', () => {
     expect(hintWaitMs(history, at(60))).toBe(0);
   });
 
-  test('ever more seldom while they are false, an hour apart at most, and as before once one was true', () => {
+  test('backs off up to an hour while hints are false, and resets after a true one', () => {
     let history = noHints;
     const waits = [0, 10, 20, 30, 40, 50, 60].map((second) => {
       history = noteFalse(noteFollowed(history, at(second)));
@@ -152,13 +152,13 @@ describe('how often hints are followed', () => {
     });
     expect(waits).toEqual([20, 80, 320, 1280, 3600, 3600, 3600]);
     expect(hintWaitMs(noteTrue(history), at(120))).toBe(0);
-    // A service that a person restarts every few weeks is as new each time.
+    // The backoff expires, so a service that is restarted by hand every few weeks is not penalised.
     expect(hintWaitMs(noteFalse(noteFollowed(history, at(7000))), at(7000))).toBe(20_000);
   });
 });
 
-describe('what belongs to a resource', () => {
-  test('is to be watched once it runs: its processes by their mark, and what its parameters name', () => {
+describe("a resource's components", () => {
+  test('are watched once it runs: processes by their mark, and whatever its parameters name', () => {
     const host = running();
     const { mark } = host.disk.get('web') ?? {};
     expect(mark).toBe(1);
@@ -175,7 +175,7 @@ describe('what belongs to a resource', () => {
     expect(watched(host).at(-1)).toMatchObject({ resource: 'db', mark: 2, unit: 'db.service' });
   });
 
-  test('is found again after a restart of the daemon', () => {
+  test('are found again after a daemon restart', () => {
     const host = running();
     const next = new VirtualHost();
     next.give({ type: 'restore', saved: [...host.disk.values()], survivors: [], hasRebooted: false });
@@ -186,7 +186,7 @@ describe('what belongs to a resource', () => {
     expect(next.agents).toEqual(['web monitor']);
   });
 
-  test('is not looked for where it does not run, or nothing has changed', () => {
+  test('are not searched for if the resource is stopped or unchanged', () => {
     const host = running();
     const before = watched(host).length;
     host.expire(intervalTimer);

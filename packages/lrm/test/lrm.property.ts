@@ -1,4 +1,4 @@
-/** Laws of the local resource manager under any order of requests, results, cancellations and deaths of the daemon. */
+/** Invariants of the LRM under any interleaving of requests, results, cancellations and daemon crashes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { endedOf, execute, VirtualHost } from './virtual-host.ts';
@@ -47,7 +47,7 @@ const anyMove: fc.Arbitrary<Move> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('die' as const) }) },
 );
 
-/** A node whose daemon may die and come back; agents and services outlive it. */
+/** A node whose daemon can crash and restart. Agents and services survive the crash. */
 class Node {
   host = new VirtualHost();
   readonly askedOnce = new Set<string>();
@@ -103,7 +103,7 @@ class Node {
     this.host.give({ type: 'restore', saved: [...before.disk.values()], survivors, hasRebooted: false });
   }
 
-  /** Lets everything that runs end. */
+  /** Finishes all running processes. */
   settle(): void {
     for (let round = 0; round < 1000 && this.host.running.size > 0; round += 1) this.#finish(0, 0);
   }
@@ -111,8 +111,8 @@ class Node {
 
 const runs = { numRuns: 500 };
 
-describe('whatever happens', () => {
-  test('a resource never has two agents at work', () => {
+describe('under any interleaving', () => {
+  test('a resource never has two agents running', () => {
     fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 60 }), (moves) => {
         const node = new Node();
@@ -138,14 +138,14 @@ describe('whatever happens', () => {
         const results = endedOf(node.host.effects)
           .filter(({ isRecurring }) => !isRecurring)
           .map(({ operationId }) => operationId)
-          .filter((id) => !id.startsWith('look/')); // what it has asked itself
+          .filter((id) => !id.startsWith('look/')); // the LRM's own probes
         expect(results.toSorted()).toEqual([...node.askedOnce].toSorted());
       }),
       runs,
     );
   });
 
-  test('after a stop nothing recurs until it is asked for again', () => {
+  test('no recurring operation runs after a stop until it is requested again', () => {
     fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 40 }), (moves) => {
         const node = new Node();
@@ -159,7 +159,7 @@ describe('whatever happens', () => {
     );
   });
 
-  test('nothing is pending once everything has ended, and records of one id are one', () => {
+  test('nothing is pending once all processes have finished, and record ids are unique', () => {
     fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 60 }), (moves) => {
         const node = new Node();
@@ -175,7 +175,7 @@ describe('whatever happens', () => {
     );
   });
 
-  test('a restored daemon says it is ready once, after the agents of its previous run are gone and all probes are done', () => {
+  test('a restarted daemon reports ready exactly once, after its old agents have exited and all probes are done', () => {
     fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 40 }), (moves) => {
         const node = new Node();

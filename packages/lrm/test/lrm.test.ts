@@ -16,7 +16,7 @@ function withRunningService(): VirtualHost {
 }
 
 describe('probes', () => {
-  test('take turns where a node is asked about many resources at once, and hold nothing else up', () => {
+  test('are limited in concurrency, and do not delay other operations', () => {
     const host = new VirtualHost(undefined, 2);
     for (const resource of ['a', 'b', 'c', 'd']) host.give(execute('monitor', { resource, expectedExitCode: 7 }));
     expect(host.agents).toEqual(['a monitor', 'b monitor']);
@@ -32,7 +32,7 @@ describe('probes', () => {
     expect(host.lrm.isIdle()).toBe(true);
   });
 
-  test('that are taken back give their turn to others', () => {
+  test('free their slot when cancelled', () => {
     const host = new VirtualHost(undefined, 1);
     for (const resource of ['a', 'b', 'c']) host.give(execute('monitor', { resource, expectedExitCode: 7 }));
     host.give({ type: 'cancel', resource: 'b', operation: 'monitor', intervalMs: 0 });
@@ -42,7 +42,7 @@ describe('probes', () => {
 });
 
 describe('an operation', () => {
-  test('is announced as pending, run, and reported with both its results', () => {
+  test('is reported as pending, executed, and reported with both its results', () => {
     const host = new VirtualHost();
     const asked = host.give(execute('start', { operationId: 'op_x', parameters: { ip: '10.0.0.1' } }));
 
@@ -76,7 +76,7 @@ describe('an operation', () => {
     expect(host.lrm.isIdle()).toBe(true);
   });
 
-  test('that fails leaves a record of the failure beside the latest one, with the agent’s reason', () => {
+  test("that fails leaves a failure record next to the latest record, with the agent's exit reason", () => {
     const host = new VirtualHost();
     host.give(execute('start'));
     const [ended] = endedOf(host.finish('web', 5, { stderr: 'ocf-exit-reason:no such thing\n' }));
@@ -88,21 +88,21 @@ describe('an operation', () => {
     });
   });
 
-  test('that outlasts its timeout is a generic error of the attempt', () => {
+  test('that times out has a generic error', () => {
     const host = new VirtualHost();
     host.give(execute('start', { timeoutMs: 1500 }));
     const [ended] = endedOf(host.finish('web', { type: 'timedOut' }));
     expect(ended?.record).toMatchObject({ status: 2, exitCode: 1, transitionMagic: '2:1;1:2:0:te' });
   });
 
-  test('of an agent that is not there ends at once as not installed, and runs nothing', () => {
+  test('of a missing agent fails immediately as not installed, without running a process', () => {
     const host = new VirtualHost(() => false);
     const [ended] = endedOf(host.give(execute('monitor', { expectedExitCode: 7 })));
     expect(ended?.record).toMatchObject({ status: 7, exitCode: 5 });
     expect(host.running.size).toBe(0);
   });
 
-  test('that stops what no agent can have started has succeeded', () => {
+  test('that stops a resource that no agent can have started succeeds', () => {
     const host = new VirtualHost(() => false);
     const [start] = endedOf(host.give(execute('start')));
     expect(start?.record).toMatchObject({ status: 7, exitCode: 5 });
@@ -110,7 +110,7 @@ describe('an operation', () => {
     expect(stop?.record).toMatchObject({ status: 0, exitCode: 0 });
   });
 
-  test('whose script has no interpreter line is run by the shell', () => {
+  test('whose script has no shebang line is run by the shell', () => {
     const host = new VirtualHost();
     host.give(execute('start'));
     host.finish('web', { type: 'notStarted', code: 'ENOEXEC', message: 'spawn ENOEXEC' });
@@ -118,7 +118,7 @@ describe('an operation', () => {
     expect(endedOf(host.finish('web', 0))[0]?.record.exitCode).toBe(0);
   });
 
-  test('asked for twice under one id runs once', () => {
+  test('requested twice with the same id runs once', () => {
     const host = new VirtualHost();
     host.give(execute('start', { operationId: 'same' }));
     const again = host.give(execute('start', { operationId: 'same' }));
@@ -126,7 +126,7 @@ describe('an operation', () => {
     expect(host.agents).toEqual(['web start']);
   });
 
-  test('that notifies always counts as done and stays out of the history', () => {
+  test('of type notify always succeeds and is not recorded in the history', () => {
     const host = new VirtualHost();
     host.give(execute('notify', { meta: { notify_type: 'pre', notify_operation: 'start' } }));
     const [ended] = endedOf(host.finish('web', 3));
@@ -134,7 +134,7 @@ describe('an operation', () => {
     expect(host.lrm.history()).toEqual([]);
   });
 
-  test('beyond a hundred waiting for one resource is refused', () => {
+  test('is rejected if a hundred are already queued for the resource', () => {
     const host = new VirtualHost();
     for (let count = 0; count <= 100; count += 1) host.give(execute('start'));
     const [refused] = endedOf(host.give(execute('start')));
@@ -143,7 +143,7 @@ describe('an operation', () => {
 });
 
 describe('the order of operations', () => {
-  test('one resource runs one at a time, in the order of asking', () => {
+  test('operations of one resource run one at a time, in request order', () => {
     const host = new VirtualHost();
     host.give(execute('start'), execute('monitor'), execute('promote'));
     expect(host.agents).toEqual(['web start']);
@@ -159,7 +159,7 @@ describe('the order of operations', () => {
     expect(host.agents).toEqual(['web start', 'db start']);
   });
 
-  test('a start delay holds back what comes after it', () => {
+  test('a start delay also delays later operations', () => {
     const host = new VirtualHost();
     host.give(execute('start', { startDelayMs: 3000 }), execute('monitor'));
     expect(host.agents).toEqual([]);
@@ -178,7 +178,7 @@ describe('the order of operations', () => {
     expect(host.lrm.history()).toEqual([]);
   });
 
-  test('a start that had to wait does not begin if it may not any more', () => {
+  test('a queued start is refused if it is no longer permitted', () => {
     const host = new VirtualHost();
     host.give(execute('monitor', { resource: 'web' }), execute('start', { resource: 'web' }));
     host.refusal = 'quorum is lost here';
@@ -189,7 +189,7 @@ describe('the order of operations', () => {
     expect(host.lrm.history()[0]?.operations.some(({ operation }) => operation === 'start')).toBe(false);
   });
 
-  test('a one-time operation that has begun cannot be cancelled', () => {
+  test('a one-time operation cannot be cancelled once it has started', () => {
     const host = new VirtualHost();
     host.give(execute('start'));
     const effects = host.give({ type: 'cancel', resource: 'web', operation: 'start', intervalMs: 0 });
@@ -199,7 +199,7 @@ describe('the order of operations', () => {
 });
 
 describe('a recurring operation', () => {
-  test('runs again when its interval has passed since its last run ended', () => {
+  test('runs again one interval after its last run finished', () => {
     const host = withRunningService();
     expect(host.timers.get('lrm/interval/web/monitor_10000')).toBe(10_000);
     host.expire('lrm/interval/web/monitor_10000');
@@ -225,7 +225,7 @@ describe('a recurring operation', () => {
     expect(endedOf(host.finish('web', 7))).toHaveLength(0);
   });
 
-  test('that fails leaves the record of its success, so that it still counts as set up', () => {
+  test('that fails keeps its success record, so that it still counts as scheduled', () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     host.finish('web', 7);
@@ -233,7 +233,7 @@ describe('a recurring operation', () => {
     expect(ids).toEqual(['web_last_0 0', 'web_monitor_10000 0', 'web_last_failure_0 7']);
   });
 
-  test('asked for anew that succeeds takes its old failure away, which has not been recovered from', () => {
+  test('that is requested again and succeeds clears an old failure that was never recovered', () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     host.finish('web', 7);
@@ -245,7 +245,7 @@ describe('a recurring operation', () => {
     expect(host.lrm.history()[0]?.operations.map(({ id }) => id)).toEqual(['web_last_0', 'web_monitor_10000']);
   });
 
-  test('asked for anew after a recovery leaves the failure to be seen', () => {
+  test('that is requested again after a recovery keeps the failure visible', () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     host.finish('web', 7);
@@ -258,7 +258,7 @@ describe('a recurring operation', () => {
     expect(host.lrm.history()[0]?.operations.map(({ id }) => id)).toContain('web_last_failure_0');
   });
 
-  test('asked for again stays one, runs at once and reports again', () => {
+  test('that is requested again is not duplicated, runs immediately and reports again', () => {
     const host = withRunningService();
     host.give(execute('monitor', { intervalMs: 10_000, operationId: 'second' }));
     expect(host.agents).toEqual(['web monitor']);
@@ -268,7 +268,7 @@ describe('a recurring operation', () => {
     expect(host.timers.size).toBe(0);
   });
 
-  test('asked for again while it runs is not killed for it, unless its parameters changed', () => {
+  test('that is requested again while running is killed only if its parameters changed', () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     host.give(execute('monitor', { intervalMs: 10_000 }));
@@ -279,7 +279,7 @@ describe('a recurring operation', () => {
     expect(host.processOf('web').environment).toMatchObject({ OCF_RESKEY_depth: '1' });
   });
 
-  test('that waits is cancelled without a trace', () => {
+  test('that is idle is cancelled without leaving a record', () => {
     const host = withRunningService();
     const effects = host.give({ type: 'cancel', resource: 'web', operation: 'monitor', intervalMs: 10_000 });
     expect(effects.find((effect) => effect.type === 'operationCancelled')).toMatchObject({
@@ -289,7 +289,7 @@ describe('a recurring operation', () => {
     expect(host.timers.size).toBe(0);
   });
 
-  test('in flight is killed by a stop, which waits only for the process to be gone', () => {
+  test('that is running is killed by a stop, which waits only for the process to exit', () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     const monitor = host.processOf('web').id;
@@ -318,7 +318,7 @@ describe('a recurring operation', () => {
     expect(host.timers.size).toBe(1);
   });
 
-  test('counts its timeout in its digest', () => {
+  test('includes its timeout in its digest', () => {
     const host = withRunningService();
     const record = host.lrm.history()[0]?.operations.find(({ id }) => id === 'web_monitor_10000');
     expect(record?.digest).toBe(operationDigest({}, { timeoutMs: 20_000 }));
@@ -326,7 +326,7 @@ describe('a recurring operation', () => {
 });
 
 describe('digests', () => {
-  test('tell apart what a reload can change, and leave secrets out', () => {
+  test('separate reloadable parameters and exclude secrets', () => {
     const host = new VirtualHost();
     host.give(execute('start', { parameters: { slow: '1', fast: '2', pin: '3' } }));
     const record = endedOf(host.finish('web', 0))[0]?.record;
@@ -339,7 +339,7 @@ describe('digests', () => {
     });
   });
 
-  test('an agent of OCF 1.0 is told to reload by the word that it has', () => {
+  test('an OCF 1.0 agent is reloaded with the action that it supports', () => {
     const calls = [dummyDescription, dummyDescription.replace('1.1', '1.0').replace('reload-agent', 'reload')].map(
       (description) => {
         const host = new VirtualHost();
@@ -353,7 +353,7 @@ describe('digests', () => {
     expect(calls).toEqual(['reload-agent', 'reload']);
   });
 
-  test('wait for the agent’s description where a start was quicker', () => {
+  test("wait for the agent's metadata if the start finishes first", () => {
     const host = new VirtualHost();
     host.describes = false;
     host.give(execute('start', { parameters: { slow: '1' } }));
@@ -365,7 +365,7 @@ describe('digests', () => {
 });
 
 describe('secrets', () => {
-  test('are read just before the start, and kept for what follows it', () => {
+  test('are read just before the start, and reused for later operations', () => {
     const host = new VirtualHost();
     const asked = host.give(execute('start', { parameters: { password: 'lrm://', port: '80' } }));
     const secrets = asked.find((effect) => effect.type === 'readSecrets');
@@ -380,7 +380,7 @@ describe('secrets', () => {
     expect(JSON.stringify([...host.disk])).not.toContain('x1!');
   });
 
-  test('that cannot be read fail a start, and the stop that follows has nothing to do', () => {
+  test('that cannot be read fail the start, and the following stop has nothing to do', () => {
     const host = new VirtualHost();
     const fails = (operation: string): void => {
       const asked = host.give(execute(operation, { parameters: { password: 'lrm://' } }));
@@ -392,7 +392,7 @@ describe('secrets', () => {
     fails('stop');
     expect(host.agents).toEqual([]);
     expect(endedOf(host.effects)[1]?.hasSucceeded).toBe(true);
-    // Without that knowledge a stop is tried: it may succeed without them.
+    // Without that record, the stop is attempted: it may succeed without the secrets.
     fails('stop');
     expect(host.agents).toEqual(['web stop']);
   });
@@ -401,7 +401,7 @@ describe('secrets', () => {
 describe('a resource that is marked as failed', () => {
   const markFailed = { type: 'markFailed', resource: 'web' } as const;
 
-  test('has a failure that is newer than its last monitor, and no agent is run', () => {
+  test('gets a failure newer than its last monitor, without running an agent', () => {
     const host = withRunningService();
     const before = host.agents;
     expect(endedOf(host.give(markFailed))).toMatchObject([
@@ -411,7 +411,7 @@ describe('a resource that is marked as failed', () => {
     expect(host.lrm.history()[0]?.operations.map(({ id }) => id)).toContain('web_last_failure_0');
   });
 
-  test('waits for what is under way, and is forgotten if that has stopped it', () => {
+  test('waits for the running operation, and the mark is dropped if that stops the resource', () => {
     const host = withRunningService();
     host.give(execute('promote'));
     expect(endedOf(host.give(markFailed))).toEqual([]);
@@ -423,8 +423,8 @@ describe('a resource that is marked as failed', () => {
   });
 });
 
-describe('forgetting a resource', () => {
-  test('waits for the operation in flight, and leaves no more than that it may run until it is probed', () => {
+describe("clearing a resource's history", () => {
+  test('waits for the running operation, and remembers only that the resource may be running until it is probed', () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     const asked = host.give({ type: 'forget', operationId: 'f', resource: 'web', looksAfterwards: true });
@@ -435,7 +435,7 @@ describe('forgetting a resource', () => {
     expect(host.lrm.hasUnseen).toBe(true);
     expect(host.disk.get('web')).toMatchObject({ records: [], startedWith: { request: { operation: 'start' } } });
 
-    expect(host.agents).toEqual(['web monitor']); // it looks for itself; who asks meanwhile is answered, too
+    expect(host.agents).toEqual(['web monitor']); // the LRM's own probe, which also answers requests made in the meantime
     host.give(execute('monitor', { operationId: 'asked' }));
     expect(endedOf(host.finish('web', 7))).toMatchObject([{ operationId: 'asked', record: { exitCode: 7 } }]);
     expect(host.agents).toEqual([]);
@@ -444,14 +444,14 @@ describe('forgetting a resource', () => {
     expect(host.disk.size).toBe(0);
   });
 
-  test('leaves alone and does not look for what another manager has from now on', () => {
+  test('neither stops nor probes a resource that is handed over to another cluster manager', () => {
     const host = withRunningService();
     host.give({ type: 'forget', resource: 'web', looksAfterwards: true, isGivenAway: true });
     expect(host.agents).toEqual([]);
     expect([host.lrm.history(), host.lrm.hasUnseen, host.disk.size]).toEqual([[], false, 0]);
   });
 
-  test('can be of one operation’s failure only', () => {
+  test("can be limited to one operation's failure", () => {
     const host = withRunningService();
     host.expire('lrm/interval/web/monitor_10000');
     host.finish('web', 7);
@@ -469,7 +469,7 @@ describe('forgetting a resource', () => {
 describe('a fence device', () => {
   const agent = { class: 'stonith', type: 'fence_x' };
 
-  test('is started by having the fencer try it, stopped without touching it, and probed from memory', () => {
+  test('is started by a check in the fencer, stopped without any I/O, and probed from memory', () => {
     const host = new VirtualHost();
     const device = { agent, resource: 'power' };
     expect(endedOf(host.give(execute('monitor', { ...device, expectedExitCode: 7 })))[0]?.record.exitCode).toBe(7);
@@ -482,7 +482,7 @@ describe('a fence device', () => {
     expect(host.running.size).toBe(0);
   });
 
-  test('that does not answer has not started', () => {
+  test('fails to start if it does not respond', () => {
     const host = new VirtualHost();
     const [ask] = host.give(execute('start', { agent, resource: 'power' })).filter(({ type }) => type === 'askDevice');
     const requestId = ask?.type === 'askDevice' ? ask.requestId : '';
@@ -494,9 +494,9 @@ describe('a fence device', () => {
 describe('a connection to a remote node', () => {
   const connection = { agent: { class: 'ocf', provider: 'pacemaker', type: 'remote' }, resource: 'r1' } as const;
 
-  test('that is lost is told as stopped, also when a monitor that was ordered before says that it works', () => {
+  test('is reported as stopped once lost, even if an earlier monitor reports success', () => {
     const host = new VirtualHost();
-    /** What was asked of the connection, which answers that all is well. */
+    /** Answers every connection request with success, and returns the requests. */
     const give = (input: LrmInput): readonly string[] =>
       host.give(input).flatMap((effect) => {
         if (effect.type !== 'askConnection') return [];
@@ -516,8 +516,8 @@ describe('a connection to a remote node', () => {
   });
 });
 
-describe('another agent under the same name', () => {
-  test('is another resource once nothing runs: the history before means nothing', () => {
+describe('a different agent under the same name', () => {
+  test('is a new resource once nothing is running, and the old history is discarded', () => {
     const host = withRunningService();
     host.give(execute('stop'));
     host.finish('web', 0);

@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { endedOf, execute, VirtualHost } from './virtual-host.ts';
 
-/** The disk of a daemon that ran `web` with a monitor and was killed, perhaps with an operation in flight. */
+/**
+ * The saved state of a daemon that was killed while running and monitoring `web`, optionally with an operation in
+ * flight.
+ */
 function previousRun(inFlight?: 'stop' | 'start'): VirtualHost {
   const host = new VirtualHost();
   host.give(execute('start', { parameters: { port: '80' } }));
@@ -21,8 +24,8 @@ function restarted(before: VirtualHost, survivors: readonly string[] = [], hasRe
 
 const ready = (host: VirtualHost): boolean => host.effects.some(({ type }) => type === 'ready');
 
-describe('a daemon that comes back', () => {
-  test('looks at what may run, with the parameters it ran with, before it does anything', () => {
+describe('a restarted daemon', () => {
+  test('first probes what may be running, with the parameters that it was started with', () => {
     const host = restarted(previousRun());
     host.give(execute('start', { resource: 'db' }));
     expect(host.agents).toEqual(['web monitor']);
@@ -36,7 +39,7 @@ describe('a daemon that comes back', () => {
     expect(host.agents).toEqual(['db start']);
   });
 
-  test('keeps the history and the monitors of what still runs, and starts nothing twice', () => {
+  test('keeps the history and monitors of running resources, and starts nothing twice', () => {
     const before = previousRun();
     const host = restarted(before);
     host.finish('web', 0);
@@ -45,7 +48,7 @@ describe('a daemon that comes back', () => {
     expect(host.agents).toEqual([]);
   });
 
-  test('replaces the history of what has gone by what it sees', () => {
+  test('replaces the history of a stopped resource with the probe result', () => {
     const host = restarted(previousRun());
     host.finish('web', 7);
     expect(host.lrm.history()).toMatchObject([
@@ -54,7 +57,7 @@ describe('a daemon that comes back', () => {
     expect(host.timers.size).toBe(0);
   });
 
-  test('kills the agents of its previous run and waits for their end before it looks', () => {
+  test("kills the previous run's agents and waits for them to exit before probing", () => {
     const before = previousRun('stop');
     const process = before.processOf('web').id;
     const host = restarted(before, [process]);
@@ -64,13 +67,13 @@ describe('a daemon that comes back', () => {
     expect(host.agents).toEqual(['web monitor']);
   });
 
-  test('does not wait for a process that only read a description', () => {
+  test('does not wait for a metadata process', () => {
     const host = restarted(previousRun(), ['lrm/describe/ocf:test:Dummy']);
     host.finish('web', 0);
     expect(ready(host)).toBe(true);
   });
 
-  test('does not believe an operation that was in flight, whatever the look says', () => {
+  test('discards an operation that was in flight, whatever the probe finds', () => {
     const host = restarted(previousRun('stop'));
     host.finish('web', 0);
     expect(host.lrm.history()).toMatchObject([
@@ -79,7 +82,7 @@ describe('a daemon that comes back', () => {
     expect(host.lrm.history()[0]?.operations).toHaveLength(1);
   });
 
-  test('runs a monitor that it was asked for while it looked around, even where it found nothing running', () => {
+  test('runs a monitor that was requested during recovery, even if the probe found nothing running', () => {
     const host = restarted(previousRun());
     host.give(execute('monitor', { intervalMs: 5000, operationId: 'new' }));
     host.finish('web', 7);
@@ -88,7 +91,7 @@ describe('a daemon that comes back', () => {
     expect([...host.timers.keys()]).toEqual(['lrm/interval/web/monitor_5000']);
   });
 
-  test('after a boot of the node forgets everything, for nothing can be running', () => {
+  test('discards everything after a reboot, because nothing can be running', () => {
     const host = restarted(previousRun(), [], true);
     expect(ready(host)).toBe(true);
     expect(host.lrm.history()).toEqual([]);
@@ -96,7 +99,7 @@ describe('a daemon that comes back', () => {
     expect(host.agents).toEqual([]);
   });
 
-  test('gives results call ids above those of its previous run', () => {
+  test('assigns call ids above those of the previous run', () => {
     const host = restarted(previousRun());
     host.finish('web', 0);
     host.give(execute('stop'));
@@ -104,7 +107,7 @@ describe('a daemon that comes back', () => {
     expect(host.lrm.history()[0]?.operations[0]?.callId).toBeGreaterThan(2);
   });
 
-  test('with nothing saved is ready at once', () => {
+  test('is ready immediately if nothing was saved', () => {
     const host = new VirtualHost();
     host.give({ type: 'restore', saved: [], survivors: [], hasRebooted: false });
     expect(ready(host)).toBe(true);

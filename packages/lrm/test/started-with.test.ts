@@ -15,7 +15,7 @@ const parametersOf = ({ environment }: StartProcess): Readonly<Record<string, st
       .map(([name, value]) => [name.replace('OCF_RESKEY_', ''), value]),
   );
 
-/** What the agent of `web` is given now. */
+/** The parameters of the running agent of `web`. */
 const given = (host: VirtualHost): ReturnType<typeof parametersOf> => parametersOf(host.processOf('web'));
 
 function run(host: VirtualHost, operation: string, fields: Partial<Execute> = {}, exitCode = 0): typeof given {
@@ -37,7 +37,7 @@ function restarted(saved: readonly SavedResource[]): VirtualHost {
   return host;
 }
 
-describe('what another node migrates here', () => {
+describe('an incoming migration', () => {
   const expecting = (): VirtualHost => {
     const host = new VirtualHost();
     const request = execute('migrate_to', { operationId: 'there', parameters: old, timeoutMs: 20_000 });
@@ -45,7 +45,7 @@ describe('what another node migrates here', () => {
     return host;
   };
 
-  test('is taken over with what it ran with there, whatever is configured now, and told so', () => {
+  test("uses and reports the source's parameters, regardless of the current configuration", () => {
     const host = expecting();
     expect(run(host, 'migrate_from', { parameters: changed })(host)).toEqual(old);
     const record = host.lrm.history()[0]?.operations[0];
@@ -54,7 +54,7 @@ describe('what another node migrates here', () => {
     expect(run(host, 'monitor', { parameters: changed })(host)).toEqual(changed);
   });
 
-  test('is probed and stopped with that as long as it may arrive, also after a look that found nothing', () => {
+  test('is probed and stopped with those parameters while it may arrive, even after a negative probe', () => {
     const host = expecting();
     expect(run(host, 'monitor', { parameters: changed }, 7)(host)).toEqual(old);
     expect(run(host, 'stop', { parameters: changed })(host)).toEqual(old);
@@ -63,7 +63,7 @@ describe('what another node migrates here', () => {
     expect(run(host, 'monitor', { parameters: changed }, 7)(host)).toEqual(changed);
   });
 
-  test('is still expected by a daemon that was started anew, until its time is over', () => {
+  test('is still expected after a daemon restart, until it times out', () => {
     const saved = [...expecting().disk.values()];
     const host = restarted(saved);
     expect(run(host, 'monitor', { parameters: changed })(host)).toEqual(old);
@@ -81,15 +81,15 @@ describe('what another node migrates here', () => {
     expect(run(host, 'monitor', { parameters: changed })(host)).toEqual(old);
   });
 
-  test('leaves a start here alone', () => {
+  test('does not affect a local start', () => {
     const host = expecting();
     expect(run(host, 'start', { parameters: changed })(host)).toEqual(changed);
   });
 });
 
-describe('what runs', () => {
+describe('a running resource', () => {
   test.each(['stop', 'demote', 'promote', 'monitor', 'notify', 'migrate_to'])(
-    'gets the parameters of its start at a %s, whatever is configured now',
+    'gets its start parameters for a %s, regardless of the current configuration',
     (operation) => {
       const host = started();
       host.give(execute(operation, { parameters: changed }));
@@ -97,7 +97,7 @@ describe('what runs', () => {
     },
   );
 
-  test('is stopped with the parameters of its start where the configuration knows it no more', () => {
+  test('is stopped with its start parameters after it was removed from the configuration', () => {
     const host = started();
     host.give(execute('stop'));
     expect(given(host)).toEqual(old);
@@ -112,7 +112,7 @@ describe('what runs', () => {
     expect(host.lrm.history()).toMatchObject([{ agent: other }]);
   });
 
-  test('is monitored with the parameters of its start and the operation’s own', () => {
+  test('is monitored with its start parameters plus those of the operation', () => {
     const host = started();
     const own = { OCF_CHECK_LEVEL: '10' };
     const asked = { intervalMs: 5000, parameters: { ...changed, ...own }, resourceParameters: changed };
@@ -121,7 +121,7 @@ describe('what runs', () => {
     expect(given(host)).toEqual({ ...old, ...own });
   });
 
-  test('has a monitor on record as it was asked for, and a probe as it was carried out', () => {
+  test('records a monitor as requested, and a probe as executed', () => {
     const host = started();
     run(host, 'monitor', { intervalMs: 5000, parameters: changed });
     run(host, 'monitor', { parameters: changed });
@@ -132,7 +132,7 @@ describe('what runs', () => {
     });
   });
 
-  test('has on record how long its stop may take', () => {
+  test('records its stop timeout', () => {
     const host = started({ stopTimeoutMs: 120_000 });
     run(host, 'promote');
     expect(host.lrm.history()[0]?.operations).toMatchObject([
@@ -140,7 +140,7 @@ describe('what runs', () => {
     ]);
   });
 
-  test('has new parameters once a reload has succeeded, and not if it fails', () => {
+  test('adopts new parameters only if the reload succeeds', () => {
     const host = started();
     run(host, 'reload-agent', { parameters: changed }, 1);
     expect(run(host, 'monitor')(host)).toEqual(old);
@@ -148,7 +148,7 @@ describe('what runs', () => {
     expect(run(host, 'monitor')(host)).toEqual(changed);
   });
 
-  test('keeps the number that it had as an instance of a clone', () => {
+  test('keeps its clone instance number', () => {
     const clone = { clone: '4', clone_max: '6', globally_unique: 'true' };
     const host = started({ meta: { ...clone, name: 'start' } });
     host.give(execute('stop', { meta: { clone: '0', clone_max: '3', globally_unique: 'false', name: 'stop' } }));
@@ -160,7 +160,7 @@ describe('what runs', () => {
     });
   });
 
-  test('is stopped with the secret of its start, which is gone since', () => {
+  test('is stopped with the secret that it was started with, even if that was deleted', () => {
     const host = new VirtualHost();
     host.give(execute('start', { parameters: { ip: 'lrm://' } }));
     const [asked] = host.effects.filter((effect) => effect.type === 'readSecrets');
@@ -171,7 +171,7 @@ describe('what runs', () => {
     expect(given(host)).toEqual(old);
   });
 
-  test('is not looked for again and again where a probe could not tell and it was never started', () => {
+  test('is not probed repeatedly if a probe was inconclusive and it was never started', () => {
     const host = new VirtualHost();
     host.give(execute('monitor', { parameters: { ip: 'lrm://' }, expectedExitCode: 7 }));
     const [asked] = host.effects.filter((effect) => effect.type === 'readSecrets');
@@ -181,7 +181,7 @@ describe('what runs', () => {
     expect(effects).toContainEqual({ type: 'historyForgotten', resource: 'web' });
   });
 
-  test('may still run where its agent is gone, and is not said to be stopped', () => {
+  test('is not reported as stopped if its agent has disappeared', () => {
     const installed = new Set(['/usr/lib/ocf/resource.d/test/Dummy']);
     const host = new VirtualHost((path) => installed.has(path));
     run(host, 'start', { parameters: old });
@@ -196,7 +196,7 @@ describe('what runs', () => {
 });
 
 describe('a start', () => {
-  test('that fails half-way is stopped with what it was given', () => {
+  test('that fails partway is stopped with the same parameters', () => {
     const host = started();
     run(host, 'stop', { parameters: changed });
     run(host, 'start', { parameters: changed }, 1);
@@ -210,7 +210,7 @@ describe('a start', () => {
     expect(host.disk.get('web')?.startedWith).toBeUndefined();
   });
 
-  test('beside something else that runs under its name waits for that to be stopped', () => {
+  test('waits for a different definition under the same name to be stopped', () => {
     const host = started();
     host.give(execute('start', { operationId: 'new', parameters: changed }));
     expect(host.agents).toEqual(['web stop']);
@@ -221,7 +221,7 @@ describe('a start', () => {
     expect(endedOf(host.finish('web', 0))).toMatchObject([{ operationId: 'new', hasSucceeded: true }]);
   });
 
-  test('fails where what runs under its name cannot be stopped', () => {
+  test('fails if a different definition under the same name cannot be stopped', () => {
     const host = started();
     host.give(execute('start', { operationId: 'new', parameters: changed }));
     expect(endedOf(host.finish('web', 1, { stderr: 'ocf-exit-reason:busy\n' }))).toMatchObject([
@@ -234,7 +234,7 @@ describe('a start', () => {
     expect(given(host)).toEqual(old);
   });
 
-  test('of what runs already, as it was started, is given to the agent at once', () => {
+  test('of a resource that is running with the same definition goes straight to the agent', () => {
     const host = started();
     host.give(execute('start', { parameters: old }));
     expect(host.agents).toEqual(['web start']);
@@ -242,7 +242,7 @@ describe('a start', () => {
 });
 
 describe('a probe', () => {
-  test('of what was not started here uses what is configured, and what it finds is stopped as it was found', () => {
+  test('of a resource not started here uses the configured parameters, and so does the later stop', () => {
     const host = new VirtualHost();
     expect(run(host, 'monitor', { parameters: old }, 7)(host)).toEqual(old);
     expect(run(host, 'monitor', { parameters: old })(host)).toEqual(old);
@@ -251,7 +251,7 @@ describe('a probe', () => {
     expect(given(host)).toEqual(changed);
   });
 
-  test('of what was found and is monitored since uses what it was found with', () => {
+  test('of a resource that was found running and is monitored uses the parameters that it was found with', () => {
     const host = new VirtualHost();
     run(host, 'monitor', { parameters: old });
     run(host, 'monitor', { parameters: old, intervalMs: 5000 });
@@ -259,8 +259,8 @@ describe('a probe', () => {
   });
 });
 
-describe('a daemon that was restarted', () => {
-  test('stops what runs as its previous run has started it', () => {
+describe('a restarted daemon', () => {
+  test('stops a resource with the parameters that the previous run started it with', () => {
     const host = restarted([...started().disk.values()]);
     expect(given(host)).toEqual(old);
     host.finish('web', 0);
@@ -268,14 +268,14 @@ describe('a daemon that was restarted', () => {
     expect(given(host)).toEqual(old);
   });
 
-  test('looks for what a start in flight may have left', () => {
+  test('probes for what an interrupted start may have left running', () => {
     const before = started();
     run(before, 'stop');
     before.give(execute('start', { parameters: changed }));
     expect(given(restarted([...before.disk.values()]))).toEqual(changed);
   });
 
-  test('understands what version 0.1.0 has left', () => {
+  test('reads the state saved by version 0.1.0', () => {
     const lastActive = execute('start', { parameters: old });
     const host = restarted([{ resource: 'web', agent: dummy, records: [], recurring: [], lastActive, callId: 3 }]);
     expect(given(host)).toEqual(old);
@@ -286,7 +286,7 @@ describe('a daemon that was restarted', () => {
 });
 
 describe('a recurring monitor', () => {
-  test('that is asked for twice before it has answered answers both', () => {
+  test('that is requested twice before its first result answers both requests', () => {
     const host = started();
     host.give(execute('monitor', { intervalMs: 5000, operationId: 'first' }));
     const effects = host.give(execute('monitor', { intervalMs: 5000, operationId: 'second' }));
@@ -294,7 +294,7 @@ describe('a recurring monitor', () => {
     expect(endedOf(host.finish('web', 0))).toMatchObject([{ operationId: 'second' }]);
   });
 
-  test('that is taken back before it has answered is answered all the same', () => {
+  test('that is cancelled before its first result still gets a response', () => {
     const host = started();
     host.give(execute('monitor', { intervalMs: 5000, operationId: 'first' }));
     expect(host.give(execute('stop'))).toContainEqual(

@@ -1,4 +1,4 @@
-/** A host for the local resource manager that runs nothing: tests say when a process or a timer ends. */
+/** A fake host for the LRM. It runs nothing; the test decides when processes exit and timers expire. */
 import type { Epoch, Instant, ProcessEnded, StartProcess } from '@systole/kernel';
 import { standardPlaces } from '@systole/ra';
 import {
@@ -12,7 +12,7 @@ import {
 
 export const dummy = { class: 'ocf', provider: 'test', type: 'Dummy' } as const;
 
-/** An agent's description that makes `fast` reloadable and `pin` secret. */
+/** Agent metadata in which `fast` is reloadable and `pin` is private. */
 export const dummyDescription = `<?xml version="1.0"?><resource-agent name="Dummy"><version>1.1</version><parameters>
   <parameter name="slow"><content type="string"/></parameter>
   <parameter name="fast" reloadable="1"><content type="string"/></parameter>
@@ -29,7 +29,7 @@ export class VirtualHost {
   now = 1000;
   describes = true;
   description = dummyDescription;
-  /** Why nothing may be made to run now. */
+  /** If set, starts are refused with this reason. */
   refusal: string | undefined;
 
   constructor(installed: (path: string) => boolean = () => true, probesAtOnce = 4) {
@@ -81,7 +81,7 @@ export class VirtualHost {
     }
   }
 
-  /** The processes of agents that run now, as `resource operation`. */
+  /** The running agents, as `resource operation`. */
   get agents(): readonly string[] {
     return [...this.running.keys()]
       .filter((id) => !id.startsWith('lrm/describe/'))
@@ -102,7 +102,7 @@ export class VirtualHost {
     return this.#ended(id, { type: 'exited', code }, output);
   }
 
-  /** The process of a resource ends with an exit code, or otherwise. */
+  /** Finishes a resource's process with an exit code or another outcome. */
   finish(
     resource: string,
     outcome: number | ProcessEnded['outcome'],
@@ -112,7 +112,7 @@ export class VirtualHost {
     return this.#ended(id, typeof outcome === 'number' ? { type: 'exited', code: outcome } : outcome, output);
   }
 
-  /** The process of a resource was killed, but is still there. Returns its id. */
+  /** Reports a resource's process as killed but not exited. Returns its id. */
   getStuck(resource: string, outcome: ProcessEnded['outcome'] = { type: 'timedOut' }): string {
     const { id } = this.processOf(resource);
     this.running.delete(id);
@@ -137,7 +137,7 @@ export class VirtualHost {
     });
   }
 
-  /** Lets a timer expire; it must have been set. */
+  /** Expires a timer, which must be running. */
   expire(id: string): readonly LrmEffect[] {
     if (!this.timers.delete(id)) throw new Error(`no timer ${id}; there are: ${[...this.timers.keys()].join(', ')}`);
     return this.give({ type: 'timerExpired', id });
@@ -157,7 +157,7 @@ export const stuckProcess = (id: string, outcome: ProcessEnded['outcome']): Proc
 
 let asked = 0;
 
-/** A request with what does not matter left to defaults. */
+/** Builds a request, with defaults for the omitted fields. */
 export const execute = (operation: string, fields: Partial<Execute> = {}): Execute => ({
   type: 'execute',
   operationId: `op_${(asked += 1)}`,

@@ -1,19 +1,19 @@
 /**
- * Engines that break their contract, each in one place: what the real one says or is told is changed on its way. The guarantees
- * must notice every one of them.
+ * Engines that each violate the contract in one way, by altering the real engine's inputs or effects. The guarantees
+ * must detect every one.
  */
 import type { Engine, EngineEffect, EngineInput, EngineOptions } from '../src/context/contract.ts';
 import { createEngine } from '../src/engine.ts';
 
 export interface BrokenEngine {
   readonly name: string;
-  /** The beginning of the guarantee that must notice it. */
+  /** A prefix of the rule of the guarantee that must detect it. */
   readonly noticedBy: string;
   readonly make: (options: EngineOptions) => Engine;
 }
 
-/** An engine whose effects are others. One is made anew for each engine, so it may remember something. */
-const saying =
+/** An engine with altered effects. `make` is called once per engine, so the filter can keep state. */
+const withEffects =
   (make: (options: EngineOptions) => (effect: EngineEffect) => readonly EngineEffect[]) =>
   (options: EngineOptions): Engine => {
     const engine = createEngine(options);
@@ -26,8 +26,8 @@ const saying =
     };
   };
 
-/** An engine that is told something else. */
-const told =
+/** An engine with altered inputs. */
+const withInputs =
   (change: (input: EngineInput) => EngineInput) =>
   (options: EngineOptions): Engine => {
     const engine = createEngine(options);
@@ -39,9 +39,9 @@ const told =
     };
   };
 
-/** Every tenth message that this node delivers. */
+/** Alters every tenth delivery. */
 const everyTenth = (change: (effect: EngineEffect) => readonly EngineEffect[], only?: number) =>
-  saying(({ configuration }) => {
+  withEffects(({ configuration }) => {
     let count = 0;
     return (effect) => {
       if (effect.type !== 'deliver' || (only !== undefined && configuration.self !== only)) return [effect];
@@ -53,18 +53,18 @@ const everyTenth = (change: (effect: EngineEffect) => readonly EngineEffect[], o
 export const brokenEngines: readonly BrokenEngine[] = [
   {
     name: 'delivers a message twice',
-    noticedBy: 'messages of all members come to all',
+    noticedBy: 'all members deliver every message',
     make: everyTenth((effect) => [effect, effect]),
   },
   {
-    name: 'leaves a message out at one node',
-    noticedBy: 'who goes from one view to the next together',
+    name: 'skips a message on one node',
+    noticedBy: 'members that move together',
     make: everyTenth(() => [], 2),
   },
   {
-    name: 'delivers two messages in another order at one node',
-    noticedBy: 'messages of all members come to all',
-    make: saying(({ configuration }) => {
+    name: 'reorders two messages on one node',
+    noticedBy: 'all members deliver every message',
+    make: withEffects(({ configuration }) => {
       let kept: EngineEffect | undefined;
       return (effect) => {
         if (configuration.self !== 3 || effect.type !== 'deliver') return [effect];
@@ -79,9 +79,9 @@ export const brokenEngines: readonly BrokenEngine[] = [
     }),
   },
   {
-    name: 'cuts large messages short',
-    noticedBy: 'a message of a megabyte',
-    make: saying(
+    name: 'truncates large messages',
+    noticedBy: 'a one-megabyte message',
+    make: withEffects(
       () => (effect) =>
         effect.type === 'deliver' && effect.body.length > 100_000
           ? [{ ...effect, body: effect.body.subarray(0, 65_536) }]
@@ -89,71 +89,71 @@ export const brokenEngines: readonly BrokenEngine[] = [
     ),
   },
   {
-    name: 'says that a view is active as soon as it has it itself',
-    noticedBy: 'nodes that hear each other',
-    make: saying(() => (effect) => {
+    name: 'activates a view as soon as it has installed it',
+    noticedBy: 'connected nodes',
+    make: withEffects(() => (effect) => {
       if (effect.type === 'viewActive') return [];
       return effect.type === 'view' ? [effect, { type: 'viewActive', view: effect.view.tag }] : [effect];
     }),
   },
   {
-    name: 'lists the members in an order of its own',
-    noticedBy: 'nodes that hear each other',
-    make: saying(({ configuration }) => (effect) => {
+    name: 'lists the members in a different order',
+    noticedBy: 'connected nodes',
+    make: withEffects(({ configuration }) => (effect) => {
       if (effect.type !== 'view' || configuration.self !== 2) return [effect];
       return [{ ...effect, view: { ...effect.view, members: effect.view.members.toReversed() } }];
     }),
   },
   {
-    name: 'does not say that a message is lost',
+    name: 'does not report rejected messages',
     noticedBy: 'every message is accepted',
-    make: saying(() => (effect) => (effect.type === 'rejected' ? [] : [effect])),
+    make: withEffects(() => (effect) => (effect.type === 'rejected' ? [] : [effect])),
   },
   {
-    name: 'calls a message lost that was delivered',
-    noticedBy: 'parts that hear each other again',
-    make: saying(() => (effect) => {
+    name: 'rejects a message that was delivered',
+    noticedBy: 'partitions merge',
+    make: withEffects(() => (effect) => {
       if (effect.type !== 'accepted' || effect.handle % 10 !== 0) return [effect];
       return [{ type: 'rejected', handle: effect.handle, reason: 'viewEnded' }];
     }),
   },
   {
-    name: 'has safe messages wait for nobody',
+    name: 'delivers safe messages without waiting',
     noticedBy: 'a safe message',
-    make: told((input) =>
+    make: withInputs((input) =>
       input.type === 'submit' && input.service === 'safe' ? { ...input, service: 'agreed' } : input,
     ),
   },
   {
-    name: 'takes a message for stored before it is',
+    name: 'counts a failed write as stored',
     noticedBy: 'a durable message',
-    make: told((input) => (input.type === 'persisted' ? { ...input, ok: true } : input)),
+    make: withInputs((input) => (input.type === 'persisted' ? { ...input, ok: true } : input)),
   },
   {
-    name: 'takes a crash for a leave in order',
-    noticedBy: 'a node that starts again',
-    make: saying(() => (effect) => {
+    name: 'reports a crash as a graceful leave',
+    noticedBy: 'a restarted node',
+    make: withEffects(() => (effect) => {
       if (effect.type !== 'view') return [effect];
       return [{ ...effect, departed: effect.departed.map((one) => ({ ...one, cause: 'left' })) }];
     }),
   },
   {
-    name: 'takes a leave in order for a crash at one node',
-    noticedBy: 'who leaves in order',
-    make: saying(({ configuration }) => (effect) => {
+    name: 'reports a graceful leave as a crash on one node',
+    noticedBy: 'a graceful leave',
+    make: withEffects(({ configuration }) => (effect) => {
       if (effect.type !== 'view' || configuration.self !== 1) return [effect];
       return [{ ...effect, departed: effect.departed.map((one) => ({ ...one, cause: 'lost' })) }];
     }),
   },
   {
-    name: 'does not give up its quorum',
-    noticedBy: 'only the larger part',
-    make: saying(() => (effect) => (effect.type === 'quorum' && effect.state.state !== 'held' ? [] : [effect])),
+    name: 'never gives up quorum',
+    noticedBy: 'only the majority partition',
+    make: withEffects(() => (effect) => (effect.type === 'quorum' && effect.state.state !== 'held' ? [] : [effect])),
   },
   {
-    name: 'believes in its quorum after it stood still',
-    noticedBy: 'a node that stood still',
-    make: saying(
+    name: 'keeps quorum after a pause',
+    noticedBy: 'a paused node',
+    make: withEffects(
       () => (effect) =>
         effect.type === 'quorum' && effect.state.reason.includes('confirmation')
           ? [{ ...effect, state: { ...effect.state, state: 'held' } }]
@@ -161,8 +161,8 @@ export const brokenEngines: readonly BrokenEngine[] = [
     ),
   },
   {
-    name: 'does not say who goes on when a view ends',
-    noticedBy: 'who goes from one view to the next together',
-    make: saying(() => (effect) => (effect.type === 'viewEnding' ? [] : [effect])),
+    name: 'does not report the survivors when a view ends',
+    noticedBy: 'members that move together',
+    make: withEffects(() => (effect) => (effect.type === 'viewEnding' ? [] : [effect])),
   },
 ];

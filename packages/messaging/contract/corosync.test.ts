@@ -1,4 +1,4 @@
-/** The engine keeps the same contract where its datagrams are messages to a process group of Corosync. */
+/** Checks the same contract with Corosync as the transport. */
 import { describe, expect, test } from 'vitest';
 import { chaos } from '../test/harness/chaos.ts';
 import { Cluster } from '../test/harness/cluster.ts';
@@ -12,7 +12,7 @@ describe("over Corosync's process group", () => {
     check({ open: (options) => new Cluster(overCorosync(options)), changeMs });
   });
 
-  test.for(guarantees)('$rule, also where Corosync drops one message of twenty', ({ check }) => {
+  test.for(guarantees)('$rule, even if Corosync drops one message in twenty', ({ check }) => {
     check({ open: (options) => new Cluster(overCorosync(options, { dropsOneOf: 20 })), changeMs });
   });
 

@@ -1,4 +1,7 @@
-/** The engine that ships keeps its contract, over datagrams that may be lost; and the contract notices engines that do not. */
+/**
+ * Checks the real engine against the contract over a lossy network, and checks that the contract detects broken
+ * engines.
+ */
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../test/harness/cluster.ts';
 import { LawBroken } from '../test/harness/laws.ts';
@@ -10,12 +13,12 @@ const subject: Subject = { open: (options) => new Cluster(options), changeMs: 10
 describe('over datagrams', () => {
   test.for(guarantees)('$rule', ({ check }) => check(subject));
 
-  test.for(guarantees)('$rule, also where one datagram of ten is lost', ({ check }) => {
+  test.for(guarantees)('$rule, even if one datagram in ten is lost', ({ check }) => {
     check({ open: (options) => new Cluster({ ...options, loss: 0.1 }), changeMs: 2500 });
   });
 });
 
-describe('the contract notices an engine that', () => {
+describe('the contract detects an engine that', () => {
   test.for(brokenEngines)('$name', ({ make, noticedBy }) => {
     const broken: Subject = { ...subject, open: (options) => new Cluster({ ...options, makeEngine: make }) };
     const guarantee = guarantees.find(({ rule }) => rule.startsWith(noticedBy));

@@ -440,7 +440,7 @@ class MessagingEngine implements Engine {
     const { now, incarnation, nameTakenUntil } = this.#context;
     if (mustExceed === incarnation) return;
     if (mustExceed < incarnation || nameTakenUntil !== undefined) {
-      if (!this.#isThere) this.#waitingForName.told(peer);
+      if (!this.#isThere) this.#waitingForName.claimReceived(peer);
       return;
     }
     if (now - this.#staleLast > staleForgetMs) this.#staleSince = now;

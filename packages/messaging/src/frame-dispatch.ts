@@ -83,7 +83,7 @@ export class FrameDispatcher {
   #answerPing({ peer, linkId }: AcceptedDatagram, ping: PingFrame): void {
     const { now, arrivedAt } = this.#context;
     const pong = { ...ping, type: 'pong', sent: (ping.sent + now - arrivedAt) >>> 0 } as const;
-    this.#outbox.onLink(linkId, peer.node, pong, this.#membership.readsPatience);
+    this.#outbox.onLink(linkId, peer.node, pong, this.#membership.isDeferrable);
   }
 
   #pong({ peer, linkId }: AcceptedDatagram, sent: number): void {

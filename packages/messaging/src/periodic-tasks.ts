@@ -58,7 +58,7 @@ export class PeriodicTasks {
 
   /** Sends pings. They may be deferred until the peer wakes; the peer subtracts that delay (`frame-dispatch.ts`). */
   #measure(): void {
-    const canWait = this.#membership.readsPatience;
+    const canWait = this.#membership.isDeferrable;
     for (const peer of this.#peers.all) {
       if (!peer.proven) continue;
       for (const { id } of this.#context.configuration.links) {

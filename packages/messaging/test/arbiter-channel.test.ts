@@ -15,26 +15,26 @@ const box = (self: number, more: Partial<ConstructorParameters<typeof ArbiterCha
   });
 const body = new TextEncoder().encode('report');
 
-describe('a sealed datagram', () => {
+describe('an encrypted datagram', () => {
   test('arrives with its sender and body', () => {
     expect(box(arbiterId).open(box(3).seal(body))).toEqual({ ok: true, from: 3, body });
   });
 
-  test('counts once', () => {
+  test('is accepted only once', () => {
     const arbiter = box(arbiterId);
     const datagram = box(3).seal(body);
     arbiter.open(datagram.slice());
     expect(arbiter.open(datagram.slice())).toEqual({ ok: false, why: 'replayed' });
   });
 
-  test('of an earlier run of its sender does not count', () => {
+  test('from an earlier incarnation of its sender is rejected', () => {
     const arbiter = box(arbiterId);
     const recorded = box(3, { incarnation: 99 }).seal(body);
     arbiter.open(box(3, { random: seededRandom(50) }).seal(body));
     expect(arbiter.open(recorded)).toEqual({ ok: false, why: 'replayed' });
   });
 
-  test('of a later run, but from another machine, does not count while the one that was there is', () => {
+  test('from a later incarnation on another machine is rejected while the original is active', () => {
     const arbiter = box(arbiterId);
     const copy = box(3, { incarnation: 200, random: seededRandom(50) });
     const open = (channel: ArbiterChannel, host: string, now: number) =>
@@ -48,7 +48,7 @@ describe('a sealed datagram', () => {
   });
 
   test.for([50, 200])(
-    'of the machine that other members confirm counts, after one of a copy with incarnation %i',
+    'from the machine that other members confirm is accepted after one from a clone with incarnation %i',
     (incarnation) => {
       const arbiter = box(arbiterId);
       const [original, copy] = [box(3), box(3, { incarnation, random: seededRandom(50) })];
@@ -62,11 +62,11 @@ describe('a sealed datagram', () => {
   test.for<[string, () => Uint8Array, string]>([
     ['another cluster', () => box(3, { clusterName: 'other' }).seal(body), 'foreign'],
     ['another key', () => box(3, { keys: [key(8)] }).seal(body), 'unauthenticated'],
-    ['a key that is not known', () => box(3, { keys: [key(7, 5)] }).seal(body), 'unknownKey'],
+    ['an unknown key', () => box(3, { keys: [key(7, 5)] }).seal(body), 'unknownKey'],
     ['a flipped bit', () => box(3).seal(body).with(60, 0), 'unauthenticated'],
     ['too few bytes', () => new Uint8Array(10), 'short'],
-    ['something else', () => new Uint8Array(200), 'foreign'],
-  ])('is refused if it has %s', ([, datagram, why]) => {
+    ['another format', () => new Uint8Array(200), 'foreign'],
+  ])('is rejected if it has %s', ([, datagram, why]) => {
     expect(box(arbiterId).open(datagram())).toEqual({ ok: false, why });
   });
 
@@ -75,7 +75,7 @@ describe('a sealed datagram', () => {
     expect(box(arbiterId, { keys }).open(box(3).seal(body))).toMatchObject({ ok: true });
   });
 
-  test('is never larger than a datagram may be', () => {
+  test('never exceeds the maximum datagram size', () => {
     expect(() => box(3).seal(new Uint8Array(arbiterMessageBytesMax + 1))).toThrow('at most');
   });
 });

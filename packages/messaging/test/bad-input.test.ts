@@ -1,4 +1,6 @@
-/** What others on the same wire can do to a cluster: strangers, neighbours with the same names, thieves of datagrams. */
+/**
+ * Interference from others on the same network: foreign clusters, clusters with the same names, and replayed datagrams.
+ */
 import { describe, expect, test } from 'vitest';
 import { cryptoSeal } from '../src/wire/aes-gcm-seal.ts';
 import { aKey, aLink, Cluster } from './harness/cluster.ts';
@@ -9,7 +11,7 @@ const counters = (cluster: Cluster, id: number): Readonly<Record<string, number>
 
 const viewsOf = (cluster: Cluster): readonly number[] => [1, 2, 3].map((id) => cluster.machine(id).views.length);
 
-/** Lets both run side by side; every datagram of one also arrives at the nodes of the other. */
+/** Runs both clusters, delivering every datagram of each to the nodes of the other as well. */
 function sideBySide(one: Cluster, other: Cluster, ms: number): void {
   const heard: [Uint8Array[], Uint8Array[]] = [[], []];
   for (const [index, cluster] of [one, other].entries()) {
@@ -27,12 +29,16 @@ function sideBySide(one: Cluster, other: Cluster, ms: number): void {
   }
 }
 
-describe('two clusters on one group', () => {
+describe('two clusters on one multicast group', () => {
   test.for([
-    ['with other names and one key', { clusterName: 'other' }, 'datagramsOtherCluster'],
-    ['with one name and other keys', { keys: [{ ...aKey(1), key: new Uint8Array(32).fill(77) }] }, 'unauthenticated'],
-    ['with one name and keys of other numbers', { keys: [aKey(9)] }, 'datagramsUnknownKey'],
-  ] as const)('%s do not disturb each other', ([, configuration, counter]) => {
+    ['with different names and the same key', { clusterName: 'other' }, 'datagramsOtherCluster'],
+    [
+      'with the same name and different keys',
+      { keys: [{ ...aKey(1), key: new Uint8Array(32).fill(77) }] },
+      'unauthenticated',
+    ],
+    ['with the same name and different key ids', { keys: [aKey(9)] }, 'datagramsUnknownKey'],
+  ] as const)('%s do not interfere with each other', ([, configuration, counter]) => {
     const one = settledCluster({ nodes: 3, seal: cryptoSeal });
     const other = new Cluster({ nodes: 3, seed: 2, seal: cryptoSeal, configuration });
     for (const id of [1, 2, 3]) other.start(id);
@@ -49,8 +55,8 @@ describe('two clusters on one group', () => {
     expect(counters(one, 3)[counter]).toBeGreaterThan(50);
   });
 
-  test('a node that is in both, under one number, is a member of each', () => {
-    // The same machine runs two daemons: their datagrams come from one address.
+  test('a node with the same id in both is a member of each', () => {
+    // One machine runs two daemons, so their datagrams have the same source address.
     const one = settledCluster({ nodes: 3 });
     const other = settledCluster({ nodes: 3, configuration: { clusterName: 'other' } });
     sideBySide(one, other, 1500);
@@ -60,8 +66,8 @@ describe('two clusters on one group', () => {
   });
 });
 
-describe('a thief on the wire', () => {
-  test('who holds back every fifth datagram and plays it from his own address changes no view and loses no message', () => {
+describe('a replay attacker', () => {
+  test('that intercepts every fifth datagram and sends it from its own address causes no view change or message loss', () => {
     const others = (self: number) =>
       [1, 2, 3].filter((id) => id !== self).map((node) => ({ node, address: { host: `node${node}`, port: 5400 } }));
     const cluster = settledCluster({ nodes: 3, links: [aLink(0, { mode: 'unicast', peers: others(0) })] });
@@ -70,7 +76,8 @@ describe('a thief on the wire', () => {
     cluster.filter = (_from, to, link, via, bytes) => {
       count += 1;
       if (count % 5 !== 0) return true;
-      // From node 9's address: authentic and new, so believed; but what is sent there is lost until the node speaks again.
+      // The datagram is authentic and new, so it is accepted from node 9's address. Anything sent there is lost until
+      // the real node sends again.
       cluster.at(cluster.now + 5, () => cluster.arrive(9, to, link, via, bytes));
       return false;
     };
@@ -83,7 +90,7 @@ describe('a thief on the wire', () => {
     for (const id of [1, 2, 3]) expect(cluster.machine(id).deliveries).toHaveLength(20);
   });
 
-  test('who plays everything twice is counted, and heard once', () => {
+  test('that duplicates every datagram is counted, and each is processed once', () => {
     const cluster = settledCluster({ nodes: 3 });
     const before = viewsOf(cluster);
     cluster.filter = (from, to, link, via, bytes) => {

@@ -22,7 +22,7 @@ describe('frames', () => {
   test.for([
     ['unstored', 64],
     ['unnoted', 128],
-  ] as const)('a heartbeat that is %s says so by flag %i, which earlier releases leave clear', ([flag, bit]) => {
+  ] as const)('a heartbeat that is %s sets flag %i, which older releases leave clear', ([flag, bit]) => {
     const plain = oneOfEach.find((frame) => frame.type === 'heartbeat');
     if (plain === undefined) throw new Error('no heartbeat');
     const flagged = { ...plain, [flag]: true };
@@ -40,14 +40,14 @@ describe('frames', () => {
     }
   });
 
-  test('a frame of an unknown type is skipped, its neighbours are read', () => {
+  test('a frame of an unknown type is skipped, and its neighbours are decoded', () => {
     const tail = encodeFrame({ type: 'submissionGap', view: { number: 1, hash: 2 }, next: 3 });
     const unknown = Uint8Array.of(0xee, 0, 0, 3, 1, 2, 3);
     const frames = decodeFrames(Buffer.concat([tail, unknown, tail]));
     expect(frames?.map(({ type }) => type)).toEqual(['submissionGap', 'submissionGap']);
   });
 
-  test('fields that a newer node added behind the known ones are ignored', () => {
+  test('trailing fields added by a newer release are ignored', () => {
     const frame: Frame = { type: 'receipt', view: { number: 9, hash: 1 }, received: 4, durable: 2 };
     const bytes = encodeFrame(frame);
     const longer = Buffer.concat([bytes, Buffer.from([1, 2, 3])]);
@@ -55,7 +55,7 @@ describe('frames', () => {
     expect(decodeFrames(longer)).toEqual([frame]);
   });
 
-  test('an installation of a node that does not say yet who left names no node', () => {
+  test('an installation from an older release, without the list of leavers, decodes with an empty list', () => {
     const frame = oneOfEach.find(({ type }) => type === 'installation') as Extract<Frame, { type: 'installation' }>;
     const bytes = Buffer.from(encodeFrame({ ...frame, left: [] })).subarray(0, -1);
     bytes.writeUInt16BE(bytes.length - 4, 2);
@@ -81,7 +81,7 @@ describe('frames', () => {
     expect(decodeFrames(ordered)).toBeUndefined();
   });
 
-  test('a node named twice where a set is meant is malformed', () => {
+  test('a duplicate node in a set is malformed', () => {
     const twice = encodeFrame({
       type: 'proposal',
       attempt: { number: 1, hash: 1 },
@@ -117,12 +117,12 @@ describe.each([
     return bytes;
   };
 
-  test('opens what it sealed', () => {
+  test('decrypts what it encrypted', () => {
     const plain = seal.cipher(aKey(1), 'test', 3, [7, 9]).open(sealed(), 5);
     expect(hex(plain ?? new Uint8Array(0))).toBe('41'.repeat(40));
   });
 
-  test('refuses any flipped bit', () => {
+  test('rejects any flipped bit', () => {
     const cipher = seal.cipher(aKey(1), 'test', 3, [7, 9]);
     for (let at = 0; at < 88; at += 3) {
       const bytes = sealed();
@@ -131,13 +131,13 @@ describe.each([
     }
   });
 
-  test('refuses another key, node or session', () => {
+  test('rejects a different key, node or session', () => {
     expect(seal.cipher(aKey(2), 'test', 3, [7, 9]).open(sealed(), 5)).toBeUndefined();
     expect(seal.cipher(aKey(1), 'test', 4, [7, 9]).open(sealed(), 5)).toBeUndefined();
     expect(seal.cipher(aKey(1), 'test', 3, [7, 8]).open(sealed(), 5)).toBeUndefined();
   });
 
-  test('tells clusters apart by a tag', () => {
+  test('distinguishes clusters by their tag', () => {
     expect(seal.clusterTag('one')).not.toBe(seal.clusterTag('two'));
   });
 });

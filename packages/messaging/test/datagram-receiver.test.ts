@@ -1,4 +1,4 @@
-/** What gets in, what does not, and what it costs: keys, replays, previous runs, versions. */
+/** Which datagrams are accepted, and at what cost: keys, replays, earlier incarnations and protocol versions. */
 import { describe, expect, test } from 'vitest';
 import { identitySeal } from '../src/wire/seal.ts';
 import { cryptoSeal } from '../src/wire/aes-gcm-seal.ts';
@@ -12,8 +12,8 @@ const counters = (cluster: Cluster, id: number): Readonly<Record<string, number>
 const theatreCounters = (theatre: PuppetTheatre): Readonly<Record<string, number>> =>
   theatre.engine.status(theatre.now as never).counters;
 
-describe('refusals', () => {
-  test('each kind is counted by its reason, and changes nothing', () => {
+describe('dropped datagrams', () => {
+  test('each kind is counted under its reason and has no effect', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     theatre.run(300);
     const good = (): Uint8Array => theatre.datagram(2, [theatre.heartbeatOf(2)]);
@@ -45,7 +45,7 @@ describe('refusals', () => {
     expect(JSON.stringify(theatre.engine.status(theatre.now as never).peers)).toBe(peers);
   });
 
-  test('a flood of made-up sessions costs at most twenty derivations a second', () => {
+  test('a flood of forged sessions costs at most twenty key derivations a second', () => {
     let derived = 0;
     const theatre = new PuppetTheatre([1, 2]);
     theatre.run(200);
@@ -65,10 +65,10 @@ describe('refusals', () => {
       (identitySeal as { cipher: typeof cipher }).cipher = cipher;
     }
     expect(derived).toBeLessThanOrEqual(20);
-    expect(theatreCounters(theatre)['sessionFlood']).toBe(499 - derived); // the first is its own
+    expect(theatreCounters(theatre)['sessionFlood']).toBe(499 - derived); // the first derivation is for the real session
   });
 
-  test('a flood in the name of a node, from elsewhere, does not keep its new session out', () => {
+  test('a flood that spoofs a node from another address does not block its new session', () => {
     const cluster = settledCluster({ nodes: 3 });
     const both = (primary: number) => [aKey(1, primary === 1), aKey(2, primary === 2)];
     for (const machine of cluster.machines.values())
@@ -97,7 +97,7 @@ describe('refusals', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  test('a wrong key is refused and seen', () => {
+  test('a wrong key is rejected and reported', () => {
     const cluster = settledCluster({ nodes: 3, seal: cryptoSeal });
     cluster.crash(3);
     cluster.run(800);
@@ -113,7 +113,7 @@ describe('refusals', () => {
 });
 
 describe('replays', () => {
-  test('the recorded traffic of a dead node, played to a restarted one, never makes an edge', () => {
+  test("a dead node's traffic, replayed to a restarted one, never makes it reachable", () => {
     const cluster = settledCluster({ nodes: 3 });
     const record: Uint8Array[] = [];
     cluster.filter = (from, to, _link, _via, bytes) => {
@@ -143,7 +143,7 @@ describe('replays', () => {
     expect(membersAt(cluster, 1)).toEqual([1, 2]);
   });
 
-  test('the recorded traffic of a dead node, played to those who heard it, keeps it alive no longer', () => {
+  test("a dead node's traffic, replayed to its former peers, does not delay its detection", () => {
     const cluster = settledCluster({ nodes: 3 });
     const record: Uint8Array[] = [];
     cluster.filter = (from, _to, _link, _via, bytes) => {
@@ -161,8 +161,8 @@ describe('replays', () => {
   });
 });
 
-describe('previous runs', () => {
-  test('a datagram of an earlier incarnation is refused and answered with what must be exceeded', () => {
+describe('earlier incarnations', () => {
+  test('a datagram of an earlier incarnation is rejected and answered with the incarnation to exceed', () => {
     const theatre = new PuppetTheatre([1, 2]);
     theatre.run(300);
     const puppet = theatre.puppet(2);
@@ -177,7 +177,7 @@ describe('previous runs', () => {
     expect(theatreCounters(theatre)['staleIncarnation']).toBe(1);
   });
 
-  test('its recorded datagrams, played to the others from its own address, do not make the present one restart', () => {
+  test("old datagrams, replayed from the node's own address, do not make its current incarnation restart", () => {
     const recorded: Uint8Array[] = [];
     const cluster = settledCluster({ nodes: 3 });
     cluster.filter = (from, to, _link, _via, bytes) => {
@@ -201,7 +201,7 @@ describe('previous runs', () => {
     expect(cluster.isSettled()).toBe(true);
   });
 
-  test('its last datagrams, held back on the way, do not shut out the present one, though others still hear the old one', () => {
+  test('delayed datagrams of the old incarnation do not lock out the current one, even while peers still receive them', () => {
     const heldBack: Uint8Array[] = [];
     const cluster = settledCluster({ nodes: 3 });
     cluster.filter = (from, to, _link, _via, bytes) => {
@@ -209,7 +209,7 @@ describe('previous runs', () => {
       return from !== 3 || to !== 1;
     };
     cluster.crash(1);
-    cluster.start(1); // it knows no session of the first run of 3
+    cluster.start(1); // node 1 knows no session of node 3's first incarnation
     cluster.run(100);
     cluster.filter = undefined;
     cluster.crash(3);
@@ -223,13 +223,13 @@ describe('previous runs', () => {
     cluster.finish();
   });
 
-  test('a node whose clock and disk went back restarts above what its peers remember', () => {
+  test('a node whose clock and disk were rolled back restarts with an incarnation above what its peers remember', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.crash(3);
     cluster.machine(3).saved = undefined;
     const now = cluster.now;
     cluster.run(1000);
-    cluster.now = now - 200_000; // its clock is read at start
+    cluster.now = now - 200_000; // the clock is read at startup
     cluster.start(3);
     cluster.now = now + 1000;
     cluster.run(9000);
@@ -237,7 +237,7 @@ describe('previous runs', () => {
     cluster.finish();
   });
 
-  test('the session before stays valid for five seconds, an older one does not', () => {
+  test('the previous session stays valid for five seconds, but older ones do not', () => {
     const theatre = new PuppetTheatre([1, 2]);
     theatre.run(300);
     const puppet = theatre.puppet(2);
@@ -258,8 +258,8 @@ describe('previous runs', () => {
   });
 });
 
-describe('two machines of one id', () => {
-  /** Node 4 of the harness is a second machine that is configured as node 3. */
+describe('two machines with the same node id', () => {
+  /** Harness node 4 is a second machine that is configured as node 3. */
   const copyOf3 = (cluster: ReturnType<typeof settledCluster>) => {
     const copy = cluster.addMachine(4, { ...cluster.machine(3).configuration });
     copy.saved = cluster.machine(3).saved;
@@ -268,7 +268,7 @@ describe('two machines of one id', () => {
   const told = ({ reports }: { readonly reports: readonly { readonly event: string }[] }, event: string): number =>
     reports.filter((report) => report.event === event).length;
 
-  test('who comes second waits and says why; who is there stays, and only the log tells of it', () => {
+  test('the newcomer waits and reports why, while the original stays and only logs it', () => {
     for (const mode of ['multicast', 'unicast'] as const) {
       const peers = [1, 2, 3].map((node) => ({ node, address: { host: `node${node}`, port: 5400 } }));
       const links = mode === 'unicast' ? { links: [aLink(0, { mode, peers })] } : {};
@@ -288,7 +288,7 @@ describe('two machines of one id', () => {
     }
   });
 
-  test('a node whose disk was written at another address asks first whether its name is taken', () => {
+  test('a node whose saved state was written at another address first checks whether its name is in use', () => {
     const cluster = settledCluster({ nodes: 1, links: [aLink(0, { host: 'node1' })] });
     const moved = cluster.addMachine(2, { ...cluster.machine(1).configuration, links: [aLink(0, { host: 'node2' })] });
     moved.saved = cluster.machine(1).saved;
@@ -300,14 +300,14 @@ describe('two machines of one id', () => {
     cluster.run(10_000);
     expect([moved.view?.members.length, told(moved, 'nameFree')]).toEqual([1, 1]);
 
-    // The next time it is where it was.
+    // The next time, its address is unchanged.
     cluster.crash(2);
     cluster.start(2);
     cluster.run(3000);
     expect([moved.view?.members.length, told(moved, 'nameAsked')]).toEqual([1, 1]);
   });
 
-  test('while it asks, no member takes it for a restart of the node that has left', () => {
+  test('its query is not mistaken for a restart of the node that has left', () => {
     const cluster = settledCluster({ nodes: 3 });
     const { configuration, saved } = cluster.machine(3);
     const moved = cluster.addMachine(4, { ...configuration, links: [aLink(0, { host: 'node4' })] });
@@ -323,7 +323,7 @@ describe('two machines of one id', () => {
     expect(moved.view?.members).toHaveLength(3);
   });
 
-  test('a cluster that was copied whole, and whose copy runs, does not begin a second time', () => {
+  test('a fully cloned cluster does not start a second time while the clone is running', () => {
     const cluster = settledCluster({ nodes: 2 });
     const copies = [3, 4].map((id) => {
       const copy = cluster.addMachine(id, { ...cluster.machine(id - 2).configuration });
@@ -332,7 +332,7 @@ describe('two machines of one id', () => {
     });
     for (const id of [1, 2]) cluster.crash(id);
     for (const id of [3, 4]) cluster.start(id);
-    // They know each other from other places, and wait for them first.
+    // They remember each other at other addresses, and wait for those first.
     expect(cluster.runUntil(() => copies.every(({ view }) => view?.members.length === 2), 60_000)).toBeDefined();
     for (const id of [1, 2]) cluster.start(id);
     cluster.run(20_000);
@@ -344,7 +344,7 @@ describe('two machines of one id', () => {
     expect(cluster.runUntil(() => cluster.machine(1).view?.members.length === 2, 60_000)).toBeDefined();
   });
 
-  test('copies of all members that boot beside the running cluster begin none of their own', () => {
+  test('clones of all members that boot next to the running cluster do not form their own', () => {
     const cluster = settledCluster({ nodes: 2 });
     const copies = [3, 4].map((id) => {
       const copy = cluster.addMachine(id, { ...cluster.machine(id - 2).configuration });
@@ -363,7 +363,7 @@ describe('two machines of one id', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  test('a pause, a crash or an orderly restart of the one that was there does not let the other in', () => {
+  test('a pause, crash or graceful restart of the original does not admit the clone', () => {
     const cluster = settledCluster({ nodes: 3 });
     const copy = copyOf3(cluster);
     cluster.start(4);
@@ -387,9 +387,9 @@ describe('two machines of one id', () => {
     expect(copy.view).toBeUndefined();
   });
 
-  test('another machine takes the place of one that is known to be down, or that a person gives up', () => {
+  test('a clone replaces an original that is known to be down, or that an operator has given up', () => {
     const cluster = settledCluster({ nodes: 3 });
-    const say = (type: 'nodeDown' | 'readmit'): void => {
+    const overrides = (type: 'nodeDown' | 'readmit'): void => {
       for (const id of [1, 2]) cluster.input(cluster.machine(id), { type, node: 3 });
     };
     cluster.crash(3);
@@ -398,25 +398,25 @@ describe('two machines of one id', () => {
     cluster.start(4);
     cluster.run(9000);
     expect(other.view).toBeUndefined();
-    say('nodeDown');
+    overrides('nodeDown');
     cluster.run(20_000);
     expect(other.view?.members).toHaveLength(3);
 
-    // Now the first one is a copy of the other. They are there at once: then being down for a while is not enough.
+    // Now the original is the clone. Both are active at once, so a short downtime is no longer enough.
     cluster.start(3);
     cluster.run(5000);
     expect(cluster.machine(3).view).toBeUndefined();
     cluster.crash(4);
     cluster.run(1000);
-    say('nodeDown');
+    overrides('nodeDown');
     cluster.run(20_000);
     expect(cluster.machine(3).view).toBeUndefined();
-    say('readmit');
+    overrides('readmit');
     cluster.run(20_000);
     expect(cluster.machine(3).view?.members).toHaveLength(3);
   });
 
-  test('who has just started waits some seconds for those whom it knows before it lets another in', () => {
+  test('a node that has just started waits a few seconds for its known peers before admitting a clone', () => {
     const cluster = settledCluster({ nodes: 3 });
     const copy = copyOf3(cluster);
     for (const id of [1, 2]) cluster.crash(id);
@@ -433,7 +433,7 @@ describe('two machines of one id', () => {
     expect(cluster.machine(3).view?.members).toHaveLength(3);
   });
 
-  test('of two that start at once with all others, one is in, and the other waits', () => {
+  test('if both start together with the cluster, one joins and the other waits', () => {
     for (let seed = 1; seed <= 12; seed++) {
       const cluster = settledCluster({ nodes: 3, seed });
       for (const id of [1, 2, 3]) cluster.crash(id);
@@ -447,10 +447,10 @@ describe('two machines of one id', () => {
     }
   });
 
-  test('a quick restart is not taken for a second machine', () => {
+  test('a quick restart is not mistaken for a second machine', () => {
     const cluster = settledCluster({ nodes: 3, delayMs: [0, 20], duplicate: 0.3 });
     cluster.filter = (from, to, _link, _via, bytes) => {
-      if (from === 3) cluster.at(cluster.now + 15, () => cluster.arrive(3, 3, 0, 'multicast', bytes)); // looped back late
+      if (from === 3) cluster.at(cluster.now + 15, () => cluster.arrive(3, 3, 0, 'multicast', bytes)); // delayed multicast loopback
       return from !== to;
     };
     cluster.crash(3);
@@ -462,7 +462,7 @@ describe('two machines of one id', () => {
 });
 
 describe('keys', () => {
-  test('rotate without a pause, in three phases, with messages under way', () => {
+  test('rotate in three phases without a pause, with messages in flight', () => {
     const cluster = settledCluster({ nodes: 3, seal: cryptoSeal });
     const since = cluster.now;
     const give = (id: number, keys: ReturnType<typeof aKey>[]): void => {
@@ -488,7 +488,7 @@ describe('keys', () => {
     cluster.finish();
   });
 
-  test('no nonce comes twice: over links, nodes and new sessions', () => {
+  test('no nonce repeats across links, nodes and sessions', () => {
     const seen = new Set<string>();
     const cluster = settledCluster({ nodes: 3, seal: cryptoSeal });
     cluster.filter = (from, _to, _link, _via, bytes) => {
@@ -506,7 +506,7 @@ describe('keys', () => {
 });
 
 describe('versions', () => {
-  test('a view speaks the highest protocol that all of it know, and rises when the last one is upgraded', () => {
+  test('a view uses the highest common protocol, which rises when the last member is upgraded', () => {
     const cluster = settledCluster({ nodes: 3, configuration: { protocol: { min: 1, max: 2 } } });
     expect(cluster.machine(1).view?.protocol).toBe(2);
     const restart = (max: number): void => {
@@ -522,7 +522,7 @@ describe('versions', () => {
     expect(cluster.machine(1).view?.protocol).toBe(2);
   });
 
-  test('a node that shares no protocol with the others stays alone', () => {
+  test('a node without a common protocol stays alone', () => {
     const cluster = settledCluster({ nodes: 3, configuration: { protocol: { min: 2, max: 3 } } });
     cluster.crash(3);
     cluster.run(900);

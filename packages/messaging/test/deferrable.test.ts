@@ -1,4 +1,4 @@
-/** Datagrams that can wait: hosts read them when they wake for something else. */
+/** Deferrable datagrams, which hosts read only when they wake up for another reason. */
 import { describe, expect, test } from 'vitest';
 import { canWait } from '../src/wire/packet.ts';
 import type { Cluster } from './harness/cluster.ts';
@@ -7,7 +7,7 @@ import { settledCluster } from './harness/settled.ts';
 const heartbeatMs = 50;
 const quietMs = 2000;
 
-/** How many datagrams were sent in so long, and how many of them can wait. */
+/** Counts the datagrams sent within `ms`, and how many of them are deferrable. */
 function sentIn(cluster: Cluster, ms: number): { readonly all: number; readonly patient: number } {
   const sent = { all: 0, patient: 0 };
   cluster.filter = (_from, _to, _link, _via, bytes) => {
@@ -20,8 +20,8 @@ function sentIn(cluster: Cluster, ms: number): { readonly all: number; readonly 
   return sent;
 }
 
-describe('while nothing happens', () => {
-  test.for([3, 8, 16])('%i nodes send only what can wait, and wake once a heartbeat', (nodes) => {
+describe('in an idle cluster', () => {
+  test.for([3, 8, 16])('%i nodes send only deferrable datagrams, and wake once per heartbeat', (nodes) => {
     const cluster = settledCluster({ nodes });
     cluster.run(quietMs);
     const ticks = new Map<number, Set<number>>();
@@ -41,7 +41,7 @@ describe('while nothing happens', () => {
     for (const woken of ticks.values()) expect(woken.size).toBeLessThanOrEqual((1.1 * 10_000) / heartbeatMs);
   });
 
-  test('a round trip is measured without the time that its datagrams wait', () => {
+  test('the round-trip time excludes the time for which datagrams were deferred', () => {
     const cluster = settledCluster({ nodes: 3, delayMs: [4, 0] });
     cluster.run(20_000);
     const [machine] = cluster.machines.values();
@@ -52,7 +52,7 @@ describe('while nothing happens', () => {
   });
 });
 
-test('a message, a crash and a leave wait for nobody', () => {
+test('messages, crashes and leaves are not deferred', () => {
   const cluster = settledCluster({ nodes: 3 });
   cluster.run(quietMs);
   cluster.submit(2);
@@ -64,7 +64,7 @@ test('a message, a crash and a leave wait for nobody', () => {
   expect(cluster.runUntil(() => cluster.machine(1).view?.members.length === 2, 1000)).toBeLessThan(heartbeatMs);
 });
 
-test('earlier software, which refuses what can wait, is heard and joins', () => {
+test('an older release, which rejects deferrable datagrams, can still join', () => {
   const cluster = settledCluster({ nodes: 3 });
   cluster.crash(3);
   cluster.run(5000);

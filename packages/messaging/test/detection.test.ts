@@ -17,24 +17,27 @@ describe('a crash', () => {
     [3, 0, 20],
     [5, 0, 12],
     [3, 0.05, 12],
-  ] as const)('of one of %i nodes at loss %f is a new active view everywhere in time', ([nodes, loss, runs]) => {
-    const times: number[] = [];
-    for (let seed = 1; seed <= runs; seed++) {
-      const cluster = settledCluster({ nodes, seed, loss });
-      cluster.run(300 + seed * 13);
-      cluster.crash(1 + (seed % nodes));
-      const left = [...cluster.machines.keys()].filter((id) => id !== 1 + (seed % nodes));
-      const took = cluster.runUntil(
-        () => left.every((id) => cluster.machine(id).active && membersAt(cluster, id).length === nodes - 1),
-        5000,
-      );
-      times.push(took ?? Infinity);
-    }
-    expect(percentile(times, 0.5)).toBeLessThanOrEqual(loss > 0 ? 360 : 345);
-    expect(percentile(times, 0.99)).toBeLessThanOrEqual(loss > 0 ? 600 : 450);
-  });
+  ] as const)(
+    'of one of %i nodes at loss rate %f leads to a new active view on all survivors in time',
+    ([nodes, loss, runs]) => {
+      const times: number[] = [];
+      for (let seed = 1; seed <= runs; seed++) {
+        const cluster = settledCluster({ nodes, seed, loss });
+        cluster.run(300 + seed * 13);
+        cluster.crash(1 + (seed % nodes));
+        const left = [...cluster.machines.keys()].filter((id) => id !== 1 + (seed % nodes));
+        const took = cluster.runUntil(
+          () => left.every((id) => cluster.machine(id).active && membersAt(cluster, id).length === nodes - 1),
+          5000,
+        );
+        times.push(took ?? Infinity);
+      }
+      expect(percentile(times, 0.5)).toBeLessThanOrEqual(loss > 0 ? 360 : 345);
+      expect(percentile(times, 0.99)).toBeLessThanOrEqual(loss > 0 ? 600 : 450);
+    },
+  );
 
-  test('is told with its evidence', () => {
+  test('is reported with its evidence', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.crash(3);
     cluster.run(600);
@@ -55,7 +58,7 @@ describe('a crash', () => {
 });
 
 describe('a pause', () => {
-  test('of five seconds accuses no node afterwards, and ends certainty in the first step', () => {
+  test('of five seconds makes quorum uncertain in the first step, and no peer is suspected', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2500);
     const engine = cluster.machine(3).engine;
@@ -78,7 +81,7 @@ describe('a pause', () => {
     cluster.finish();
   });
 
-  test('without anything left to read from it forgives the others the time', () => {
+  test("with no datagrams left to read extends the peers' timeouts", () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2500);
     cluster.filter = (_from, to) => to !== 3;
@@ -90,7 +93,7 @@ describe('a pause', () => {
     expect(attempts).toEqual([]);
   });
 
-  test('of half a second, again and again, costs one change and no more', () => {
+  test('of half a second, repeated, causes only one view change', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2500);
     cluster.pause(3, 470);
@@ -104,8 +107,8 @@ describe('a pause', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  describe('that the monotonic clock did not see, because the machine slept,', () => {
-    test('ends certainty in the same step, though by that clock the members confirmed a moment ago', () => {
+  describe('that the monotonic clock missed, because the machine was suspended,', () => {
+    test('makes quorum uncertain in the same step, although the lease looks fresh on that clock', () => {
       const cluster = settledCluster({ nodes: 3 });
       const two = cluster.machine(2);
       expect(two.quorum).toBe('held');
@@ -113,7 +116,7 @@ describe('a pause', () => {
       expect(two.quorum).toBe('uncertain');
     });
 
-    test('is not covered up by the datagrams that waited in the socket meanwhile', () => {
+    test('is not masked by the datagrams that were queued in the socket', () => {
       const cluster = settledCluster({ nodes: 3 });
       const two = cluster.machine(2);
       const waiting: Uint8Array[] = [];
@@ -133,7 +136,7 @@ describe('a pause', () => {
       expect(cluster.runUntil(() => two.quorum === 'held', 1000)).toBeLessThan(200);
     });
 
-    test('changes no view where the clock was only put forward, and slows no detection', () => {
+    test('causes no view change and does not slow detection if the clock was only stepped forward', () => {
       const cluster = settledCluster({ nodes: 3 });
       cluster.run(2500);
       const since = cluster.now;
@@ -145,7 +148,7 @@ describe('a pause', () => {
       expect(untilMembers(cluster, 1, [1, 2], 2000)).toBeLessThan(400);
     });
 
-    test('does not prolong the patience with an attempt that comes to nothing', () => {
+    test('does not extend the timeout of a failing attempt', () => {
       const theatre = new PuppetTheatre([1, 2, 3]);
       theatre.run(200);
       theatre.send(2, theatre.proposal(2, 50, [2, 1, 3]));
@@ -156,7 +159,7 @@ describe('a pause', () => {
     });
   });
 
-  test('shorter than what the operator calls silence costs nothing, however short heartbeats are', () => {
+  test('shorter than the configured timeout has no effect, however short the heartbeat interval', () => {
     const timing = { heartbeatMs: 50, suspectMs: 8000, suspectMaxMs: 10_000 };
     const cluster = settledCluster({ nodes: 3, configuration: { timing } });
     cluster.run(2500);
@@ -170,7 +173,7 @@ describe('a pause', () => {
     expect(cluster.machine(1).deliveries).toHaveLength(3);
   });
 
-  test('costs nothing either where the node has announced such stalls', () => {
+  test('has no effect if the node has advertised such stalls', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2500);
     cluster.pause(3, 900);
@@ -182,7 +185,7 @@ describe('a pause', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  test('of a node that starts is forgiven once more just after it has joined', () => {
+  test('of a starting node is tolerated once more just after it has joined', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.crash(3);
     cluster.run(2000);
@@ -198,7 +201,7 @@ describe('a pause', () => {
     expect(cluster.machine(1).engine?.status(cluster.now as never).peers[1]?.limitMs).toBe(350);
   });
 
-  test('raises the limit for that node only', () => {
+  test('raises the timeout for that node only', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2500);
     cluster.pause(3, 250);
@@ -211,7 +214,7 @@ describe('a pause', () => {
     expect(cluster.machine(1).engine?.status(cluster.now as never).peers[1]?.limitMs).toBe(350);
   });
 
-  test('with five thousand old heartbeats in the socket buffer accuses no node', () => {
+  test('with five thousand old heartbeats in the socket buffer causes no peer to be suspected', () => {
     const cluster = settledCluster({ nodes: 4 });
     cluster.run(2500);
     const since = cluster.now;
@@ -236,7 +239,7 @@ describe('one-way faults', () => {
   test.for([
     ['deaf', 2],
     ['mute', 2],
-  ] as const)('a %s node is out within 1200 ms and all is quiet', ([kind]) => {
+  ] as const)('a %s node is excluded within 1200 ms, and the view is then stable', ([kind]) => {
     const cluster = settledCluster({ nodes: 4 });
     for (const other of [1, 2, 4]) {
       if (kind === 'deaf') cluster.cut(other, 3);
@@ -250,24 +253,27 @@ describe('one-way faults', () => {
     cluster.finish();
   });
 
-  test.for([3, 4, 5])('of any pair among %i cost at most 2n installations and then quiet', (nodes) => {
-    for (let from = 1; from <= nodes; from++) {
-      for (let to = 1; to <= nodes; to++) {
-        if (from === to || (nodes === 5 && (from + to) % 3 !== 0)) continue;
-        const cluster = settledCluster({ nodes, seed: from * 10 + to });
-        const cutAt = cluster.now;
-        cluster.cut(from, to);
-        cluster.run(2500);
-        expect(changesSince(cluster, cutAt), `${from}>${to}`).toBeLessThanOrEqual(2 * nodes);
-        const since = cluster.now;
-        cluster.run(1500);
-        expect(changesSince(cluster, since), `${from}>${to} quiet`).toBe(0);
-        cluster.finish();
+  test.for([3, 4, 5])(
+    'between any pair of %i nodes cause at most 2n installations before the view is stable',
+    (nodes) => {
+      for (let from = 1; from <= nodes; from++) {
+        for (let to = 1; to <= nodes; to++) {
+          if (from === to || (nodes === 5 && (from + to) % 3 !== 0)) continue;
+          const cluster = settledCluster({ nodes, seed: from * 10 + to });
+          const cutAt = cluster.now;
+          cluster.cut(from, to);
+          cluster.run(2500);
+          expect(changesSince(cluster, cutAt), `${from}>${to}`).toBeLessThanOrEqual(2 * nodes);
+          const since = cluster.now;
+          cluster.run(1500);
+          expect(changesSince(cluster, since), `${from}>${to} quiet`).toBe(0);
+          cluster.finish();
+        }
       }
-    }
-  });
+    },
+  );
 
-  test('a broken pair among three forms at most three views in a minute', () => {
+  test('a broken path between two of three nodes causes at most three views in a minute', () => {
     const cluster = settledCluster({ nodes: 3 });
     const since = cluster.now;
     cluster.cutBoth(2, 3);
@@ -296,14 +302,14 @@ describe('leaving', () => {
     cluster.finish();
   });
 
-  test('of all at once ends for all', () => {
+  test('completes on all nodes if all leave at once', () => {
     const cluster = settledCluster({ nodes: 3 });
     for (const machine of cluster.machines.values()) cluster.input(machine, { type: 'leave', reason: 'test' });
     cluster.run(700);
     expect([...cluster.machines.values()].every(({ hasLeft }) => hasLeft)).toBe(true);
   });
 
-  test('of a node alone is immediate', () => {
+  test('is immediate in a singleton view', () => {
     const cluster = settledCluster({ nodes: 1 });
     cluster.input(cluster.machine(1), { type: 'leave', reason: 'test' });
     cluster.run(50);
@@ -312,7 +318,7 @@ describe('leaving', () => {
 });
 
 describe('joining and merging', () => {
-  test('a node alone is a view of one after 300 ms', () => {
+  test('an isolated node forms a singleton view after 300 ms', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.crash(2);
     cluster.crash(3);
@@ -323,7 +329,7 @@ describe('joining and merging', () => {
     expect(cluster.machine(2).quorum).toBe('lost');
   });
 
-  test('a node that returns is in within 500 ms, by one change', () => {
+  test('a returning node rejoins within 500 ms, in one view change', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.crash(3);
     cluster.run(2000);
@@ -342,14 +348,14 @@ describe('joining and merging', () => {
     cluster.finish();
   });
 
-  test('sixteen nodes that start within 200 ms need few changes', () => {
+  test('sixteen nodes that start within 200 ms need few view changes', () => {
     const cluster = settledCluster({ nodes: 1 });
     expect(cluster.isSettled()).toBe(true);
     const many = settledCluster({ nodes: 16, seed: 2 });
     for (const { views } of many.up) expect(views.length).toBeLessThanOrEqual(2);
   });
 
-  test('a node of another configuration revision is not merged, and merged when it has caught up', () => {
+  test('a node with a different configuration revision is merged only once it has caught up', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.crash(3);
     cluster.run(1000);
@@ -365,7 +371,7 @@ describe('joining and merging', () => {
     expect(cluster.runUntil(() => cluster.isSettled(), 3000)).toBeDefined();
   });
 
-  test('a node that keeps dying is let back ever later, unless an operator says otherwise', () => {
+  test('a node that keeps crashing is readmitted with increasing delays, unless an operator overrides that', () => {
     const cluster = settledCluster({ nodes: 3 });
     for (let round = 0; round < 5; round++) {
       cluster.crash(3);
@@ -384,7 +390,7 @@ describe('joining and merging', () => {
 test.each([
   [3, 1],
   [2, 0],
-])('a flapping node of %i is reported as delayed %i times: only if it really has to wait', (nodes, reports) => {
+])('a flapping node in a cluster of %i is reported as delayed %i times, only when it has to wait', (nodes, reports) => {
   const cluster = settledCluster({ nodes });
   for (let round = 0; round < 5; round++) {
     cluster.crash(2);
@@ -396,7 +402,7 @@ test.each([
   expect(cluster.machine(1).reports.filter(({ event }) => event === 'readmissionDelayed')).toHaveLength(reports);
 });
 
-test('skew between wall clocks is reported from a second on, once it has lasted', () => {
+test('persistent wall-clock skew of a second or more is reported', () => {
   const cluster = settledCluster({ nodes: 2 });
   cluster.input(cluster.machine(1), { type: 'wallClock', wall: 1_700_000_000_000 as never });
   cluster.input(cluster.machine(2), { type: 'wallClock', wall: 1_700_000_002_500 as never });
@@ -406,7 +412,7 @@ test('skew between wall clocks is reported from a second on, once it has lasted'
   expect(Math.abs(Number(report?.fields['skewMs']) - 2500)).toBeLessThan(20);
 });
 
-test('heartbeats that are read late are no skew', () => {
+test('heartbeats that are read late do not count as clock skew', () => {
   const cluster = settledCluster({ nodes: 2 });
   for (const machine of cluster.up) {
     cluster.input(machine, { type: 'wallClock', wall: (1_700_000_000_000 + cluster.now) as never });
@@ -418,7 +424,7 @@ test('heartbeats that are read late are no skew', () => {
   expect(cluster.machine(1).reports.filter(({ event }) => event === 'clockSkew')).toEqual([]);
 });
 
-test('an application that hangs for ten seconds lets the peers notice', () => {
+test('peers notice an application that hangs for ten seconds', () => {
   const cluster = settledCluster({ nodes: 3 });
   cluster.input(cluster.machine(3), { type: 'applicationAlive' });
   cluster.run(9900);
@@ -427,8 +433,8 @@ test('an application that hangs for ten seconds lets the peers notice', () => {
   expect(membersAt(cluster, 1)).toEqual([1, 2]);
 });
 
-describe('the number of a heartbeat, written with 32 bits,', () => {
-  test('begins again after years, and the peer goes on being heard', () => {
+describe('the 32-bit heartbeat number', () => {
+  test('wraps around without the peer becoming unreachable', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     for (const puppet of theatre.puppets.values()) puppet.beats = 2 ** 32 - 40;
     theatre.join(2, [2, 1, 3]);
@@ -445,7 +451,7 @@ describe('the number of a heartbeat, written with 32 bits,', () => {
     [2, 2 ** 33 + 1, 2 ** 33 + 2],
     [7, 3, 7],
     [3, 7, 3],
-  ] as const)('%d means the one nearest to %d: %d', ([written, known, meant]) => {
+  ] as const)('%d is resolved to the value nearest %d: %d', ([written, known, meant]) => {
     expect(nearestSerial(written, known)).toBe(meant);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Every single loss and every crash point of one change of view among three nodes, enumerated: random faults reach
- * these corners seldom.
+ * Enumerates every single packet loss and crash point in one view change among three nodes. Random faults rarely reach
+ * these cases.
  */
 import { describe, expect, test } from 'vitest';
 import type { Frame } from '../src/wire/frames.ts';
@@ -19,7 +19,9 @@ const changeFrames = new Set<Frame['type']>([
   'activation',
 ]);
 
-/** Four nodes under load; one crashes, the other three change their view. Some entries are known to few. */
+/**
+ * Four nodes under load. One crashes, and the other three change their view while some entries are held by only a few.
+ */
 function changing(seed: number): Cluster {
   const cluster = settledCluster({ nodes: 4, seed });
   const sequencer = cluster.machine(1).view?.members[0]?.node ?? 1;
@@ -41,7 +43,7 @@ function expectSettledSoon(cluster: Cluster, what: string): void {
   cluster.finish();
 }
 
-describe('one change of view', () => {
+describe('a view change', () => {
   test('survives the loss of any one of its datagrams to any one node', () => {
     let total = 1;
     for (let lost = 0; lost < total; lost++) {
@@ -99,7 +101,7 @@ describe('one change of view', () => {
     },
   );
 
-  test('a cascade: a node lost in each phase of the change that the previous loss caused', () => {
+  test('survives a cascade in which another node is lost in each phase', () => {
     for (const phase of changeFrames) {
       const cluster = settledCluster({ nodes: 6, seed: 11 });
       cluster.submit(1, 'safe');
@@ -118,7 +120,7 @@ describe('one change of view', () => {
     }
   });
 
-  test('two and three initiators at once settle in one view', () => {
+  test('converges on one view with two or three concurrent initiators', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = settledCluster({ nodes: 6, seed, delayMs: [0, 30] });
       cluster.partition([1, 2], [3, 4], [5, 6]);

@@ -1,4 +1,4 @@
-/** Whatever arrives, the decoder answers and the engine stands: without the key, and, worse, with it. */
+/** Neither the decoder nor the engine may crash on any input, whether or not the sender has the key. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeFrames } from '../src/wire/decode.ts';
@@ -45,7 +45,7 @@ describe('the decoder', () => {
     );
   });
 
-  test('what it reads it writes alike', () => {
+  test('round-trips encoded frames', () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ rank: fc.nat({ max: 31 }), entry }), { maxLength: 5 }),
@@ -103,7 +103,7 @@ describe('an engine', () => {
     );
   };
 
-  test('stands whatever an authenticated member sends', () => {
+  test('survives anything that an authenticated member sends', () => {
     fc.assert(
       fc.property(fc.boolean(), fc.gen(), (isSequencer, gen) => {
         const theatre = new PuppetTheatre([1, 2, 3]);
@@ -121,7 +121,7 @@ describe('an engine', () => {
     );
   });
 
-  test('goes on while garbage floods every node', () => {
+  test('keeps working while garbage floods every node', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 120 }), { minLength: 5, maxLength: 30 }), (garbage) => {
         const cluster = settledCluster({ nodes: 3 });

@@ -26,8 +26,8 @@ beforeEach(() => {
   step({ type: 'members', members: [self, other], left: [] });
 });
 
-describe('what carries datagrams through a process group', () => {
-  test('gives the engine what is for all or for this machine, and nothing that is for others', () => {
+describe('the process group carrier', () => {
+  test('passes on broadcasts and datagrams for this machine, but not those for others', () => {
     const [mine, all, theirs] = [1, 2, 3].map((byte) => new Uint8Array([byte]));
     const datagrams = [
       { to: 2, bytes: mine as Uint8Array },
@@ -41,13 +41,13 @@ describe('what carries datagrams through a process group', () => {
     ]);
   });
 
-  test('answers where a datagram came from', () => {
+  test('replies to the source of a datagram', () => {
     const [message] = sent(send(new Uint8Array(9), 'corosync-5'));
 
     expect(decodeGroupMessage(message as Uint8Array)?.datagrams).toEqual([{ to: 5, bytes: new Uint8Array(9) }]);
   });
 
-  test('stops sending when nothing comes back, and goes on with what is not old by then', () => {
+  test('stops sending when its messages are not looped back, and resumes with those that are not stale', () => {
     const under = Array.from({ length: 100 }, () => sent(send(new Uint8Array(10)))).flat();
     expect(under).toHaveLength(32);
     now += 5000;
@@ -60,7 +60,7 @@ describe('what carries datagrams through a process group', () => {
     expect(carrier.dropped).toBe(68);
   });
 
-  test('does not wait for ever for messages that Corosync has dropped', () => {
+  test('does not wait forever for messages that Corosync has dropped', () => {
     for (let count = 0; count < 40; count++) send(new Uint8Array(10));
     now += 3000;
     send(new Uint8Array(12));
@@ -70,7 +70,7 @@ describe('what carries datagrams through a process group', () => {
     ).toHaveLength(1);
   });
 
-  test('says that a machine is gone only when none of its processes is left', () => {
+  test('reports a machine as gone only when none of its processes is left', () => {
     const again = { machine: 5, process: 51 };
     const both = step({ type: 'members', members: [self, again], left: [other] });
     const none = step({ type: 'members', members: [self], left: [again] });
@@ -79,7 +79,7 @@ describe('what carries datagrams through a process group', () => {
     expect(given(none)).toEqual([{ type: 'gone', link: 0, hosts: ['corosync-5'] }]);
   });
 
-  test('says that all are gone when Corosync ends, and sends nothing until it is back', () => {
+  test('reports all machines as gone when Corosync exits, and sends nothing until it is back', () => {
     expect(given(step({ type: 'ended' }))).toEqual([
       { type: 'linkChanged', link: 0, up: false, mtu: 65_535 },
       { type: 'gone', link: 0, hosts: ['corosync-2', 'corosync-5'] },
@@ -88,14 +88,14 @@ describe('what carries datagrams through a process group', () => {
     expect(sent(step({ type: 'joined', self }))).toHaveLength(1);
   });
 
-  test('tells once of a process that is none of ours, and gives nothing of it to the engine', () => {
+  test('reports a foreign process once, and passes none of its messages to the engine', () => {
     const noise = { type: 'message', from: { machine: 5, process: 99 }, bytes: new Uint8Array(50).fill(1) } as const;
 
     expect(step(noise)).toEqual([{ type: 'stranger', from: noise.from }]);
     expect(step(noise)).toEqual([]);
   });
 
-  test.for([0, 4, 7, 9, 15, 17])('takes no message that was cut to %i bytes for one', (length) => {
+  test.for([0, 4, 7, 9, 15, 17])('rejects a message truncated to %i bytes', (length) => {
     const whole = encodeGroupMessage({ number: 1, datagrams: [{ to: 0, bytes: new Uint8Array(2) }] });
 
     expect(decodeGroupMessage(whole.subarray(0, length))).toBeUndefined();

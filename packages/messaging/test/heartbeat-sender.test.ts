@@ -5,7 +5,7 @@ import { framesIn } from './harness/wire-tap.ts';
 
 const intervalMs = 50;
 
-/** When each node sent a heartbeat to any of the others, for so long. */
+/** The times at which each node sends a heartbeat within `forMs`. */
 function heartbeats(options: ClusterOptions, forMs: number): ReadonlyMap<number, readonly number[]> {
   const cluster = settledCluster(options);
   cluster.run(2000);
@@ -19,16 +19,16 @@ function heartbeats(options: ClusterOptions, forMs: number): ReadonlyMap<number,
 }
 
 describe('heartbeats', () => {
-  test('of all members come close together where each is read as it comes: members answer the sequencer', () => {
+  test('are synchronised if they are read on arrival, because members respond to the sequencer', () => {
     const sent = heartbeats({ nodes: 5, delayMs: [0, 1], isHasty: true }, 5000);
     const [first = [], ...others] = [...sent.values()];
     for (const times of others) {
-      // The answer to a heartbeat at the very end is not in it.
+      // The response to the very last heartbeat is not recorded.
       for (const at of first.slice(0, -1)) expect(times.some((answer) => answer >= at && answer <= at + 2)).toBe(true);
     }
   });
 
-  test('do not come more often for it, however long the paths are', () => {
+  test('keep their rate, whatever the path delay', () => {
     for (const delay of [1, 10, 24, 26, 40, 60, 100]) {
       for (const [id, times] of heartbeats({ nodes: 3, delayMs: [delay, 2] }, 10_000)) {
         expect(times.length, `node ${id} at ${delay} ms`).toBeLessThanOrEqual(10_000 / intervalMs + 5);
@@ -37,7 +37,7 @@ describe('heartbeats', () => {
     }
   });
 
-  test('go on where the sequencer is not heard', () => {
+  test('continue if the sequencer is unreachable', () => {
     const cluster = settledCluster({ nodes: 3 });
     const times: number[] = [];
     cluster.cut(1, 3);
@@ -45,7 +45,7 @@ describe('heartbeats', () => {
       if (from === 3 && framesIn(bytes).some(({ type }) => type === 'heartbeat')) times.push(cluster.now);
       return true;
     };
-    cluster.run(300); // less than any member needs to suspect it
+    cluster.run(300); // shorter than the failure detection timeout
     const gaps = times.slice(1).map((at, index) => at - (times[index] ?? 0));
     expect(Math.max(...gaps)).toBeLessThanOrEqual(1.1 * intervalMs);
   });

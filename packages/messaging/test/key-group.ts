@@ -1,4 +1,4 @@
-/** Key rotations of several nodes with an agreed order, disks that take their time, and crashes; no engine below. */
+/** Simulates key rotation on several nodes, with total ordering, slow disks and crashes, but without the engine. */
 import { type Random, seededRandom } from '@systole/kernel';
 import type { ClusterKey } from '../src/wire/seal.ts';
 import type { KeyRing } from '../src/keys/key-ring.ts';
@@ -13,9 +13,9 @@ export interface GroupNode {
   machine: KeyRotation | undefined;
   /** The key file. */
   disk: KeyRing;
-  /** What messaging seals with and accepts. */
+  /** The keys that messaging encrypts with and accepts. */
   used: readonly ClusterKey[];
-  /** Being written; the newest counts. */
+  /** The key ring being written. A newer write replaces it. */
   writing: KeyRing | undefined;
   isDiskFull: boolean;
 }
@@ -25,8 +25,8 @@ export class Group {
   readonly random: Random;
   readonly answers: KeyAnswer[] = [];
   readonly reports: { readonly node: string; readonly event: string; readonly text: string }[] = [];
-  /** All that was ever ordered, as it would lie on disks and in recordings. */
-  readonly said: string[] = [];
+  /** Every message ever ordered, as it would appear on disks and in recordings. */
+  readonly sentMessages: string[] = [];
   #order: { readonly from: string; readonly message: unknown }[] = [];
   #view: readonly string[] = [];
   #number = 0;
@@ -63,7 +63,7 @@ export class Group {
 
   crash(name: string): void {
     const node = this.node(name);
-    // The power goes while the file is written: the old one is there, or the new one.
+    // After a power failure during a write, the file is either the old or the new one.
     if (node.writing !== undefined && this.random.integer(2) === 0) node.disk = node.writing;
     node.writing = undefined;
     node.machine = undefined;
@@ -75,7 +75,7 @@ export class Group {
     this.changeView();
   }
 
-  /** Delivers the next message, or finishes a write. False if there is nothing left to do. */
+  /** Delivers the next message or completes a write. Returns false if there is nothing to do. */
   step(): boolean {
     const writers = this.nodes.filter(({ writing }) => writing !== undefined);
     if (writers.length > 0 && (this.#order.length === 0 || this.random.integer(2) === 0)) {
@@ -90,10 +90,10 @@ export class Group {
   }
 
   settle(): void {
-    for (let steps = 0; this.step(); steps++) if (steps > 2000) throw new Error('the rotation never comes to rest');
+    for (let steps = 0; this.step(); steps++) if (steps > 2000) throw new Error('the rotation never finishes');
   }
 
-  /** Who is up and all hear each other form a view; what was ordered and not delivered is lost with the old one. */
+  /** Forms a view of the running nodes that can decrypt each other. Undelivered messages are lost with the old view. */
   changeView(): void {
     const up = this.nodes.filter(({ machine }) => machine !== undefined);
     this.#order = [];
@@ -109,14 +109,14 @@ export class Group {
   }
 
   /**
-   * At no moment does a member seal with a key that another member cannot open. But one that was left out, and came back
-   * without the new key file, may be here while the last disk still writes: it is lost with that.
+   * Checks that no member encrypts with a key that another cannot decrypt. The exception is an excluded node that
+   * returned without the new key file: it may be a member until the last write completes.
    */
   checkKeys(): void {
     for (const a of this.#view)
       for (const b of this.#view) {
         const isLeftOut = this.node(a).disk.rotation?.without.includes(b) === true;
-        if (!isLeftOut && !hears(this.node(b), this.node(a))) throw new Error(`${b} cannot open what ${a} seals`);
+        if (!isLeftOut && !hears(this.node(b), this.node(a))) throw new Error(`${b} cannot decrypt what ${a} encrypts`);
       }
   }
 
@@ -141,7 +141,7 @@ export class Group {
   #carryOut(node: GroupNode, effects: readonly KeyEffect[]): void {
     for (const effect of effects) {
       if (effect.type === 'send') {
-        this.said.push(JSON.stringify(effect.message));
+        this.sentMessages.push(JSON.stringify(effect.message));
         this.#order.push({ from: node.name, message: JSON.parse(JSON.stringify(effect.message)) });
       } else if (effect.type === 'saveKeys') node.writing = effect.ring;
       else if (effect.type === 'useKeys') node.used = effect.keys;
@@ -152,7 +152,7 @@ export class Group {
   }
 }
 
-/** Whether `a` can open what `b` seals. */
+/** Whether `a` can decrypt what `b` encrypts. */
 export function hears(a: GroupNode | undefined, b: GroupNode | undefined): boolean {
   const sealing = b?.used.find(({ primary }) => primary);
   return (

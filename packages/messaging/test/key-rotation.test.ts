@@ -8,7 +8,7 @@ const three = ['n1', 'n2', 'n3'];
 const idsOf = (group: Group, name: string): readonly number[] => group.node(name).disk.keys.map(({ id }) => id);
 
 describe('a key rotation', () => {
-  test('ends with the new key alone, the same everywhere', () => {
+  test('ends with only the new key, on all nodes', () => {
     const group = new Group(three);
     group.rotate('n2');
     group.settle();
@@ -21,20 +21,20 @@ describe('a key rotation', () => {
     expect(group.node('n1').disk.keys[0]?.key).not.toEqual(firstKey.key);
   });
 
-  test('never shows a key: not in messages, reports or its status', () => {
+  test('never exposes a key in messages, reports or status', () => {
     const group = new Group(three);
     group.rotate('n1');
     let told = '';
     do told += JSON.stringify(group.nodes.map(({ machine }) => machine?.status()));
     while (group.step());
-    const all = [told, ...group.said, JSON.stringify(group.reports)].join('\n');
+    const all = [told, ...group.sentMessages, JSON.stringify(group.reports)].join('\n');
     for (const { key } of [firstKey, ...group.node('n1').disk.keys]) {
       expect(all).not.toContain(Buffer.from(key).toString('hex'));
       expect(all).not.toContain(Buffer.from(key).toString('base64').slice(0, 40));
     }
   });
 
-  test('comes to the same end wherever nodes crash and return', () => {
+  test('has the same result whenever nodes crash and restart', () => {
     let changed = 0;
     for (let seed = 1; seed <= 100; seed++) {
       const group = new Group(three, seed);
@@ -59,11 +59,11 @@ describe('a key rotation', () => {
     expect(changed).toBeGreaterThan(50);
   });
 
-  test('waits for a node that went away, and goes on when it is back', () => {
+  test('waits for an offline node, and continues when it returns', () => {
     const group = new Group(three);
     group.rotate('n1');
     group.crash('n3');
-    group.rotate('n1'); // the first was lost with its view
+    group.rotate('n1'); // the first request was lost with its view
     expect(group.answers.at(-1)).toMatchObject({ ok: false, code: 'refused' });
     group.start('n3');
     group.rotate('n1');
@@ -77,7 +77,7 @@ describe('a key rotation', () => {
     for (const name of three) expect(idsOf(group, name)).toEqual([1]);
   });
 
-  test('without a node that is away goes on; one that had the new key finds back by itself', () => {
+  test('continues without an excluded node, which rejoins by itself if it has the new key', () => {
     const group = new Group(three);
     group.rotate('n1');
     while (!group.nodes.every(({ disk }) => disk.keys.length === 2)) group.step();
@@ -88,7 +88,7 @@ describe('a key rotation', () => {
     group.settle();
     expect(idsOf(group, 'n1')).toEqual([1]);
     group.start('n3');
-    expect(group.view).toEqual(['n1', 'n2']); // it seals with the old key still
+    expect(group.view).toEqual(['n1', 'n2']); // n3 still encrypts with the old key
     group.give(group.node('n3'), { type: 'keyInUse', keyId: 1 });
     group.settle();
     group.changeView();
@@ -97,7 +97,7 @@ describe('a key rotation', () => {
     expect(idsOf(group, 'n3')).toEqual([1]);
   });
 
-  test('without a node that is away: one that never had the new key stays out', () => {
+  test('leaves an excluded node out if it never received the new key', () => {
     const group = new Group(three);
     group.crash('n3');
     group.rotate('n1', ['n3']);
@@ -108,11 +108,11 @@ describe('a key rotation', () => {
     expect(hears(group.node('n3'), group.node('n1'))).toBe(false);
   });
 
-  test('of two that meet the later one counts', () => {
+  test('supersedes an earlier one when their partitions merge', () => {
     const group = new Group(three);
     group.rotate('n1');
     group.step();
-    // n1 alone has written the key that it made; the others never heard of it.
+    // Only n1 has saved the key that it generated; the others never received it.
     const n1 = group.node('n1');
     n1.disk = n1.writing ?? n1.disk;
     const lost = n1.disk.keys[1]?.key;
@@ -134,11 +134,11 @@ describe('a key rotation', () => {
     expect(n1.disk.keys[0]?.key).not.toEqual(firstKey.key);
   });
 
-  test('of two that are asked for in the same instant the first in the order counts, also for who asked for the other', () => {
+  test('requested twice concurrently uses the first in the total order, for both requesters', () => {
     const group = new Group(three);
     group.rotate('n1');
     group.rotate('n2');
-    const [first] = group.said;
+    const [first] = group.sentMessages;
     group.settle();
     expect(group.answers).toEqual([
       { ok: true, value: { to: 1 } },
@@ -149,7 +149,7 @@ describe('a key rotation', () => {
     expect(keyPrint(group.node('n3').disk.keys[0] as ClusterKey, 'test')).toBe(print);
   });
 
-  test('does not forget the old key while an arbiter knows only that one', () => {
+  test('keeps the old key while an arbiter has no other', () => {
     const group = new Group(three);
     group.give(group.node('n2'), { type: 'arbiters', areBehind: true });
     group.rotate('n1');
@@ -161,7 +161,7 @@ describe('a key rotation', () => {
     expect(idsOf(group, 'n1')).toEqual([1]);
   });
 
-  test('holds while a disk is full, and goes on when it has room', () => {
+  test('pauses while a disk is full, and continues when there is space', () => {
     const group = new Group(three);
     group.node('n2').isDiskFull = true;
     group.rotate('n1');
@@ -176,16 +176,16 @@ describe('a key rotation', () => {
 
   test.for([
     ['without quorum', (group: Group) => group.rotate('n1', [], false), 'noQuorum'],
-    ['without a node that does not exist', (group: Group) => group.rotate('n1', ['n9']), 'notFound'],
-    ['without a node that is here', (group: Group) => group.rotate('n1', ['n2']), 'refused'],
-  ] as const)('is refused %s', ([, ask, code]) => {
+    ['if it excludes an unknown node', (group: Group) => group.rotate('n1', ['n9']), 'notFound'],
+    ['if it excludes an online node', (group: Group) => group.rotate('n1', ['n2']), 'refused'],
+  ] as const)('is rejected %s', ([, ask, code]) => {
     const group = new Group(three);
     ask(group);
     expect(group.answers).toMatchObject([{ ok: false, code }]);
     expect(group.step()).toBe(false);
   });
 
-  test('is refused while one is under way, and beside a change of the key file by hand', () => {
+  test('is rejected during another rotation, or after a manual edit of the key file', () => {
     const group = new Group(three);
     group.rotate('n1');
     group.step();
@@ -206,7 +206,7 @@ describe('a wrapped key', () => {
   const salt = new Uint8Array(16).fill(1);
   const secret = new Uint8Array(32).fill(3);
 
-  test('opens with the key and the cluster that it was sealed for, and with no other', () => {
+  test('can be unwrapped only with the right key and cluster name', () => {
     const sealed = wrapKey(firstKey, 'test', secret, salt);
     expect(unwrapKey(firstKey, 'test', sealed)).toEqual(secret);
     expect(unwrapKey({ ...firstKey, key: secret }, 'test', sealed)).toBeUndefined();
@@ -220,7 +220,7 @@ describe('a wrapped key', () => {
   });
 });
 
-describe('a message about keys', () => {
+describe('a key message', () => {
   const rotation = { to: 1, print: '00112233', number: 4, without: [] };
 
   test.for([
@@ -233,7 +233,7 @@ describe('a message about keys', () => {
     { type: 'advance', rotation: { ...rotation, to: 70_000 }, stage: 'remove' },
     { type: 'ring', ring: { primary: 0, keys: Array.from({ length: 33 }, () => ({ id: 0, print: '00112233' })) } },
     { type: 'ring', ring: { primary: 0, keys: [], rotation: { ...rotation, without: [1] } } },
-  ])('%j is none', (message) => {
+  ])('%j is rejected', (message) => {
     expect(readKeyMessage(message)).toBeUndefined();
     const group = new Group(['n1', 'n2']);
     group.give(group.node('n1'), { type: 'delivered', from: 'n2', message });

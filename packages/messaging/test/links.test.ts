@@ -12,7 +12,7 @@ function cutLink(cluster: Cluster, link: number): void {
 }
 
 describe('two links', () => {
-  test('the loss of one changes no view, and delays no message by more than 35 ms', () => {
+  test('losing one causes no view change and delays no message by more than 35 ms', () => {
     const cluster = settledCluster({ nodes: 3, links: twoLinks });
     const since = cluster.now;
     const sentAt = new Map<number, number>();
@@ -34,7 +34,7 @@ describe('two links', () => {
     cluster.finish();
   });
 
-  test('one that flaps five times a second changes no view', () => {
+  test('one that flaps five times a second causes no view change', () => {
     const cluster = settledCluster({ nodes: 3, links: twoLinks });
     const since = cluster.now;
     for (let turn = 0; turn < 100; turn++) {
@@ -49,7 +49,7 @@ describe('two links', () => {
     cluster.finish();
   });
 
-  test('different broken links for different pairs change no view: every pair has a path', () => {
+  test('different broken links for different pairs cause no view change while every pair has a path', () => {
     const cluster = settledCluster({ nodes: 3, links: twoLinks });
     const since = cluster.now;
     cluster.cutBoth(1, 2, 0);
@@ -65,7 +65,7 @@ describe('two links', () => {
     cluster.finish();
   });
 
-  test('passive sends data on the best link only, active on both, and duplicates are invisible', () => {
+  test('passive mode sends data on the best link only; active mode uses both and hides the duplicates', () => {
     for (const [linkMode, links] of [
       ['passive', [0]],
       ['active', [0, 1]],
@@ -91,7 +91,7 @@ describe('two links', () => {
     }
   });
 
-  test('an interface that vanishes and returns is used again', () => {
+  test('an interface that disappears and returns is used again', () => {
     const cluster = settledCluster({ nodes: 3, links: twoLinks });
     const since = cluster.now;
     for (const machine of cluster.machines.values())
@@ -110,7 +110,7 @@ describe('two links', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  test('three failed sends take a link out of the choice for data for a second', () => {
+  test('three send errors exclude a link from data traffic for a second', () => {
     const cluster = settledCluster({ nodes: 2, links: twoLinks });
     const sequencer = sequencerOf(cluster);
     const used: number[] = [];
@@ -129,7 +129,7 @@ describe('two links', () => {
 });
 
 describe('eight links', () => {
-  test('may be lost one after the other, down to any one, without a change of view', () => {
+  test('can fail one after another, down to any one, without a view change', () => {
     const links = Array.from({ length: 8 }, (_, id) => aLink(id));
     const cluster = settledCluster({ nodes: 3, links });
     const before = changesSince(cluster, 0);
@@ -164,7 +164,7 @@ describe('multicast and unicast', () => {
     cluster.finish();
   });
 
-  test('a node that restarts elsewhere is found again, also without multicast', () => {
+  test('a node that restarts at another address is found again, even without multicast', () => {
     const ports = new Map([1, 2, 3].map((node) => [node, 5400]));
     const peers = [1, 2].map((node) => ({ node, address: { host: `node${node}`, port: 5400 } }));
     const cluster = settledCluster({
@@ -180,7 +180,7 @@ describe('multicast and unicast', () => {
     cluster.finish();
   });
 
-  test('a peer whose multicast stops arriving is served by unicast within four seconds, without a view change if unicast holds', () => {
+  test('a peer that stops receiving multicast falls back to unicast within four seconds, without a view change', () => {
     const cluster = settledCluster({ nodes: 3, links: [aLink(0, { mode: 'auto' })] });
     cluster.run(2500);
     let isLost = true;
@@ -205,7 +205,7 @@ describe('multicast and unicast', () => {
 });
 
 describe('packet size', () => {
-  test('a path that swallows packets above 1300 bytes is served with smaller ones', () => {
+  test('smaller packets are used on a path that drops those above 1300 bytes', () => {
     const cluster = settledCluster({ nodes: 2 });
     cluster.run(2000);
     cluster.filter = (_from, _to, _link, _via, bytes) => bytes.length + 28 <= 1300;
@@ -218,7 +218,7 @@ describe('packet size', () => {
     cluster.finish();
   });
 
-  test('a path that begins to swallow them under load is found out before a member is put out of the view', () => {
+  test('an MTU black hole that appears under load is detected before a member is excluded', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2000);
     const before = cluster.machine(1).view?.tag.number;
@@ -233,7 +233,7 @@ describe('packet size', () => {
   test.each([200, 1000, 60_000])('an outage of %i ms under load is not reported as an MTU problem', (outageMs) => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.run(2000);
-    // Lost data put the path in doubt, so that probes follow each other quickly when the outage begins.
+    // Data loss triggers rapid MTU probes, so that several are in flight when the outage begins.
     cluster.filter = (_from, to, _link, _via, bytes) => to !== 3 || bytes.length < 600;
     cluster.submit(1, 'safe', 5000);
     cluster.run(80);
@@ -245,7 +245,7 @@ describe('packet size', () => {
     expect(cluster.machine(1).reports.filter(({ event }) => event === 'pathSwallowsLargePackets')).toEqual([]);
   });
 
-  test('no datagram of data is larger than the link takes', () => {
+  test("no data datagram exceeds the link's MTU", () => {
     const cluster = settledCluster({ nodes: 3, links: [aLink(0, { mtu: 1400 })] });
     let largest = 0;
     cluster.filter = (_from, _to, _link, _via, bytes) => {

@@ -7,9 +7,9 @@ import { framesIn, rewrite } from './harness/wire-tap.ts';
 const texts = (cluster: Cluster, id: number): string[] => cluster.machine(id).deliveries.map(({ text }) => text);
 const sequencerOf = (cluster: Cluster): number => cluster.machine(1).view?.members[0]?.node ?? 0;
 
-describe('the order', () => {
+describe('the total order', () => {
   test.for([1, 2, 3])(
-    'is one, first in first out and without duplicates under loss, duplication and reordering (seed %i)',
+    'is the same everywhere, FIFO and free of duplicates under loss, duplication and reordering (seed %i)',
     (seed) => {
       const cluster = settledCluster({ nodes: 4, seed, loss: 0.1, duplicate: 0.2, delayMs: [0, 8] });
       for (let turn = 0; turn < 300; turn++) {
@@ -38,7 +38,7 @@ describe('the order', () => {
     expect(seen).toEqual([`deliver ${own}`, `accepted ${own}`, 'deliver foreign']);
   });
 
-  test('the last message lost is found within milliseconds, not by the next one', () => {
+  test('loss of the last message is detected within milliseconds, without waiting for another', () => {
     const cluster = settledCluster({ nodes: 3 });
     const sequencer = sequencerOf(cluster);
     let isLosing = true;
@@ -50,7 +50,7 @@ describe('the order', () => {
     for (const id of [1, 2, 3]) expect(texts(cluster, id)).toHaveLength(1);
   });
 
-  test('a message of one megabyte arrives at five percent of loss', () => {
+  test('a one-megabyte message arrives at five percent loss', () => {
     const cluster = settledCluster({ nodes: 3, seed: 9, loss: 0.05 });
     cluster.submit(2, 'agreed', 1024 * 1024);
     cluster.run(3000);
@@ -58,7 +58,7 @@ describe('the order', () => {
     cluster.finish();
   });
 
-  test('equal senders share the window alike, the sequencer among them', () => {
+  test('equally busy senders share the window fairly, including the sequencer', () => {
     const cluster = settledCluster({ nodes: 5, delayMs: [20, 0] });
     for (let turn = 0; turn < 200; turn++) {
       for (let id = 1; id <= 5; id++) for (let burst = 0; burst < 20; burst++) cluster.submit(id);
@@ -74,7 +74,7 @@ describe('the order', () => {
 
 describe('safe and durable', () => {
   test.for(['safe', 'durable'] as const)(
-    'a %s message is not delivered while a member lacks it, then transitionally without it',
+    'a %s message waits while a member lacks it, and is delivered transitionally once that member is excluded',
     (service) => {
       const cluster = settledCluster({ nodes: 3 });
       const sequencer = sequencerOf(cluster);
@@ -92,7 +92,7 @@ describe('safe and durable', () => {
     },
   );
 
-  test('one failing disk of three does not keep durable messages from being delivered; two do', () => {
+  test('durable messages tolerate one failing disk of three, but not two', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.machine(2).diskWorks = false;
     cluster.submit(1, 'durable');
@@ -106,7 +106,7 @@ describe('safe and durable', () => {
     cluster.finish();
   });
 
-  test('a safe message takes two rounds, not a heartbeat', () => {
+  test('a safe message takes two rounds, without waiting for a heartbeat', () => {
     const cluster = settledCluster({ nodes: 3, delayMs: [1, 0] });
     const [origin] = [1, 2, 3].filter((id) => id !== sequencerOf(cluster)) as [number];
     cluster.submit(origin, 'safe');
@@ -114,8 +114,8 @@ describe('safe and durable', () => {
   });
 });
 
-describe('bounds', () => {
-  test('a full queue refuses, and says when there is room again', () => {
+describe('limits', () => {
+  test('a full queue rejects messages and reports when it has drained', () => {
     const cluster = settledCluster({ nodes: 2 });
     const origin = sequencerOf(cluster) === 1 ? 2 : 1;
     for (let index = 0; index < 1100; index++) cluster.submit(origin);
@@ -127,13 +127,13 @@ describe('bounds', () => {
     cluster.finish();
   });
 
-  test('a message above the limit is refused', () => {
+  test('a message above the size limit is rejected', () => {
     const cluster = settledCluster({ nodes: 2 });
     cluster.submit(1, 'agreed', 1024 * 1024 + 1);
     expect(cluster.machine(1).rejected).toMatchObject([{ reason: 'tooLarge' }]);
   });
 
-  test('nothing is taken before the first view is active', () => {
+  test('no message is accepted before the first view is active', () => {
     const cluster = settledCluster({ nodes: 2 });
     cluster.crash(2);
     cluster.start(2);
@@ -142,7 +142,7 @@ describe('bounds', () => {
     expect(cluster.machine(2).rejected).toMatchObject([{ reason: 'notActive' }]);
   });
 
-  test('a member that lacks what all wait for and does not get it is put out after three seconds, and stays out for ten', () => {
+  test('a member that blocks delivery is excluded after three seconds, and stays out for ten', () => {
     const cluster = settledCluster({ nodes: 3 });
     const sequencer = sequencerOf(cluster);
     const [slow] = [1, 2, 3].filter((id) => id !== sequencer) as [number];
@@ -162,7 +162,7 @@ describe('bounds', () => {
     cluster.finish();
   });
 
-  test('the window closes over a member that acknowledges nothing, and opens again', () => {
+  test('the window closes while a member acknowledges nothing, and then reopens', () => {
     const cluster = settledCluster({ nodes: 3 });
     const sequencer = sequencerOf(cluster);
     const [slow, other] = [1, 2, 3].filter((id) => id !== sequencer) as [number, number];
@@ -184,7 +184,7 @@ describe('bounds', () => {
 });
 
 describe('the end of a view', () => {
-  test.for([1, 2, 3, 4, 5, 6])('the fate of every message is known, fragments included (seed %i)', (seed) => {
+  test.for([1, 2, 3, 4, 5, 6])('every message has an outcome, including fragmented ones (seed %i)', (seed) => {
     const cluster = settledCluster({ nodes: 3, seed, loss: 0.05 });
     const services: readonly Service[] = ['agreed', 'safe', 'durable'];
     for (let turn = 0; turn < 120; turn++) {
@@ -197,7 +197,7 @@ describe('the end of a view', () => {
     cluster.finish();
   });
 
-  test('an unreliable message reaches members and others, once, unordered', () => {
+  test('an unreliable message reaches members and non-members once, unordered', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.input(cluster.machine(1), { type: 'unreliable', to: 'all', body: Buffer.from('hello') });
     cluster.input(cluster.machine(1), { type: 'unreliable', to: 3, body: Buffer.from('you') });
@@ -207,7 +207,7 @@ describe('the end of a view', () => {
   });
 });
 
-test('what one turn produces leaves in few datagrams', () => {
+test('the frames of one turn are batched into few datagrams', () => {
   const cluster = settledCluster({ nodes: 2 });
   const origin = sequencerOf(cluster) === 1 ? 2 : 1;
   let datagrams = 0;
@@ -217,6 +217,6 @@ test('what one turn produces leaves in few datagrams', () => {
   };
   for (let index = 0; index < 100; index++) cluster.submit(origin);
   cluster.run(5);
-  // The harness gives every submission a turn of its own; the hundred entries still go out as the window allows.
+  // The harness gives each submission its own turn, so the entries are batched only when the window is closed.
   expect(datagrams).toBeLessThanOrEqual(100);
 });

@@ -1,6 +1,5 @@
 /**
- * The holes that the prototype of the protocol had, one test each (P1 … P14 in DESIGN.md): what random faults find only
- * once in a thousand seeds, or never, is set up on purpose here.
+ * One test for each pitfall P1 to P14 in DESIGN.md. Random faults find these cases once in a thousand seeds, or never.
  */
 import { describe, expect, test } from 'vitest';
 import { Cluster } from './harness/cluster.ts';
@@ -9,7 +8,7 @@ import { changesSince, settledCluster } from './harness/settled.ts';
 import { framesIn, rewrite } from './harness/wire-tap.ts';
 
 describe('activation', () => {
-  test('P1: an ordered entry that arrives before the activation activates', () => {
+  test('P1: an ordered entry that arrives before the activation activates the view', () => {
     const cluster = new Cluster({ nodes: 3 });
     cluster.filter = (_from, to, _link, _via, bytes) =>
       to !== 3 ||
@@ -26,7 +25,7 @@ describe('activation', () => {
     cluster.finish();
   });
 
-  test("P4: an activation that is lost is learned from any member's heartbeat", () => {
+  test("P4: a lost activation is inferred from any member's heartbeat", () => {
     const cluster = new Cluster({ nodes: 3 });
     cluster.filter = (_from, to, _link, _via, bytes) => to !== 3 || rewrite(bytes, ({ type }) => type !== 'activation');
     cluster.startAll();
@@ -44,7 +43,7 @@ describe('activation', () => {
       theatre.installation(first, [{ view: promise?.report.view ?? first.attempt, members: [1], cut: 0 }]),
     );
     expect(theatre.engine.status(theatre.now as never).active).toBe(false);
-    // The others activate, order an entry, and lose node 3; of all that this node hears only the next attempt.
+    // The others activate, order an entry and lose node 3. This node receives only the next proposal.
     const second = theatre.proposal(2, 51, [2, 1]);
     theatre.send(2, second);
     const entry = {
@@ -75,7 +74,7 @@ describe('activation', () => {
 });
 
 describe('identity', () => {
-  test('P2: a node that left and came back is admitted: it is another incarnation that left', () => {
+  test('P2: a node that left is readmitted, because the leave applied to its previous incarnation', () => {
     const cluster = settledCluster({ nodes: 3 });
     cluster.input(cluster.machine(3), { type: 'leave', reason: 'test' });
     cluster.run(700);
@@ -85,7 +84,7 @@ describe('identity', () => {
     cluster.finish();
   });
 
-  test('a restart within 10 ms is never taken for the same node', () => {
+  test('a restart within 10 ms is never mistaken for the same incarnation', () => {
     const cluster = settledCluster({ nodes: 3 });
     const before = cluster.now;
     cluster.crash(2);
@@ -101,7 +100,7 @@ describe('identity', () => {
 });
 
 describe('numbers', () => {
-  test('P3: an equal number of another initiator is refused', () => {
+  test('P3: an equal number from another initiator is refused', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     theatre.run(200);
     theatre.send(2, theatre.proposal(2, 40, [2, 1, 3]));
@@ -115,7 +114,7 @@ describe('numbers', () => {
 });
 
 describe('frozen', () => {
-  test('P5: marks that heartbeats carry move nothing after the promise', () => {
+  test('P5: watermarks in heartbeats have no effect after a promise', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     const view = theatre.join(2, [2, 1, 3]);
     const entry = (local: number) =>
@@ -139,11 +138,11 @@ describe('frozen', () => {
     theatre.effects = [];
     const next = theatre.proposal(2, 101, [2, 1]);
     theatre.send(2, next);
-    theatre.say = { view, members: [2, 1, 3], active: true, highest: 3, stable: 3, durable: 3 };
+    theatre.overrides = { view, members: [2, 1, 3], active: true, highest: 3, stable: 3, durable: 3 };
     theatre.run(100);
     theatre.send(3, { type: 'tail', view, highest: 3, stable: 3, durable: 3, receiptWanted: true });
     expect(theatre.effects.filter(({ type }) => type === 'deliver')).toEqual([]);
-    // The cut is 2: what all that go on together have. The third was held here alone and is not delivered.
+    // The cut is 2. Only this node held the third entry, so it is not delivered.
     theatre.send(2, theatre.installation(next, [{ view, members: [2, 1], cut: 2 }]));
     const delivered = theatre.effects.flatMap((effect) =>
       effect.type === 'deliver' ? [[effect.sequence, effect.transitional]] : [],
@@ -156,7 +155,7 @@ describe('frozen', () => {
 });
 
 describe('order', () => {
-  test('P7: no message waits for seconds at one percent of loss', () => {
+  test('P7: no message is delayed by seconds at one percent loss', () => {
     const cluster = settledCluster({ nodes: 3, seed: 3, loss: 0.01 });
     const submittedAt = new Map<string, number>();
     cluster.watch = (machine, effect) => {
@@ -207,11 +206,11 @@ describe('detection', () => {
     cluster.finish();
   });
 
-  test('P9: an attempt does not wait for a member that tells it does not hear the initiator', () => {
+  test('P9: an attempt does not wait for a member that reports that it cannot reach the initiator', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     theatre.join(2, [1, 2, 3]);
     theatre.unheard.add(3);
-    theatre.run(400, [2]); // node 3 falls silent: this node, the sequencer, starts an attempt with node 2
+    theatre.run(400, [2]); // node 3 times out, so this node, the sequencer, starts an attempt with node 2
     expect(theatre.takeOf('proposal').length).toBeGreaterThan(0);
     const started = theatre.now;
     theatre.unheard.add(1);
@@ -221,7 +220,7 @@ describe('detection', () => {
     expect(theatre.now - started).toBeLessThan(200);
   });
 
-  test('P11: twenty percent of loss changes no view among five', () => {
+  test('P11: twenty percent loss causes no view change among five nodes', () => {
     const cluster = settledCluster({ nodes: 5, seed: 4 });
     cluster.loss = 0.2;
     const since = cluster.now;
@@ -229,7 +228,7 @@ describe('detection', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  test('P12: a stall in the first two seconds slows detection down for no more than ten', () => {
+  test('P12: a stall in the first two seconds slows detection for at most ten seconds', () => {
     const cluster = new Cluster({ nodes: 3 }).startAll();
     cluster.at(600, () => cluster.pause(3, 300));
     cluster.runUntil(() => cluster.isSettled() && cluster.now > 10_000, 12_000);
@@ -238,7 +237,7 @@ describe('detection', () => {
     expect(cluster.runUntil(() => cluster.isSettled(), 3000)).toBeLessThanOrEqual(450);
   });
 
-  test('P13: pauses of up to 250 ms, one every 400 ms, change no view', () => {
+  test('P13: pauses of up to 250 ms, every 400 ms, cause no view change', () => {
     const cluster = settledCluster({ nodes: 5, seed: 6 });
     cluster.run(3000);
     const since = cluster.now;
@@ -249,7 +248,7 @@ describe('detection', () => {
     expect(changesSince(cluster, since)).toBe(0);
   });
 
-  test('P14: a half that is lost goes in one change', () => {
+  test('P14: half of the nodes failing together are removed in one view change', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = settledCluster({ nodes: 6, seed, delayMs: [0, 3] });
       cluster.run(seed * 37);
@@ -269,7 +268,7 @@ describe('detection', () => {
   });
 });
 
-test('the harness can look into its datagrams', () => {
+test('the harness can inspect its datagrams', () => {
   const seen = new Set<string>();
   const cluster = new Cluster({ nodes: 2 });
   cluster.filter = (_from, _to, _link, _via, bytes) => {

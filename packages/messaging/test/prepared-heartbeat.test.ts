@@ -1,4 +1,4 @@
-/** Heartbeats that are sealed ahead: half the work for their sender, and no difference for its peers. */
+/** Prepared heartbeats halve the sender's work and make no difference to its peers. */
 import type { Instant } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { readHeader } from '../src/wire/packet.ts';
@@ -6,7 +6,7 @@ import type { Cluster } from './harness/cluster.ts';
 import { settledCluster } from './harness/settled.ts';
 
 const heartbeatMs = 50;
-/** Each moment of a round of two heartbeats. */
+/** Offsets across a period of two heartbeats. */
 const phases = Array.from({ length: 20 }, (_, index) => 5 * index);
 
 function quietCluster(options = {}): Cluster {
@@ -19,7 +19,7 @@ function engineOf(cluster: Cluster, id: number) {
   return engine;
 }
 
-/** How many heartbeats node 1 sends in so long, and how many of them were prepared. */
+/** Counts the heartbeats that node 1 sends within `ms`, and how many of them were prepared. */
 function heartbeatsIn(cluster: Cluster, ms: number): { readonly all: number; readonly prepared: number } {
   const engine = engineOf(cluster, 1);
   const sent = (): number => engine.status(cluster.now as Instant).counters['heartbeatsSent'] ?? 0;
@@ -34,24 +34,24 @@ function heartbeatsIn(cluster: Cluster, ms: number): { readonly all: number; rea
   return { all: sent() - before, prepared };
 }
 
-describe('every other heartbeat is prepared', () => {
-  test('while nothing happens, and as many leave as ever', () => {
+describe('every second heartbeat is prepared', () => {
+  test('in an idle cluster, without changing the heartbeat rate', () => {
     expect(heartbeatsIn(quietCluster(), 10_000)).toEqual({ all: 200, prepared: 100 });
   });
 
   test.for([
-    ['where datagrams are read as they come', { isHasty: true }],
+    ['if datagrams are read on arrival', { isHasty: true }],
     [
-      'where few heartbeats make the limit',
+      'if the timeout is only a few heartbeats',
       { configuration: { timing: { heartbeatMs: 100, suspectMs: 400, suspectMaxMs: 2000 } } },
     ],
-    ['on a link that loses much', { loss: 0.2 }],
+    ['on a lossy link', { loss: 0.2 }],
   ] as const)('but not %s', ([, options]) => {
     expect(heartbeatsIn(quietCluster(options).run(5000), 5000).prepared).toBe(0);
   });
 });
 
-test('one that is discarded leaves no gap that counts as loss, and its nonce is not used again', () => {
+test('a discarded one does not count as loss, and its nonce is not reused', () => {
   const cluster = quietCluster();
   const counters: number[] = [];
   cluster.filter = (from, to, _link, _via, bytes) => {
@@ -72,7 +72,7 @@ test('one that is discarded leaves no gap that counts as loss, and its nonce is 
   expect(links.map(({ loss }) => loss)).toEqual([0, 0]);
 });
 
-test.for(phases)('a crash at %i ms of a round is noticed as soon', (phase) => {
+test.for(phases)('a crash at %i ms into a round is detected just as quickly', (phase) => {
   const cluster = quietCluster().run(phase);
   cluster.crash(3);
   const tookMs = cluster.runUntil(() => cluster.machine(1).view?.members.length === 2, 1000);
@@ -80,7 +80,7 @@ test.for(phases)('a crash at %i ms of a round is noticed as soon', (phase) => {
   expect(tookMs).toBeLessThan(375);
 });
 
-test.for(phases)('a pause of 290 ms at %i ms of a round changes no view', (phase) => {
+test.for(phases)('a pause of 290 ms at %i ms into a round causes no view change', (phase) => {
   const cluster = quietCluster().run(phase);
   const before = cluster.machine(1).view;
   cluster.pause(3, 290);

@@ -1,4 +1,4 @@
-/** Quorum as messaging carries it: the lease, the disk, changes of the base, the device's grant. */
+/** Messaging's part of quorum: the lease, persistence, base changes and the device's grant. */
 import { describe, expect, test } from 'vitest';
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import { majorityPolicy } from '../src/quorum/majority-policy.ts';
@@ -34,7 +34,7 @@ function growingPolicy(nodes: readonly NodeId[]): QuorumPolicy {
 }
 
 describe('the base', () => {
-  test('changes by an ordered durable entry, is on every disk, and quorum is held through it', () => {
+  test('changes through an ordered durable entry, reaches every disk, and quorum is held throughout', () => {
     const cluster = settledCluster({ nodes: 3, policy: growingPolicy });
     const since = cluster.now;
     cluster.run(2500);
@@ -69,7 +69,7 @@ describe('the base', () => {
 });
 
 describe('the lease', () => {
-  test('of the side that is cut off ends before the other side calls itself alone', () => {
+  test("of a partitioned minority expires before the majority's quorum becomes exclusive", () => {
     const cluster = settledCluster({ nodes: 5 });
     cluster.partition([1, 2], [3, 4, 5]);
     const cutAt = cluster.now;
@@ -82,7 +82,7 @@ describe('the lease', () => {
     expect(cluster.machine(1).quorum).toBe('lost');
   });
 
-  test('is held again a round after the activation, without waiting for the next heartbeats', () => {
+  test('is confirmed one round after activation, without waiting for the next heartbeats', () => {
     const cluster = settledCluster({ nodes: 3, delayMs: [1, 0], saveMs: 0 });
     cluster.crash(3);
     cluster.runUntil(() => cluster.machine(1).active && membersAt(cluster, 1).length === 2, 2000);
@@ -106,7 +106,7 @@ describe('the device', () => {
     };
   };
 
-  test('counts while its grant runs, for every member that hears of it', () => {
+  test('counts while its grant is valid, for every member that learns of it', () => {
     const cluster = settledCluster({ nodes: 4, policy });
     cluster.partition([1, 2], [3, 4]);
     cluster.run(1500);
@@ -140,7 +140,7 @@ describe('the device', () => {
     });
   };
 
-  test('that has voted for a higher number has the same members form a view above it', () => {
+  test('makes the members form a view above a higher number that it has voted for', () => {
     const cluster = settledCluster({ nodes: 4, policy });
     cluster.partition([1, 2], [3, 4]);
     cluster.run(1500);
@@ -154,7 +154,7 @@ describe('the device', () => {
     }
   });
 
-  test('passed on by a member makes no view alone before the lease that the others may have is over', () => {
+  test("does not make a view exclusive through a forwarded grant before other views' leases may have expired", () => {
     const cluster = settledCluster({
       nodes: 4,
       policy: (nodes) => {
@@ -167,11 +167,11 @@ describe('the device', () => {
     answer(cluster, 1, 'grant');
     cluster.run(300);
     const held = (id: NodeId): number | undefined => cluster.machine(id).quorums.at(-1)?.exclusiveAfterMs;
-    expect(held(1)).toBe(2000); // the device's own word
-    expect(held(2)).toBeGreaterThan(900); // of a lease of one second
+    expect(held(1)).toBe(2000); // directly from the device
+    expect(held(2)).toBeGreaterThan(900); // the lease is one second
   });
 
-  test('is waited for in a new view, for two seconds, before quorum counts as lost', () => {
+  test('is awaited for two seconds in a new view, before quorum is lost', () => {
     const cluster = settledCluster({ nodes: 4, policy });
     cluster.partition([1, 2], [3, 4]);
     cluster.run(1500);
@@ -184,7 +184,7 @@ describe('the device', () => {
     expect(cluster.machine(3).quorum).toBe('lost');
   });
 
-  test('that says no may change its mind within that time, while it still hears of the view before', () => {
+  test('may refuse and then grant within that time, while it still has reports of the previous view', () => {
     const cluster = settledCluster({ nodes: 4, policy });
     cluster.partition([1, 2], [3, 4]);
     cluster.run(1500);
@@ -201,7 +201,7 @@ describe('the device', () => {
 });
 
 describe('disks', () => {
-  test('of a new view are written at once, not one after the other', () => {
+  test('of a new view are written in parallel', () => {
     const saveMs = 100;
     for (let seed = 1; seed <= 12; seed++) {
       const cluster = settledCluster({ nodes: 3, seed, saveMs });
@@ -216,11 +216,11 @@ describe('disks', () => {
   });
 });
 
-describe('a member that has promised to go elsewhere', () => {
+describe('a member that has promised to another view', () => {
   test.for([
-    ['says so', { promised: true }],
+    ['sets the promised flag', { promised: true }],
     ['is in a later view', { view: { number: 200, hash: 7 }, members: [2, 3] }],
-  ] as const)('and %s confirms no lease any more: certainty ends with its word, not with the lease', ([, word]) => {
+  ] as const)('and %s stops confirming the lease, so quorum becomes uncertain before the lease expires', ([, word]) => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     theatre.join(2, [2, 1, 3]);
     expect(theatre.engine.status(theatre.now as never).quorum.state).toBe('held');

@@ -8,7 +8,7 @@ const accept = (window: ReplayWindow, counter: number): boolean => {
 };
 
 describe('the replay window', () => {
-  test('takes each counter once, in order', () => {
+  test('accepts each counter once, in order', () => {
     const window = new ReplayWindow();
     for (let counter = 1; counter < 10_000; counter++) {
       expect(accept(window, counter)).toBe(true);
@@ -16,7 +16,7 @@ describe('the replay window', () => {
     }
   });
 
-  test('takes each of the last 4096 once, in reverse', () => {
+  test('accepts each of the last 4096 once, in reverse order', () => {
     const window = new ReplayWindow();
     accept(window, 5000);
     for (let counter = 4999; counter > 5000 - 4096; counter--) expect(accept(window, counter)).toBe(true);
@@ -24,7 +24,7 @@ describe('the replay window', () => {
     expect(accept(window, 5000 - 4096)).toBe(false);
   });
 
-  test('forgets nothing wrongly over a gap larger than itself', () => {
+  test('stays correct across a gap larger than the window', () => {
     const window = new ReplayWindow();
     for (let counter = 1; counter <= 4096; counter++) accept(window, counter);
     expect(accept(window, 20_000)).toBe(true);
@@ -34,7 +34,7 @@ describe('the replay window', () => {
     expect(accept(window, 20_000)).toBe(false);
   });
 
-  test('refuses counter 0 and keeps exact beyond 2^32', () => {
+  test('rejects counter 0 and stays exact beyond 2^32', () => {
     const window = new ReplayWindow();
     expect(window.isFresh(0)).toBe(false);
     const base = 2 ** 32 + 7;

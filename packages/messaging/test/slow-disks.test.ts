@@ -36,7 +36,7 @@ describe.each([
     expect(recovery(saveMs)).toBeLessThanOrEqual((recovery(0) ?? 0) + 60);
   });
 
-  test('on one node, the others restart one after the other and it never loses quorum', () => {
+  test('on one node, it keeps quorum through a rolling restart of the others', () => {
     const cluster = settledCluster({ nodes: 3 });
     const since = cluster.now;
     cluster.machine(3).saveMs = saveMs;
@@ -84,7 +84,7 @@ describe('a node that restarts after views that never reached its disk', () => {
     return cluster;
   }
 
-  test('forms no quorate view with a lower number when their only witness is gone', () => {
+  test('forms no quorate view with a lower number after the only other member of those views has failed', () => {
     const cluster = unsavedViews();
     const forgotten = viewAt(cluster, 1);
     expect(cluster.machine(3).saved?.highestNumber).toBeLessThan(forgotten - 4);
@@ -136,10 +136,10 @@ test('a durable message that too few disks store delays later messages for half 
 });
 
 describe('a membership change that does not finish', () => {
-  // The puppets send heartbeats, and answer nothing else.
+  // The puppets send heartbeats but respond to nothing else.
   const statusOf = ({ engine, now }: PuppetTheatre): EngineStatus => engine.status(now as Instant);
 
-  test('goes on without the nodes that do not answer', () => {
+  test('continues without the nodes that do not respond', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     theatre.join(2, [2, 1, 3]);
     theatre.input({ type: 'quorumMemory', memory: statusOf(theatre).memory });
@@ -149,7 +149,7 @@ describe('a membership change that does not finish', () => {
     expect(statusOf(theatre)).toMatchObject({ mode: 'operational', quorum: { state: 'lost' } });
   });
 
-  test('ends after 20 s in a view of this node alone, if an initiator keeps proposing and never installs', () => {
+  test('ends in a singleton view after 20 s if an initiator keeps proposing and never installs', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     theatre.join(2, [2, 1, 3]);
     let number = 200;

@@ -1,4 +1,4 @@
-/** The choice of members, against the plain definition by trying every subset. */
+/** Checks the choice of the desired membership against a brute-force search over all subsets. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bitCount, chooseTarget, type TargetInput } from '../src/membership/target.ts';
@@ -35,7 +35,7 @@ const complete = (partial: { graph: number[]; self: number; present: number; quo
   enough: (mask) => 2 * bitCount(mask) > nodes,
 });
 
-test('the target is the best clique with this node: by members kept, or quorum, then size, then lowest ids', () => {
+test('the target is the best clique containing this node: by retained members or quorum, then size, then lowest ids', () => {
   fc.assert(
     fc.property(inputs, (partial) => {
       const input = complete(partial);
@@ -57,7 +57,7 @@ test('the target is the best clique with this node: by members kept, or quorum, 
   );
 });
 
-test('no node is taken from a partner that it hears and that is not taken too, unless that makes a quorum of none', () => {
+test('no node is taken from a reachable peer that cannot join too, unless that creates a quorum', () => {
   fc.assert(
     fc.property(
       inputs,

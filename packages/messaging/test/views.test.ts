@@ -4,14 +4,14 @@ import { PuppetTheatre } from './harness/puppets.ts';
 import { settledCluster } from './harness/settled.ts';
 
 describe('views', () => {
-  test('nodes that start together are soon one active quorate view', () => {
+  test('nodes that start together quickly form one active quorate view', () => {
     const cluster = new Cluster({ nodes: 3 }).startAll();
     const took = cluster.runUntil(() => cluster.isSettled(), 5000);
     expect(took).toBeLessThan(800);
     cluster.finish();
   });
 
-  test('a crash is a new active quorate view everywhere within 350 ms, typically', () => {
+  test('a crash typically leads to a new active quorate view on all survivors within 350 ms', () => {
     const times: number[] = [];
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new Cluster({ nodes: 3, seed }).startAll();
@@ -25,7 +25,7 @@ describe('views', () => {
     expect(times[19]).toBeLessThanOrEqual(450);
   });
 
-  test('messages are delivered in one order everywhere', () => {
+  test('all members deliver messages in the same order', () => {
     const cluster = new Cluster({ nodes: 3, loss: 0.05 }).startAll();
     cluster.runUntil(() => cluster.isSettled(), 5000);
     for (let turn = 0; turn < 200; turn++) {
@@ -42,20 +42,20 @@ describe('views', () => {
   });
 });
 
-describe('who left cleanly is the same for all who go to the next view together', () => {
+describe('members that move to the next view together agree on who left cleanly', () => {
   const departedIn = (theatre: PuppetTheatre): string[] =>
     theatre.effects.flatMap((effect) =>
       effect.type === 'view' ? effect.departed.map(({ node, cause }) => `${node} ${cause}`) : [],
     );
 
-  test('a member that does not hear the leaver counts it as left as the others do', () => {
+  test('a member that cannot reach the leaving node counts it as left, like the others', () => {
     const causes: string[] = [];
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = settledCluster({ nodes: 5, seed });
       cluster.watch = ({ id }, effect) => {
         if (effect.type === 'view' && id === 1) causes.push(...effect.departed.map(({ cause }) => cause));
       };
-      cluster.cut(3, 1); // node 1 does not hear node 3: a view without one of them is tried
+      cluster.cut(3, 1); // node 1 cannot receive from node 3, so a view without one of them is attempted
       cluster.run(330 + seed * 3);
       cluster.input(cluster.machine(3), { type: 'leave', reason: 'test' });
       cluster.run(700);
@@ -64,7 +64,7 @@ describe('who left cleanly is the same for all who go to the next view together'
     expect(causes).toContain('left');
   });
 
-  test("the initiator's word counts where this node did not hear the leaver", () => {
+  test("the initiator's list applies if this node missed the leave announcement", () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     const view = theatre.join(2, [2, 1, 3]);
     const proposal = theatre.proposal(2, 101, [2, 1]);
@@ -74,7 +74,7 @@ describe('who left cleanly is the same for all who go to the next view together'
     expect(departedIn(theatre)).toEqual(['3 left']);
   });
 
-  test('a leave that this node alone has heard of is not clean', () => {
+  test('a leave that only this node has seen is not clean', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     const view = theatre.join(2, [2, 1, 3]);
     const proposal = theatre.proposal(2, 101, [2, 1]);
@@ -84,7 +84,7 @@ describe('who left cleanly is the same for all who go to the next view together'
     expect(departedIn(theatre)).toEqual(['3 partial']);
   });
 
-  test('a departure entry before the cut is clean: all who go together have it', () => {
+  test('a departure entry before the cut is clean, because all survivors hold it', () => {
     const theatre = new PuppetTheatre([1, 2, 3]);
     const view = theatre.join(2, [2, 1, 3]);
     const departure = {

@@ -1,4 +1,4 @@
-/** The third site's vote: who gets it, that it is never given twice, restarts, several arbiters (A-1 to A-8). */
+/** The arbiter's vote: which view gets it, exclusivity, restarts, and multiple arbiters (A-1 to A-8). */
 import { describe, expect, test } from 'vitest';
 import {
   ArbiterClient,
@@ -18,14 +18,14 @@ import {
 const range = (count: number): readonly number[] => Array.from({ length: count }, (_, index) => index + 1);
 let reportNumber = 0;
 
-interface Told extends Partial<Omit<ArbiterReport, 'view'>> {
+interface ReportFields extends Partial<Omit<ArbiterReport, 'view'>> {
   readonly node: number;
   readonly members: readonly number[];
   readonly view: number;
   readonly nodes?: number;
 }
 
-const report = ({ node, members, view, nodes = 4, ...more }: Told): ArbiterReport => ({
+const report = ({ node, members, view, nodes = 4, ...more }: ReportFields): ArbiterReport => ({
   node,
   number: (reportNumber += 1),
   view: { number: view, hash: members.reduce((sum, member) => sum * 31 + member, 7) },
@@ -43,8 +43,10 @@ const report = ({ node, members, view, nodes = 4, ...more }: Told): ArbiterRepor
   ...more,
 });
 
-/** Members report every 250 ms from `from` to `to`; the last verdict to each node and everything that was saved. */
-function play(server: ArbiterServer, views: readonly (readonly Told[])[], from: number, to: number) {
+/**
+ * Members report every 250 ms between `from` and `to`. Returns each node's last verdict and everything that was saved.
+ */
+function play(server: ArbiterServer, views: readonly (readonly ReportFields[])[], from: number, to: number) {
   const verdicts = new Map<number, ArbiterVerdict>();
   const saved: GrantRecord[] = [];
   const take = (effects: readonly ArbiterEffect[]): void => {
@@ -60,28 +62,28 @@ function play(server: ArbiterServer, views: readonly (readonly Told[])[], from: 
   return { verdicts, saved, votes: Object.fromEntries([...verdicts].map(([node, { vote }]) => [node, vote])) };
 }
 
-const half = (members: readonly number[], view: number, more: Partial<Told> = {}): readonly Told[] =>
+const half = (members: readonly number[], view: number, more: Partial<ReportFields> = {}): readonly ReportFields[] =>
   members.map((node) => ({ node, members, view, ...more }));
 
 describe('ffsplit', () => {
-  test('in an even split the half with the tie breaker gets the vote, the other is denied', () => {
+  test('in an even split, the half with the tie breaker gets the vote and the other is denied', () => {
     const { votes } = play(new ArbiterServer(undefined, 0), [half([3, 4], 5), half([1, 2], 6)], 0, 2000);
 
     expect(votes).toEqual({ 1: 'grant', 2: 'grant', 3: 'deny', 4: 'deny' });
   });
 
-  test('a part below half of the votes never gets it', () => {
+  test('a partition with less than half of the votes never gets the vote', () => {
     expect(play(new ArbiterServer(undefined, 0), [half([4], 5)], 0, 5000).votes).toEqual({ 4: 'deny' });
   });
 
-  test('the first to report waits until every voter is accounted for', () => {
+  test('the first view to report waits until every voter is accounted for', () => {
     const server = new ArbiterServer(undefined, 0);
 
     expect(play(server, [half([3, 4], 5)], 0, 500).votes).toEqual({ 3: 'wait', 4: 'wait' });
     expect(play(server, [half([3, 4], 5)], 750, 1750).votes).toEqual({ 3: 'grant', 4: 'grant' });
   });
 
-  test('failing heuristics lose the vote to the other half', () => {
+  test('a half with failing heuristics loses the vote to the other', () => {
     const views = [half([1, 2], 5, { heuristics: 'fail' }), half([3, 4], 6, { heuristics: 'pass' })];
 
     expect(play(new ArbiterServer(undefined, 0), views, 0, 2000).votes).toEqual({
@@ -92,13 +94,13 @@ describe('ffsplit', () => {
     });
   });
 
-  test('only one member of a half reaches the arbiter, and that is enough', () => {
+  test('it is enough for one member of a half to reach the arbiter', () => {
     const views = [half([1, 2], 5).slice(0, 1)];
 
     expect(play(new ArbiterServer(undefined, 0), views, 0, 2500).votes).toEqual({ 1: 'grant' });
   });
 
-  test('a view that is not active has to wait', () => {
+  test('an inactive view has to wait', () => {
     expect(play(new ArbiterServer(undefined, 0), [half([1, 2], 5, { active: false })], 0, 2000).votes).toEqual({
       1: 'wait',
       2: 'wait',
@@ -113,7 +115,7 @@ describe('last_man_standing', () => {
     expect(play(new ArbiterServer(undefined, 0), views, 0, 2000).votes).toEqual({ 4: 'grant' });
   });
 
-  test('the larger part wins', () => {
+  test('the larger partition wins', () => {
     const views = [
       half([1], 5, { algorithm: 'lastManStanding' }),
       half([2, 3, 4], 6, { algorithm: 'lastManStanding' }),
@@ -126,7 +128,7 @@ describe('last_man_standing', () => {
 describe('the vote moves', () => {
   const whole = half([1, 2, 3, 4], 5);
 
-  test('at once when all members of the granted view are seen elsewhere', () => {
+  test('immediately if all members of the granted view report another view', () => {
     const server = new ArbiterServer(undefined, 0);
     play(server, [whole], 0, 1000);
     const after = play(server, [half([1, 2], 6, { lineage: 5 }), half([3, 4], 7, { lineage: 5 })], 1250, 1500);
@@ -135,7 +137,7 @@ describe('the vote moves', () => {
     expect(after.verdicts.get(3)?.vote).toBe('deny');
   });
 
-  test('with the rest of the lease as exclusiveAfter when some are silent', () => {
+  test('with the remaining lease as exclusiveAfter if some members are not reporting', () => {
     const server = new ArbiterServer(undefined, 0);
     play(server, [half([1, 2], 5)], 0, 2000);
     const after = play(server, [half([3, 4], 6)], 2250, 3250);
@@ -145,7 +147,7 @@ describe('the vote moves', () => {
     expect(verdict?.exclusiveAfterMs).toBe(2000 + 3080 - 3250);
   });
 
-  test('never while the holder still reports, until its lease has ended', () => {
+  test('away from a reporting holder only after its lease has expired', () => {
     const server = new ArbiterServer(undefined, 0);
     const holder = half([1, 2], 5, { heuristics: 'pass' });
     play(server, [holder, half([3, 4], 6)], 0, 1500);
@@ -155,7 +157,7 @@ describe('the vote moves', () => {
     expect(play(server, turned, 3250, 5000).votes).toEqual({ 1: 'deny', 2: 'deny', 3: 'grant', 4: 'grant' });
   });
 
-  test('a grant is saved before it is told, each with a number of its own', () => {
+  test('only after the grant is saved, each under its own number', () => {
     const server = new ArbiterServer(undefined, 0);
     const first = server.step({ type: 'report', report: report({ node: 1, members: [1], view: 3, nodes: 1 }) }, 0);
 
@@ -165,7 +167,7 @@ describe('the vote moves', () => {
   });
 });
 
-describe('after a restart of the arbiter', () => {
+describe('after an arbiter restart', () => {
   const saved: GrantRecord = { grantNumber: 7, view: { number: 9, hash: 1 }, members: [1, 2] };
 
   test('another lineage waits for one lease', () => {
@@ -178,7 +180,7 @@ describe('after a restart of the arbiter', () => {
     });
   });
 
-  test('the lineage that had it goes on', () => {
+  test('the lineage that held the vote keeps it', () => {
     const server = new ArbiterServer(saved, 0);
 
     expect(play(server, [half([1, 2], 10, { lineage: 9 })], 0, 1500).votes).toEqual({ 1: 'grant', 2: 'grant' });
@@ -186,7 +188,8 @@ describe('after a restart of the arbiter', () => {
 });
 
 test('over all sequences of four phases, no view can still use an older grant when a newer one is exclusive', () => {
-  // Each phase of a 2 | 2 split lasts 1.25 s. A grant belongs to a view: who reports another one has dropped it.
+  // Each phase of a 2 | 2 split lasts 1.25 s. A grant belongs to a view, so a node that reports another view has
+  // dropped it.
   const phases = [
     [half([1, 2, 3, 4], 0)],
     [half([1, 2], 0), half([3, 4], 0)],
@@ -203,11 +206,11 @@ test('over all sequences of four phases, no view can still use an older grant wh
     for (const [index, phase] of sequence.entries()) {
       for (let turn = 0; turn < 5; turn += 1, now += 250) {
         for (const [part, members] of phase.entries()) {
-          for (const told of members) {
+          for (const fields of members) {
             const view = 10 * (index + 1) + part;
-            reported.set(told.node, view);
+            reported.set(fields.node, view);
             for (const effect of server.step(
-              { type: 'report', report: report({ ...told, view, lineage: view - 10 }) },
+              { type: 'report', report: report({ ...fields, view, lineage: view - 10 }) },
               now,
             )) {
               if (effect.type !== 'verdict' || effect.verdict.vote !== 'grant') continue;
@@ -218,7 +221,7 @@ test('over all sequences of four phases, no view can still use an older grant wh
                 const mayStillUseIt = before.members.some((node) => reported.get(node) === before.view);
                 if (mayStillUseIt) expect(now + effect.verdict.exclusiveAfterMs).toBeGreaterThanOrEqual(before.until);
               }
-              last = { view: granted, members: told.members, until: now + effect.verdict.leaseMs };
+              last = { view: granted, members: fields.members, until: now + effect.verdict.leaseMs };
             }
           }
         }
@@ -247,7 +250,7 @@ describe('the client', () => {
     reason: 'x',
   };
 
-  test('reports at a change and each 250 ms', () => {
+  test('reports on every change and every 250 ms', () => {
     const client = start(1);
 
     expect(client.step({ type: 'tick' }, 1100)).toEqual([]);
@@ -257,20 +260,20 @@ describe('the client', () => {
     ]);
   });
 
-  test('a lease counts from the sending of the report', () => {
+  test('counts a lease from when the report was sent', () => {
     expect(start(1).step({ type: 'verdict', arbiter: 0, verdict: grant }, 1800)).toMatchObject([
       { vote: 'grant', leaseUntil: 4000 },
     ]);
   });
 
-  test('an answer for another view, or to a report never sent, is nothing', () => {
+  test('ignores a verdict for another view or for an unknown report', () => {
     expect(
       start(1).step({ type: 'verdict', arbiter: 0, verdict: { ...grant, view: { number: 4, hash: 77 } } }, 1800),
     ).toEqual([]);
     expect(start(1).step({ type: 'verdict', arbiter: 0, verdict: { ...grant, number: 9 } }, 1800)).toEqual([]);
   });
 
-  test('of three arbiters two must grant', () => {
+  test('needs grants from two of three arbiters', () => {
     const client = start(3);
 
     expect(client.step({ type: 'verdict', arbiter: 0, verdict: grant }, 1100)).toMatchObject([{ vote: 'wait' }]);
@@ -281,12 +284,12 @@ describe('the client', () => {
   });
 });
 
-describe('bytes', () => {
-  test('reports and verdicts come back as they were', () => {
-    const told = report({ node: 1, members: [1, 2], view: 5, storedOn: [2] });
+describe('the codec', () => {
+  test('round-trips reports and verdicts', () => {
+    const fields = report({ node: 1, members: [1, 2], view: 5, storedOn: [2] });
     const verdict: ArbiterVerdict = {
       number: 1,
-      view: told.view,
+      view: fields.view,
       vote: 'deny',
       leaseMs: 0,
       exclusiveAfterMs: 0,
@@ -295,12 +298,12 @@ describe('bytes', () => {
       mustExceed: 7,
     };
 
-    expect(decodeReport(encodeReport(told))).toEqual(told);
+    expect(decodeReport(encodeReport(fields))).toEqual(fields);
     expect(decodeVerdict(encodeVerdict(verdict))).toEqual(verdict);
   });
 
-  test('anything else is nothing', () => {
-    const told = report({ node: 1, members: [1, 2], view: 5 });
+  test('rejects anything else', () => {
+    const fields = report({ node: 1, members: [1, 2], view: 5 });
     for (const change of [
       { node: 3 },
       { members: [1, 1] },
@@ -309,7 +312,7 @@ describe('bytes', () => {
       { number: -1 },
       { heuristics: 'perhaps' },
     ]) {
-      expect(decodeReport(new TextEncoder().encode(JSON.stringify({ ...told, ...change })))).toBeUndefined();
+      expect(decodeReport(new TextEncoder().encode(JSON.stringify({ ...fields, ...change })))).toBeUndefined();
     }
     for (const bytes of [new Uint8Array(), Uint8Array.of(0xff), new Uint8Array(5000).fill(32)]) {
       expect(decodeReport(bytes)).toBeUndefined();
@@ -318,12 +321,12 @@ describe('bytes', () => {
   });
 });
 
-describe('what one part of the cluster has acknowledged alone', () => {
+describe('a change acknowledged by one partition alone', () => {
   const two = { nodes: 2 } as const;
-  const alone = (node: number, view: number, more: Partial<Told> = {}): readonly Told[] =>
+  const alone = (node: number, view: number, more: Partial<ReportFields> = {}): readonly ReportFields[] =>
     half([node], view, { ...two, ...more });
 
-  test('is noted before the vote counts for it, and the others get no vote without it', () => {
+  test('is noted before the vote counts for it, and views without it get no vote', () => {
     const server = new ArbiterServer(undefined, 0);
     const first = play(server, [alone(1, 5)], 0, 2000);
     expect(first.verdicts.get(1)).toMatchObject({ vote: 'grant', isNoted: false });
@@ -335,12 +338,12 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(other.verdicts.get(2)).toMatchObject({ vote: 'deny', newestOn: [1] });
   });
 
-  test('is known after a restart of the arbiter', () => {
+  test('survives an arbiter restart', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     expect(play(new ArbiterServer(record, 0), [alone(2, 6)], 0, 8000).votes).toEqual({ 2: 'deny' });
   });
 
-  test('is not told as the reason to a view that is not active yet', () => {
+  test('is not given as the reason to a view that is not active yet', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const forming = half([1, 2], 7, { nodes: 2, active: false }).slice(0, 1);
     const { verdicts } = play(new ArbiterServer(record, 0), [alone(2, 6), forming], 0, 1000);
@@ -349,7 +352,7 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(verdicts.get(1)).not.toHaveProperty('newestOn');
   });
 
-  test('is known to a member that has met them only once the CIB is on its disk', () => {
+  test('counts as known to a member that merged with that partition only once it has stored the CIB', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const after = (storedOn: readonly number[]) => {
       const server = new ArbiterServer(record, 0);
@@ -361,7 +364,7 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(after([1, 2])).toEqual({ 2: 'grant' });
   });
 
-  test('is not known to a machine that does not remember a view in which its name had it', () => {
+  test('does not count as known to a node that does not remember the noted view', () => {
     const { saved } = play(new ArbiterServer(undefined, 0), [half([1, 2], 6, { ...two, storedOn: [1, 2] })], 0, 2000);
     expect(saved.at(-1)).toMatchObject({ newestOn: [1, 2], newestSince: 6 });
     const after = (lineage: number) =>
@@ -370,7 +373,7 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(after(6)?.vote).toBe('grant');
   });
 
-  test('is no obstacle to a cluster that was set up anew, of this release or an earlier one', () => {
+  test('does not block a re-created cluster of this or an older release', () => {
     const record = { grantNumber: 3, view: { number: 500, hash: 1 }, members: [1], newestOn: [1], newestSince: 500 };
     const anew = play(new ArbiterServer(record, 0), [half([1, 2], 2, { ...two, storedOn: [1, 2] })], 0, 8000);
     expect(anew.verdicts.get(1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
@@ -379,7 +382,7 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(play(server, [alone(2, 3, { lineage: 2 })], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 
-  test('is known to a later view that was quorate without this arbiter, not to an earlier one', () => {
+  test('counts as known to a later view that was quorate without this arbiter, but not to an earlier one', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const { votes, saved } = play(new ArbiterServer(record, 0), [alone(2, 6, { storedOn: [2] })], 0, 8000);
     expect(votes).toEqual({ 2: 'grant' });
@@ -387,7 +390,7 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(play(new ArbiterServer(record, 0), [alone(2, 4, { storedOn: [2] })], 0, 8000).votes).toEqual({ 2: 'deny' });
   });
 
-  test.for([4, 5])('comes after what had the vote before: view %i is formed anew after a view 5', (number) => {
+  test.for([4, 5])("needs a view number above the previous holder's: view %i is re-formed after view 5", (number) => {
     const server = new ArbiterServer(undefined, 0);
     play(server, [alone(1, 5, { storedOn: [] })], 0, 2000);
     const tooLow = play(server, [alone(2, number, { storedOn: [] })], 20_000, 25_000);
@@ -396,27 +399,27 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(play(server, [alone(2, 6, { storedOn: [] })], 25_100, 25_100).votes).toEqual({ 2: 'grant' });
   });
 
-  test('is no reason for the side that loses a split to form its view anew', () => {
+  test('does not make the losing side of a split re-form its view', () => {
     const views = [alone(1, 5, { storedOn: [] }), alone(2, 5, { storedOn: [] })];
     const { votes, verdicts } = play(new ArbiterServer(undefined, 0), views, 0, 5000);
     expect(votes).toEqual({ 1: 'grant', 2: 'deny' });
     expect(verdicts.get(2)?.mustExceed).toBeUndefined();
   });
 
-  test('keeps no member of an earlier release waiting for a higher number', () => {
+  test('does not make a member of an older release wait for a higher number', () => {
     const server = new ArbiterServer(undefined, 0);
     play(server, [alone(1, 5)], 0, 2000);
     expect(play(server, [alone(2, 4)], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 
-  test('is known to all that have met them since, where their release does not tell who has stored it', () => {
+  test('counts as known to every member that merged since, if their release does not report storing it', () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const server = new ArbiterServer(record, 0);
     expect(play(server, [half([1, 2], 6, two)], 0, 8000).saved.at(-1)).toMatchObject({ newestOn: [1, 2] });
     expect(play(server, [alone(2, 7)], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 
-  test('is given up by a person, and then what that part has is the newest', () => {
+  test("can be abandoned by an operator, which makes the remaining partition's configuration the newest", () => {
     const record = { grantNumber: 3, view: { number: 5, hash: 1 }, members: [1], newestOn: [1] };
     const server = new ArbiterServer(record, 0);
     const { votes, saved } = play(server, [alone(2, 6, { goesOnWithout: true })], 0, 8000);
@@ -424,7 +427,7 @@ describe('what one part of the cluster has acknowledged alone', () => {
     expect(saved.at(-1)).toMatchObject({ newestOn: [2] });
   });
 
-  test('stays unsaid where nothing was acknowledged: the other node takes over at once', () => {
+  test('is not noted if nothing was acknowledged, so the other node takes over immediately', () => {
     const server = new ArbiterServer(undefined, 0);
     play(server, [alone(1, 5)], 0, 2000);
     expect(play(server, [alone(2, 6)], 20_000, 25_000).votes).toEqual({ 2: 'grant' });

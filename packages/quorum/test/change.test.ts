@@ -1,4 +1,4 @@
-/** Which change of the base is due, what a node does on its receipt and delivery, and its bytes. */
+/** Base changes: when they are proposed, their receipt and delivery, and their encoding. */
 import { describe, expect, test } from 'vitest';
 import type { QuorumMemory } from '@systole/kernel';
 import {
@@ -49,12 +49,12 @@ describe('last_man_standing', () => {
     expect(shrink([1, 2], [1, 2, 3])).toEqual([1, 2]);
   });
 
-  test('one is left only with a tie breaker', () => {
+  test('shrinking to one node requires a tie breaker', () => {
     expect(shrink([1], [1, 2])).toBeUndefined();
     expect(shrink([1], [1, 2], { autoTieBreaker: 'lowest' })).toEqual([1]);
   });
 
-  test('nothing shrinks inside the window', () => {
+  test('the base does not shrink within the window', () => {
     const options = optionsOf(range(1, 8), { lastManStanding: true });
 
     expect(
@@ -62,7 +62,7 @@ describe('last_man_standing', () => {
     ).toBeUndefined();
   });
 
-  test('who returns gets its vote back', () => {
+  test('a returning node gets its vote back', () => {
     expect(shrink([1, 2, 3], [1, 2])).toEqual([1, 2, 3]);
   });
 });
@@ -70,7 +70,7 @@ describe('last_man_standing', () => {
 describe('allow_downscale', () => {
   const options = optionsOf(range(1, 13), { allowDownscale: true, expectedVotes: 3 });
 
-  test('13 nodes leave one by one until the floor of 3', () => {
+  test('13 nodes leave one by one, down to the floor of 3', () => {
     let base = initialBase(options.voters);
     for (const leaver of range(4, 13).toReversed()) {
       const members = range(1, leaver - 1);
@@ -80,7 +80,7 @@ describe('allow_downscale', () => {
     expect(desiredBase({ base, options, members: [1, 2], left: [3], windowPassed: false })).toBeUndefined();
   });
 
-  test('a node that was lost, not left, keeps its place', () => {
+  test('a lost node stays in the base', () => {
     expect(
       desiredBase({ base: initialBase(options.voters), options, members: range(1, 12), left: [], windowPassed: false }),
     ).toBeUndefined();
@@ -98,7 +98,7 @@ describe('growth and configuration', () => {
     );
   });
 
-  test('nodes added together are no cluster of their own', () => {
+  test('nodes that are added together cannot form their own cluster', () => {
     const policy = quorumPolicy(optionsOf(range(1, 7), { founders: [1, 2, 3] }));
     const memory = policy.start(undefined);
     const members = range(4, 7).map((node) => ({ node }));
@@ -113,7 +113,7 @@ describe('growth and configuration', () => {
     expect(decision.ok).toBe(false);
   });
 
-  test('a node taken out of the configuration leaves the base', () => {
+  test('a node removed from the configuration leaves the base', () => {
     const options = optionsOf([1, 2, 3]);
 
     expect(
@@ -129,7 +129,7 @@ describe('growth and configuration', () => {
     ).toEqual([1, 2, 3]);
   });
 
-  test('the device loses its vote while the voters are odd', () => {
+  test('the device loses its vote while the number of voters is odd', () => {
     const options = optionsOf([1, 2, 3, 4], { lastManStanding: true, device: { kind: 'arbiter' } });
     const four = initialBase(options.voters, 1);
     const three = desiredBase({ base: four, options, members: [1, 2, 3], left: [], windowPassed: true });
@@ -138,7 +138,7 @@ describe('growth and configuration', () => {
   });
 });
 
-describe('a change on its way', () => {
+describe('a change in progress', () => {
   const policy = quorumPolicy(optionsOf([1, 2, 3, 4], { lastManStanding: true, waitForAll: false }));
   const start = policy.start(undefined);
   const view = (number: number, ...members: readonly number[]) => ({
@@ -155,7 +155,7 @@ describe('a change on its way', () => {
   });
   const long = 1_000_000;
 
-  test('is received as pending and becomes the base at its delivery', () => {
+  test('is pending on receipt and becomes the base on delivery', () => {
     const body = policy.proposeChange(context(start, 5, 1, 2, 3), long);
     if (body === undefined) throw new Error('nothing proposed');
     const received = policy.changeReceived(body, start, view(5, 1, 2, 3));
@@ -167,7 +167,7 @@ describe('a change on its way', () => {
     expect(policy.changeReceived(body, delivered, view(5, 1, 2, 3))).toEqual(delivered);
   });
 
-  test('is not proposed twice in one view, and first of all in the next', () => {
+  test('is proposed once per view, and before any other change in the next view', () => {
     const body = policy.proposeChange(context(start, 5, 1, 2, 3), long);
     if (body === undefined) throw new Error('nothing proposed');
     const received = policy.changeReceived(body, start, view(5, 1, 2, 3));
@@ -177,7 +177,7 @@ describe('a change on its way', () => {
     expect(again === undefined ? undefined : nodesOf(decodeChange(again)?.next)).toEqual([1, 2, 3]);
   });
 
-  test('a member that missed the revision before adopts it first', () => {
+  test('makes a member that missed the previous revision adopt that first', () => {
     const later = {
       base: { ...start.base, revision: 1, voters: voters(1, 2, 3) },
       next: { ...start.base, revision: 2, voters: voters(1, 2) },
@@ -187,7 +187,7 @@ describe('a change on its way', () => {
     expect(received).toMatchObject({ base: { revision: 1 }, pending: { base: { revision: 2 }, viewNumber: 9 } });
   });
 
-  test('a body that is no change changes nothing', () => {
+  test('is ignored if its body is invalid', () => {
     for (const body of [new Uint8Array(), Uint8Array.of(1), Uint8Array.of(2, 0, 0), new Uint8Array(64).fill(255)]) {
       expect(decodeChange(body)).toBeUndefined();
       expect(policy.changeReceived(body, start, view(1, 1))).toBe(start);

@@ -1,4 +1,4 @@
-/** Votes, ties, waiting and the joint rule; among them the examples of votequorum(5). */
+/** Votes, ties, wait_for_all and the joint quorum rule, including the examples from votequorum(5). */
 import { describe, expect, test } from 'vitest';
 import type { Base, QuorumMemory } from '@systole/kernel';
 import {
@@ -57,7 +57,7 @@ describe('a majority of the votes', () => {
     expect(verdict({ options, members: [2, 3] }).ok).toBe(false);
   });
 
-  test('a node with 0 votes changes nothing', () => {
+  test('a node with 0 votes has no effect', () => {
     const options = optionsOf([1, 1, 1, 0]);
 
     expect(verdict({ options, members: [1, 4] }).ok).toBe(false);
@@ -77,7 +77,7 @@ describe('a majority of the votes', () => {
 describe('two_node', () => {
   const options = optionsOf(ones(2), { twoNode: true });
 
-  test('waits for both after a start', () => {
+  test('waits for both nodes after startup', () => {
     const alone = verdict({ options, members: [1] });
 
     expect(alone.ok).toBe(false);
@@ -86,17 +86,17 @@ describe('two_node', () => {
     expect(verdict({ options, members: [1, 2] }).ok).toBe(true);
   });
 
-  test('one that was quorate before goes on alone', () => {
+  test('a node that was quorate continues alone', () => {
     expect(verdict({ options, members: [2], change: proceed }).ok).toBe(true);
   });
 
-  test('one that returns joins the other, which waits no more', () => {
+  test('a returning node joins the other without waiting', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory => (node === 1 ? proceed(memory) : memory);
 
     expect(verdict({ options, members: [1, 2], change }).ok).toBe(true);
   });
 
-  test('promises no exclusive time: the other side may hold quorum too', () => {
+  test('guarantees no exclusivity, because the other node may also hold quorum', () => {
     const policy = quorumPolicy(options);
     const memory = proceed(policy.start(undefined));
     const view = { tag: { number: 3 }, members: [{ node: 1 }] };
@@ -115,13 +115,13 @@ describe('wait_for_all', () => {
     expect(verdict({ options, members: [1, 2, 3] }).ok).toBe(true);
   });
 
-  test('one member that waits no more is enough', () => {
+  test('one member that is no longer waiting is enough', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory => (node === 2 ? proceed(memory) : memory);
 
     expect(verdict({ options, members: [1, 2], change }).ok).toBe(true);
   });
 
-  test('a quorate view ends the wait of all its members, for what they save', () => {
+  test('a quorate view clears the wait in the saved memory of all its members', () => {
     const policy = quorumPolicy(options);
     const memory = policy.start(undefined);
     const members = [1, 2, 3].map((node) => ({ node }));
@@ -137,7 +137,7 @@ describe('wait_for_all', () => {
     expect(decision.memory).toMatchObject({ waiting: false, lineage: 5, lastQuorateMembers: [1, 2, 3] });
   });
 
-  test('a restart of the process waits again', () => {
+  test('a restarted process waits again', () => {
     const policy = quorumPolicy(options);
 
     expect(policy.start({ ...policy.start(undefined), waiting: false }).waiting).toBe(true);
@@ -156,7 +156,7 @@ describe('auto_tie_breaker', () => {
     expect(verdict({ options: optionsOf(ones(4), { autoTieBreaker: setting }), members }).ok).toBe(ok);
   });
 
-  test('a list names the first node that was in the last quorate view', () => {
+  test('a list selects the first node that was in the last quorate view', () => {
     const options = optionsOf(ones(4), { autoTieBreaker: [1, 2, 3] });
     const change = (memory: QuorumMemory): QuorumMemory => ({ ...memory, lineage: 9, lastQuorateMembers: [2, 3, 4] });
 
@@ -164,12 +164,12 @@ describe('auto_tie_breaker', () => {
     expect(verdict({ options, members: [1, 3], change }).ok).toBe(false);
   });
 
-  test('half less one of an odd number is not enough', () => {
+  test('the smaller half of an odd number of votes is not enough', () => {
     expect(verdict({ options: optionsOf(ones(5), { autoTieBreaker: 'lowest' }), members: [1, 2] }).ok).toBe(false);
   });
 });
 
-describe('members that have forgotten what they acknowledged', () => {
+describe('members with amnesia', () => {
   const forgets =
     (...forgetful: readonly number[]) =>
     (memory: QuorumMemory, node: number): QuorumMemory => ({
@@ -179,23 +179,23 @@ describe('members that have forgotten what they acknowledged', () => {
       ...(forgetful.includes(node) ? { hasForgotten: true } : {}),
     });
   test.for([
-    // nodes, who has forgotten, members, may they act
+    // nodes, nodes with amnesia, members, quorate
     [3, [1], [1, 2], false],
     [3, [1], [2, 3], true],
     [3, [1], [1, 2, 3], true],
     [3, [1, 2], [1, 2], false],
     [3, [1, 2], [1, 2, 3], true],
-    [4, [1], [1, 2, 3], true], // the absent and the forgetful are half of the votes, and no quorum
+    [4, [1], [1, 2, 3], true], // the absent and amnesiac nodes have half of the votes, which is not a quorum
     [5, [1], [1, 2, 3], false],
     [5, [1], [1, 2, 3, 4], true],
     [1, [1], [1], true],
-  ] as const)('of %i nodes %j; %j may act: %s', ([nodes, forgetful, members, ok]) => {
+  ] as const)('of %i nodes, %j have amnesia; %j are quorate: %s', ([nodes, forgetful, members, ok]) => {
     const options = optionsOf(ones(nodes));
 
     expect(verdict({ options, members, change: forgets(...forgetful) }).ok).toBe(ok);
   });
 
-  test('with two_node wait for the other; alone, who remembers goes on as ever', () => {
+  test('with two_node wait for the other node; a node without amnesia continues alone', () => {
     const options = optionsOf(ones(2), { twoNode: true });
 
     expect(verdict({ options, members: [1], change: forgets(1) }).ok).toBe(false);
@@ -203,7 +203,7 @@ describe('members that have forgotten what they acknowledged', () => {
     expect(verdict({ options, members: [2], change: forgets(1) }).ok).toBe(true);
   });
 
-  test('are not those who have never been in a quorate view, when this very view was the first', () => {
+  test('do not include new nodes if this is the first quorate view', () => {
     const policy = quorumPolicy(optionsOf(ones(4)));
     const view = { tag: { number: 5 }, members: [1, 2, 3].map((node) => ({ node })) };
     const reports = view.members.map(({ node }) => ({ node, memory: policy.start(undefined) }));
@@ -214,7 +214,7 @@ describe('members that have forgotten what they acknowledged', () => {
     expect(policy.decide({ ...asked, memory: first.memory }).ok).toBe(true);
   });
 
-  test('are told, with whom to switch on', () => {
+  test('are reported, with the nodes to start', () => {
     const options = optionsOf(ones(3), { nameOf: (node) => `n${node}` });
     const { mayKnowMore, reason } = verdict({ options, members: [1, 2], change: forgets(1) });
 
@@ -224,14 +224,14 @@ describe('members that have forgotten what they acknowledged', () => {
     );
   });
 
-  test('are those, too, who come with nothing to a cluster that has been quorate', () => {
+  test('include nodes that join a formerly quorate cluster with no saved state', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory => ({ ...memory, lineage: node === 1 ? 0 : 9 });
 
     expect(verdict({ options: optionsOf(ones(3)), members: [1, 2], change }).ok).toBe(false);
     expect(verdict({ options: optionsOf(ones(3)), members: [1, 2, 3], change }).ok).toBe(true);
   });
 
-  test('count as before once an operator has made those present the base', () => {
+  test('count normally once an operator has forced the current members as the base', () => {
     const options = optionsOf(ones(3));
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
       node === 2 ? force(forgets(1)(memory, node), [1, 2], options) : forgets(1)(memory, node);
@@ -253,7 +253,7 @@ describe('while the base may be changing', () => {
   };
   const options = optionsOf(ones(8));
 
-  test('enough of the old base is not enough of the pending one', () => {
+  test('a quorum of the old base is not enough without one of the pending base', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
       node === 4 || node === 5 ? { ...memory, pending } : memory;
     const result = verdict({ options, members: range(4, 8), change });
@@ -262,13 +262,13 @@ describe('while the base may be changing', () => {
     expect(result.reason).toContain('a change to base 0.1 {1, 2, 3, 4, 5} may be in progress');
   });
 
-  test('those who moved on count by the new one', () => {
+  test('members that have adopted the new base count by it', () => {
     const change = (memory: QuorumMemory): QuorumMemory => ({ ...memory, base: pending.base });
 
     expect(verdict({ options, members: [1, 2, 3], change }).ok).toBe(true);
   });
 
-  test('a pending change of an older revision is settled', () => {
+  test('a pending change with an older revision is ignored', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
       node === 1 ? { ...memory, base: { ...base, revision: 3 } } : { ...memory, pending };
 
@@ -277,7 +277,7 @@ describe('while the base may be changing', () => {
 });
 
 describe('force', () => {
-  test('the members become the base of a new generation, and the others yield to it', () => {
+  test('makes the members the base of a new generation, which supersedes the others', () => {
     const options = optionsOf(ones(3));
     const before = memoryAtStart(options, undefined);
     const forced = force(before, [3], options);
@@ -292,13 +292,13 @@ describe('force', () => {
 describe('a device', () => {
   const options = optionsOf(ones(2), { device: { kind: 'arbiter' } });
 
-  test('its vote breaks the tie', () => {
+  test('breaks a tie', () => {
     expect(verdict({ options, members: [1], deviceGranted: true }).ok).toBe(true);
     expect(verdict({ options, members: [1], deviceGranted: false }).ok).toBe(false);
     expect(verdict({ options, members: [1, 2], deviceGranted: false }).ok).toBe(true);
   });
 
-  test('with last_man_standing one node and the device are enough, and without it all nodes are needed', () => {
+  test('with last_man_standing is quorate with one node, and without its vote all nodes are needed', () => {
     const four = optionsOf(ones(4), {
       device: { kind: 'arbiter', algorithm: 'lastManStanding' },
       dynamicDevice: false,

@@ -1,10 +1,10 @@
-/** The laws of quorum over every history of a few nodes, and over broken variants that must be caught. */
+/** Model-checks the quorum invariants for a few nodes, and checks that broken policies are caught. */
 import { describe, expect, test } from 'vitest';
 import type { QuorumMemory } from '@systole/kernel';
 import { type Policy, quorumOptions, quorumPolicy, type QuorumSettings } from '../src/index.ts';
 import { explore } from './model.ts';
 
-/** How far beyond the unit run's bound to go: `SYSTOLE_MODEL_DEEPER=2 vitest run …` takes minutes and finds the same. */
+/** Extra search depth. `SYSTOLE_MODEL_DEEPER=2 vitest run …` takes minutes and has the same results. */
 const deeper = Number(process.env['SYSTOLE_MODEL_DEEPER'] ?? 0);
 
 function policyOf(nodes: number, settings: Omit<QuorumSettings, 'voters'> = {}): Policy {
@@ -16,7 +16,7 @@ function policyOf(nodes: number, settings: Omit<QuorumSettings, 'voters'> = {}):
 
 const shrinking = { lastManStanding: true, waitForAll: false } as const;
 
-describe('over every history, no two partitions hold quorum and quorate views form a chain', () => {
+describe('in every history, no two partitions hold quorum and quorate views form a chain', () => {
   test.for([
     { name: 'majority', nodes: 3, depth: 5, settings: {} },
     { name: 'majority', nodes: 4, depth: 3, settings: {} },
@@ -39,7 +39,7 @@ describe('over every history, no two partitions hold quorum and quorate views fo
   });
 });
 
-/** Every combination with a device that the configuration accepts, as far as it matters here. */
+/** Every relevant combination of settings with a device that the configuration accepts. */
 const withDevice = [2, 3, 4, 5].flatMap((nodes) =>
   (['ffsplit', 'lastManStanding'] as const).flatMap((algorithm) =>
     [false, true].flatMap((lastManStanding) =>
@@ -58,8 +58,8 @@ const withDevice = [2, 3, 4, 5].flatMap((nodes) =>
   ),
 );
 
-describe('over every history with a device that gives its vote to any one view, no two partitions hold quorum', () => {
-  test('and there are such combinations', () => {
+describe('in every history with a device that votes for any one view, no two partitions hold quorum', () => {
+  test('the list of combinations is not empty', () => {
     expect(withDevice.length).toBeGreaterThan(20);
   });
 
@@ -71,7 +71,7 @@ describe('over every history with a device that gives its vote to any one view, 
     expect(result.states).toBeGreaterThan(100);
   });
 
-  test('and a device that votes twice would be caught', () => {
+  test('a device that votes twice is caught', () => {
     const policy = policyOf(4, { device: { kind: 'arbiter', algorithm: 'ffsplit' } });
     const twice: Policy = {
       ...policy,
@@ -90,7 +90,7 @@ const withoutPending = ({ base, lineage, lastQuorateMembers, waiting, forced }: 
   forced,
 });
 
-/** Each takes one rule out of the policy. */
+/** Each mutant removes one rule from the policy. */
 const mutants: Readonly<Record<string, (policy: Policy) => Policy>> = {
   'the joint rule is off': (policy) => ({
     ...policy,
@@ -140,7 +140,7 @@ const mutants: Readonly<Record<string, (policy: Policy) => Policy>> = {
   'a restart forgets the base': (policy) => ({ ...policy, start: () => policy.start(undefined) }),
 };
 
-/** Members 1, 2 and 3 of four agree on the base {1 2 3}; only node 1 has learnt that it is decided. */
+/** Members 1, 2 and 3 of four agree on the base {1 2 3}, but only node 1 has learned that it is chosen. */
 const halfDecided = [
   'view of 1 2 3',
   'node 1 proposes',
@@ -150,7 +150,7 @@ const halfDecided = [
   'node 1 delivers',
 ];
 
-describe('taking a rule out of the policy is noticed', () => {
+describe('the model checker catches a policy with one rule removed', () => {
   test.for([
     { name: 'a change counts on receipt', after: halfDecided.slice(0, 2), depth: 4, tie: [3] },
     { name: 'half of the votes are enough', after: [], depth: 3, tie: false },
@@ -177,7 +177,7 @@ describe('taking a rule out of the policy is noticed', () => {
     expect(result.violation).toBeDefined();
   });
 
-  test('a tie list that is looked up in the view before this one', () => {
+  test('a tie-breaker list that is resolved against the previous view', () => {
     const policy = policyOf(4, { autoTieBreaker: [1, 2, 3, 4] });
     const before = new Map<string, readonly number[]>();
     const keyOf = ({ view }: Parameters<Policy['decide']>[0]): string =>
@@ -204,8 +204,8 @@ describe('taking a rule out of the policy is noticed', () => {
   });
 });
 
-describe('further from a base that is half decided', () => {
-  test.for([false, [3], 'lowest'] as const)('no law breaks with tie breaker %o', (tie) => {
+describe('starting from a base that only one node knows to be chosen', () => {
+  test.for([false, [3], 'lowest'] as const)('no invariant is violated with tie breaker %o', (tie) => {
     const policy = policyOf(4, { ...shrinking, autoTieBreaker: tie });
 
     expect(explore(policy, { nodes: 4, depth: 3 + deeper, after: halfDecided }).violation).toBeUndefined();
@@ -234,7 +234,7 @@ describe('with slow disks', () => {
     },
   );
 
-  test('and one disk would not be enough', () => {
+  test('one disk is not enough', () => {
     const policy = policyOf(4, { ...shrinking, autoTieBreaker: 'highest' });
     const after = [...proposed, 'node 1 delivers', 'node 2 delivers'];
 

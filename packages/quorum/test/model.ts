@@ -1,11 +1,11 @@
 /**
- * Every history of a few nodes, up to a depth: views form from any set of nodes while others stay behind in theirs,
- * changes of the base are proposed, received by some, delivered, nodes restart, and a device gives its vote to any one view
- * at a time. After each step two laws are checked: no two views hold quorum at once, and each quorate view shares a member
- * with the quorate one before it.
+ * A bounded model checker for the quorum policy. Views form from any set of nodes while others remain in older views;
+ * base changes are proposed, received by some members and delivered; nodes restart; and a device votes for any one view
+ * at a time. Two invariants are checked after each step: no two views hold quorum at once, and each quorate view shares
+ * a member with its predecessor.
  *
- * Breadth first over canonical states, so a violation comes with the shortest history that leads to it. The policy under
- * test is handed in, so that broken variants can be tried: an enumeration that finds nothing in those would prove nothing.
+ * The search is breadth-first over canonical states, so a violation comes with its shortest history. The policy is a
+ * parameter, so that tests can verify that the checker catches broken ones.
  */
 import type { QuorumMemory, QuorumReport } from '@systole/kernel';
 import type { Policy, QuorumDecision } from '../src/index.ts';
@@ -18,7 +18,7 @@ interface ViewState {
   readonly change?: Uint8Array;
   readonly received: readonly number[];
   readonly delivered: readonly number[];
-  /** The device's vote is this view's. */
+  /** Whether this view holds the device's vote. */
   readonly isGranted: boolean;
 }
 
@@ -27,7 +27,7 @@ interface NodeState {
   /** With `slowDisks`: the last memory that is certain to be on disk. Absent before its first quorate view. */
   readonly saved?: QuorumMemory;
   readonly highest: number;
-  /** Undefined after a restart, until a view takes it in. */
+  /** Undefined after a restart, until the node joins a view. */
   readonly view: ViewState | undefined;
 }
 
@@ -38,7 +38,7 @@ interface ModelState {
 
 export interface ModelResult {
   readonly states: number;
-  /** The shortest history that breaks a law, in words; undefined when none was found. */
+  /** The shortest history that violates an invariant, or undefined if none was found. */
   readonly violation: readonly string[] | undefined;
 }
 
@@ -46,17 +46,20 @@ export interface ModelOptions {
   readonly nodes: number;
   readonly depth: number;
   readonly restarts?: boolean;
-  /** Stop after so many states: a bound for variants that are expected to fail. */
+  /** Stops after this many states. Bounds the search for variants that are expected to fail. */
   readonly statesMax?: number;
-  /** Actions by name that lead to where the enumeration starts, so that it reaches further from there. */
+  /** Named actions to apply before the search starts, so that it reaches deeper states. */
   readonly after?: readonly string[];
-  /** The law that consecutive quorate views share a member; not promised with two_node, nor by a device that grants any view. */
+  /**
+   * Whether to check that consecutive quorate views share a member. This does not hold with two_node, or with a device
+   * that grants any view.
+   */
   readonly chain?: boolean;
-  /** There is a device, and it grants whom it likes: whatever its algorithm is, it does nothing worse. */
+  /** Adds a device that may grant any view, which covers every real algorithm. */
   readonly device?: boolean;
   /**
-   * A change is delivered as soon as a quorum has received (and saved) it, and a restart loses every base and pending change
-   * that the node has learned in another way. `'any'` is a broken rule: one disk is enough.
+   * A change is delivered as soon as a quorum has received and saved it, and a restart loses every base and pending
+   * change that the node learned in another way. `'any'` is a broken rule under which one disk is enough.
    */
   readonly slowDisks?: 'quorum' | 'any';
 }
@@ -89,7 +92,7 @@ export function explore(policy: Policy, options: ModelOptions): ModelResult {
     for (const { state, history } of frontier) {
       for (const { action, state: after, broken } of next(state)) {
         const path: History = { action, before: history };
-        if (broken !== undefined) return { states: seen.size, violation: [...told(path), broken] };
+        if (broken !== undefined) return { states: seen.size, violation: [...actionsOf(path), broken] };
         const key = keyOf(after);
         if (seen.has(key)) continue;
         seen.add(key);
@@ -116,7 +119,7 @@ function isDurable(policy: Policy, view: ViewState, memory: QuorumMemory, { slow
   return slowDisks === 'quorum' && policy.enough(view.received, withChange, false, view.decision);
 }
 
-/** View numbers survive, by their reservation. */
+/** The memory after a restart. View numbers survive because they are reserved. */
 function afterRestart({ memory, saved }: NodeState): QuorumMemory {
   if (saved === undefined) return memory;
   const { pending: _unsaved, ...rest } = memory;
@@ -195,7 +198,7 @@ function form(policy: Policy, state: ModelState, members: readonly number[], isS
   return { ...state, nodes };
 }
 
-/** The vote is this view's from now on: the lease of the view that had it is over. Both decide again. */
+/** Moves the vote to this view, after the previous holder's lease has expired. Both views decide again. */
 function grant(policy: Policy, state: ModelState, to: ViewState): ModelState {
   let after = state;
   for (const view of new Set(state.nodes.map((node) => node.view))) {
@@ -217,7 +220,7 @@ function decideAgain(policy: Policy, state: ModelState, view: ViewState, isGrant
   const nodes = state.nodes.map((node, index) => {
     const own = decisions.get(index + 1);
     if (own === undefined) return node;
-    const { hasForgotten: _not, ...memory } = own.memory; // a new node has the cluster's state at once
+    const { hasForgotten: _not, ...memory } = own.memory; // in the model, a new node receives the cluster's state immediately
     return { ...node, memory, view: decided };
   });
   return { ...state, nodes };
@@ -247,7 +250,7 @@ function checked(policy: Policy, action: string, state: ModelState, chain: boole
   return { action, state: moved };
 }
 
-/** Some member that is still in this view believes itself quorate: those still here are enough, in its memory. */
+/** Whether some member that is still in this view considers the remaining members a quorum. */
 function holds(policy: Policy, state: ModelState, view: ViewState): boolean {
   if (!view.decision.ok) return false;
   const here = present(state, view);
@@ -275,11 +278,11 @@ const setNode = (state: ModelState, node: number, change: Partial<NodeState>): M
   nodes: state.nodes.map((old, index) => (index === node - 1 ? { ...old, ...change } : old)),
 });
 
-function told(history: History | undefined): readonly string[] {
-  return history === undefined ? [] : [...told(history.before), history.action];
+function actionsOf(history: History | undefined): readonly string[] {
+  return history === undefined ? [] : [...actionsOf(history.before), history.action];
 }
 
-/** Equal for states that differ only in the values of view numbers, not in their order. */
+/** A canonical key: states are equal if their view numbers have the same order, whatever their values. */
 function keyOf(state: ModelState): string {
   const numbers = new Set<number>([0]);
   const views: ViewState[] = [];

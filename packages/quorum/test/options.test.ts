@@ -1,4 +1,4 @@
-/** Which settings of quorum go together; refused ones are refused with the reason. */
+/** Valid and invalid combinations of quorum settings. */
 import { describe, expect, test } from 'vitest';
 import { quorumOptions, type QuorumSettings } from '../src/index.ts';
 
@@ -9,30 +9,30 @@ const settings = (nodes: number, more: Omit<QuorumSettings, 'voters'> = {}): Quo
 
 const device = { kind: 'arbiter' } as const;
 
-describe('refused, with the reason', () => {
+describe('rejected with a reason', () => {
   test.for([
-    { given: settings(3, { twoNode: true }), says: 'two_node needs exactly two nodes with votes, and there are 3' },
-    { given: settings(2, { twoNode: true, autoTieBreaker: 'lowest' }), says: 'two ways to break the same tie' },
+    { given: settings(3, { twoNode: true }), message: 'two_node needs exactly two nodes with votes, and there are 3' },
+    { given: settings(2, { twoNode: true, autoTieBreaker: 'lowest' }), message: 'two ways to break the same tie' },
     {
       given: settings(2, { twoNode: true, lastManStanding: true }),
-      says: 'last_man_standing has no effect with two_node',
+      message: 'last_man_standing has no effect with two_node',
     },
     {
       given: settings(2, { twoNode: true, allowDownscale: true }),
-      says: 'two_node and allow_downscale are mutually exclusive',
+      message: 'two_node and allow_downscale are mutually exclusive',
     },
-    { given: settings(2, { twoNode: true, device }), says: 'a quorum device replaces two_node' },
-    { given: settings(4, { autoTieBreaker: 'lowest', device }), says: 'already breaks ties' },
-    { given: settings(4, { lastManStanding: true, device, dynamicDevice: false }), says: 'requires dynamic_device' },
-    { given: settings(4, { dynamicDevice: true }), says: 'no device is configured' },
-    { given: settings(4, { expectedVotes: 5 }), says: 'the listed nodes have only 4 votes in total' },
-    { given: settings(4, { expectedVotes: 0 }), says: 'expected_votes is 0' },
-    { given: settings(4, { autoTieBreaker: [9] }), says: 'names node 9' },
-    { given: settings(4, { autoTieBreaker: [] }), says: 'list is empty' },
-    { given: settings(4, { device: { kind: 'disk', votes: 0 } }), says: 'the device has 0 votes' },
-    { given: settings(4, { founders: [] }), says: 'no founding node' },
-    { given: { voters: [{ node: 1, votes: 0 }] }, says: 'no node has a vote' },
-    { given: { voters: [{ node: 1, votes: 1.5 }] }, says: 'has 1.5 votes' },
+    { given: settings(2, { twoNode: true, device }), message: 'a quorum device replaces two_node' },
+    { given: settings(4, { autoTieBreaker: 'lowest', device }), message: 'already breaks ties' },
+    { given: settings(4, { lastManStanding: true, device, dynamicDevice: false }), message: 'requires dynamic_device' },
+    { given: settings(4, { dynamicDevice: true }), message: 'no device is configured' },
+    { given: settings(4, { expectedVotes: 5 }), message: 'the listed nodes have only 4 votes in total' },
+    { given: settings(4, { expectedVotes: 0 }), message: 'expected_votes is 0' },
+    { given: settings(4, { autoTieBreaker: [9] }), message: 'names node 9' },
+    { given: settings(4, { autoTieBreaker: [] }), message: 'list is empty' },
+    { given: settings(4, { device: { kind: 'disk', votes: 0 } }), message: 'the device has 0 votes' },
+    { given: settings(4, { founders: [] }), message: 'no founding node' },
+    { given: { voters: [{ node: 1, votes: 0 }] }, message: 'no node has a vote' },
+    { given: { voters: [{ node: 1, votes: 1.5 }] }, message: 'has 1.5 votes' },
     {
       given: {
         voters: [
@@ -40,16 +40,16 @@ describe('refused, with the reason', () => {
           { node: 1, votes: 1 },
         ],
       },
-      says: 'listed twice',
+      message: 'listed twice',
     },
-  ])('$says', ({ given, says }) => {
+  ])('$message', ({ given, message }) => {
     const checked = quorumOptions(given);
 
-    expect(checked.ok ? [] : checked.error).toContainEqual(expect.stringContaining(says));
+    expect(checked.ok ? [] : checked.error).toContainEqual(expect.stringContaining(message));
   });
 });
 
-describe('allowed', () => {
+describe('accepted', () => {
   test.for([
     settings(2, { twoNode: true }),
     settings(4, { autoTieBreaker: 'lowest', lastManStanding: true, allowDownscale: true, waitForAll: true }),
@@ -58,7 +58,7 @@ describe('allowed', () => {
     expect(quorumOptions(given).ok).toBe(true);
   });
 
-  test('two_node and last_man_standing turn wait_for_all on, unless it is set', () => {
+  test('two_node and last_man_standing enable wait_for_all by default', () => {
     const on = [quorumOptions(settings(2, { twoNode: true })), quorumOptions(settings(4, { lastManStanding: true }))];
     const off = quorumOptions(settings(2, { twoNode: true, waitForAll: false }));
 
@@ -69,7 +69,7 @@ describe('allowed', () => {
     });
   });
 
-  test('the device has one vote with ffsplit, and all but one of the nodes’ with last_man_standing', () => {
+  test('the device has one vote with ffsplit, and one less than all nodes together with last_man_standing', () => {
     const ffsplit = quorumOptions(settings(4, { device }));
     const lastMan = quorumOptions(settings(4, { device: { kind: 'arbiter', algorithm: 'lastManStanding' } }));
 

@@ -1,7 +1,7 @@
 /**
- * Two sites and an arbiter in virtual time, with the code that ships on each: DCs die and are followed by others, paths
- * break in one direction, clocks run unlike, operators grant, move and revoke. What needs the ticket is a service that takes
- * its time to start and to stop; a site runs it as the policy engine would, by what its CIB says.
+ * Simulates two sites and an arbiter in virtual time, running the production code. DCs crash and are replaced, paths
+ * fail in one direction, clocks drift, and operators grant, move and revoke the ticket. The ticket protects a service
+ * that takes time to start and stop; each site runs it according to its CIB, as the policy engine would.
  */
 import { type Random, seededRandom } from '@systole/kernel';
 import { decodeTicketMessage, encodeTicketMessage, type TicketMessage } from '../src/tickets/messages.ts';
@@ -9,20 +9,20 @@ import { type SiteEffect, type SiteInput, type SiteTicket, SiteTickets, type Sit
 import { type TicketLease, TicketVoter } from '../src/tickets/voter.ts';
 
 const lengthMs = 12_000;
-/** As an operator has to see to: the next DC, and the longest stop, come in that time. */
+/** The operator must choose this to cover a DC failover plus the longest stop. */
 const afterMs = 10_000;
 const nextDcMaxMs = 4500;
 const stopMaxMs = 3500;
-/** So long an operator waits for a pin. */
+/** How long an operator waits for a ticket to be pinned. */
 const pinTimeoutMs = 2000;
-/** Wall clocks within one site agree so far. */
+/** The maximum wall-clock skew within one site. */
 const skewMs = 500;
 
 const sites = ['north', 'south'] as const;
 type SiteName = (typeof sites)[number];
 const voters = [...sites, 'arbiter'] as const;
 
-/** What a broken variant does otherwise. */
+/** Overrides that make up a broken variant. */
 export interface Variant {
   readonly makeSite?: (firstNumber: number, self: string) => Pick<SiteTickets, 'step' | 'wakeAt'>;
   readonly makeVoter?: (saved: readonly TicketLease[], now: number) => Pick<TicketVoter, 'take' | 'commit'>;
@@ -41,12 +41,12 @@ interface Site {
   dc: Dc | undefined;
   dcs: number;
   isQuorate: boolean;
-  /** The service: when what is under way ends. */
+  /** The state of the protected service. */
   service: 'stopped' | 'starting' | 'started' | 'stopping';
   epoch: number;
-  /** Maintenance: nothing is started or stopped, whatever becomes of the ticket. */
+  /** Maintenance mode: nothing is started or stopped, whatever happens to the ticket. */
   isHandsOff: boolean;
-  /** The DC stays away, as during an update. */
+  /** The site has no DC, as during an upgrade. */
   isStopped: boolean;
 }
 
@@ -59,8 +59,8 @@ export class SitesWorld {
   readonly random: Random;
   readonly #variant: Variant;
   readonly sites: Readonly<Record<SiteName, Site>>;
-  readonly story: string[] = [];
-  /** The first broken law. */
+  readonly log: string[] = [];
+  /** The first invariant violation. */
   broken: string | undefined;
   now = 0;
   readonly #entries: Entry[] = [];
@@ -96,7 +96,7 @@ export class SitesWorld {
     return 1 + (this.random.integer(401) - 200) / 1_000_000;
   }
 
-  /** The next one is the last of the list. */
+  /** Schedules an event. The list is sorted so that the next event is last. */
   #at(at: number, run: () => void): void {
     let [low, high] = [0, this.#entries.length];
     while (low < high) {
@@ -111,7 +111,7 @@ export class SitesWorld {
     this.#at(this.now + delayMs, run);
   }
 
-  /** Runs for so long, or until a law is broken. */
+  /** Runs for `ms`, or until an invariant is violated. */
   pass(ms: number): void {
     const end = this.now + ms;
     for (;;) {
@@ -130,8 +130,8 @@ export class SitesWorld {
     return one;
   }
 
-  tell(text: string): void {
-    this.story.push(`${(this.now / 1000).toFixed(3)} ${text}`);
+  record(text: string): void {
+    this.log.push(`${(this.now / 1000).toFixed(3)} ${text}`);
   }
 
   // ---- faults and operators ------------------------------------------------------------------------------------------
@@ -139,12 +139,12 @@ export class SitesWorld {
   order(name: SiteName, order: SiteTicket['order']): void {
     const site = this.sites[name];
     if (!site.isQuorate || order === undefined) return;
-    this.tell(`ORDER at ${name}: ${JSON.stringify(order)}`);
+    this.record(`ORDER at ${name}: ${JSON.stringify(order)}`);
     site.cib = { ...site.cib, order };
-    this.#look(site);
+    this.#observe(site);
   }
 
-  /** One thing goes wrong, and most of them end by themselves. */
+  /** Injects one random fault. Most faults clear by themselves. */
   fault(): void {
     const site = this.sites[this.pick(sites)];
     const lastsMs = 500 + this.random.integer(40_000);
@@ -152,13 +152,13 @@ export class SitesWorld {
       case 0:
       case 1: {
         const [from, to] = [this.pick(voters), this.pick(voters)];
-        this.tell(`CUT ${from} to ${to} for ${lastsMs}`);
+        this.record(`CUT ${from} to ${to} for ${lastsMs}`);
         this.#cuts.add(`${from} ${to}`);
         this.after(lastsMs, () => this.#cuts.delete(`${from} ${to}`));
         break;
       }
       case 2: {
-        this.tell(`CUT OFF ${site.name} for ${lastsMs}`);
+        this.record(`CUT OFF ${site.name} for ${lastsMs}`);
         const paths = voters.flatMap((other) => [`${site.name} ${other}`, `${other} ${site.name}`]);
         for (const path of paths) this.#cuts.add(path);
         this.after(lastsMs, () => {
@@ -168,29 +168,29 @@ export class SitesWorld {
       }
       case 3:
       case 4:
-        this.tell(`DC of ${site.name} dies`);
+        this.record(`DC of ${site.name} dies`);
         site.dc = undefined;
         this.after(300 + this.random.integer(nextDcMaxMs - 300), () => this.#startDc(site));
         break;
       case 5:
-        this.tell(`${site.name} loses quorum for ${lastsMs}`);
+        this.record(`${site.name} loses quorum for ${lastsMs}`);
         site.isQuorate = false;
-        this.#look(site);
+        this.#observe(site);
         this.after(lastsMs, () => {
           site.isQuorate = true;
-          this.#look(site);
+          this.#observe(site);
         });
         break;
       default:
-        this.tell(`the arbiter is away for ${lastsMs}`);
+        this.record(`the arbiter is down for ${lastsMs}`);
         this.#voter = undefined;
         this.after(lastsMs, () => this.#startArbiter());
     }
   }
 
   /**
-   * The loss policy of the site that runs the service cannot act for a while, and its daemon may be stopped meanwhile. As the
-   * shell asks of them, operators end the maintenance at once if the ticket does not get pinned.
+   * Puts the site that runs the service into maintenance, so that its loss policy cannot act, and may stop its daemon.
+   * As the shell instructs them to, operators end the maintenance immediately if the ticket is not pinned.
    */
   maintenance(): void {
     const site = sites.map((name) => this.sites[name]).find(({ service }) => service === 'started');
@@ -198,25 +198,25 @@ export class SitesWorld {
     if (site?.dc === undefined || !site.isQuorate || site.isHandsOff || !site.cib.isGranted || !hasTime) return;
     const lastsMs = 5000 + this.random.integer(90_000);
     const end = (): void => {
-      this.tell(`MAINTENANCE of ${site.name} ends`);
+      this.record(`MAINTENANCE of ${site.name} ends`);
       [site.isHandsOff, site.isStopped] = [false, false];
       this.#startDc(site);
-      this.#look(site);
+      this.#observe(site);
     };
-    this.tell(`MAINTENANCE of ${site.name} for ${lastsMs}`);
+    this.record(`MAINTENANCE of ${site.name} for ${lastsMs}`);
     site.isHandsOff = true;
-    this.#look(site);
+    this.#observe(site);
     this.after(pinTimeoutMs, () => {
       if (site.cib.isPinned !== true) return end();
       this.after(lastsMs, end);
       if (this.random.integer(2) === 0) return;
-      this.tell(`the daemon of ${site.name} is stopped`);
+      this.record(`the daemon of ${site.name} is stopped`);
       [site.isStopped, site.dc] = [true, undefined];
     });
   }
 
   calm(): void {
-    this.tell('CALM');
+    this.record('CALM');
     this.#isCalm = true;
     this.#cuts.clear();
     if (this.#voter === undefined) this.#startArbiter();
@@ -224,7 +224,7 @@ export class SitesWorld {
       const site = this.sites[name];
       site.isQuorate = true;
       if (site.dc === undefined) this.#startDc(site);
-      this.#look(site);
+      this.#observe(site);
     }
   }
 
@@ -246,7 +246,7 @@ export class SitesWorld {
       this.#send('arbiter', from, answer);
       return;
     }
-    // On disk before anyone is told.
+    // The lease is saved before the response is sent.
     this.after(1 + this.random.integer(20), () => {
       if (this.#voter !== voter) return;
       this.#saved = [...this.#saved.filter(({ ticket }) => ticket !== loan.ticket), loan];
@@ -264,7 +264,7 @@ export class SitesWorld {
     const tickets =
       this.#variant.makeSite?.(firstNumber, site.name) ?? new SiteTickets({ self: site.name, voters }, firstNumber);
     site.dc = { tickets, wallOffset: this.random.integer(2 * skewMs) - skewMs, wakeAt: Number.POSITIVE_INFINITY };
-    this.#look(site);
+    this.#observe(site);
   }
 
   #view(site: Site, { wallOffset }: Dc): SiteView {
@@ -280,7 +280,7 @@ export class SitesWorld {
 
   #wall = (offset: number): number => 1_700_000_000_000 + this.now + offset;
 
-  #look(site: Site): void {
+  #observe(site: Site): void {
     if (site.dc !== undefined) this.#give(site, site.dc, undefined);
     this.#decide(site);
   }
@@ -306,29 +306,29 @@ export class SitesWorld {
       return;
     }
     const { number, change } = effect;
-    // In the agreed order, durable at a quorum; a DC that dies meanwhile may have brought it about or not.
+    // The change is ordered and durable. If the DC crashes in the meantime, it may or may not take effect.
     const isMeant = this.random.integer(2) === 0;
     this.after(1 + this.random.integer(this.#isCalm ? 20 : 300), () => {
       const isDone = site.isQuorate && (site.dc === dc || isMeant);
       if (isDone) {
         const { order: _order, note, expiresAt, ...rest } = change;
-        if (typeof note === 'string') this.tell(`${site.name}: ${note}`);
+        if (typeof note === 'string') this.record(`${site.name}: ${note}`);
         const { order, ...before } = site.cib;
         const kept = change.order === null || order === undefined ? {} : { order };
         const expiry = expiresAt === undefined || expiresAt === null ? {} : { expiresAt };
         const { expiresAt: _expiry, ...without } = before;
         site.cib = { ...(expiresAt === null ? without : before), ...rest, ...expiry, ...kept };
         if (change.isGranted !== undefined)
-          this.tell(`${site.name} ${change.isGranted ? 'HAS' : 'has not'} the ticket`);
+          this.record(`${site.name} ${change.isGranted ? 'HAS' : 'does not have'} the ticket`);
       }
       if (site.dc === dc) this.#give(site, dc, { type: 'changed', number, isDone });
       this.#decide(site);
     });
   }
 
-  /** What the policy engine of a site wants, by the clock of its DC. */
+  /** Starts or stops the service as the site's policy engine would, by its DC's clock. */
   #decide(site: Site): void {
-    if (site.dc === undefined || site.isHandsOff) return; // nobody plans; what runs goes on
+    if (site.dc === undefined || site.isHandsOff) return; // nothing is planned, and the service keeps running
     const { isGranted, isStandby, expiresAt } = site.cib;
     const wall = Math.floor(this.#wall(site.dc.wallOffset) / 1000) * 1000;
     const isHeld = isGranted && expiresAt !== undefined && expiresAt > wall;
@@ -342,14 +342,14 @@ export class SitesWorld {
   #serve(site: Site, during: Site['service'], then: Site['service'], maxMs: number): void {
     const epoch = (site.epoch += 1);
     site.service = during;
-    this.tell(`${site.name} ${during}`);
+    this.record(`${site.name} ${during}`);
     const other = this.sites[site.name === 'north' ? 'south' : 'north'];
     if (during === 'starting' && other.service !== 'stopped')
       this.broken ??= `S22: it is started in ${site.name} while it is ${other.service} in ${other.name}`;
     this.after(10 + this.random.integer(maxMs), () => {
       if (site.epoch !== epoch) return;
       site.service = then;
-      this.#look(site);
+      this.#observe(site);
     });
   }
 
@@ -364,7 +364,7 @@ export class SitesWorld {
       this.after(1 + this.random.integer(isLate ? 15_000 : 60), () => {
         if (this.#cuts.has(`${from} ${to}`)) return;
         const arrived = decodeTicketMessage(bytes);
-        if (arrived === undefined) throw new Error('a message does not survive its way');
+        if (arrived === undefined) throw new Error('a message could not be decoded');
         if (to === 'arbiter') this.#arbiterTakes(from as SiteName, arrived);
         else {
           const site = this.sites[to as SiteName];

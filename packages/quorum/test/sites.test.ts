@@ -1,4 +1,7 @@
-/** Law S22: what needs a ticket never runs at two sites. Seeds, and broken variants that it must catch. */
+/**
+ * Invariant S22: a resource that needs a ticket never runs at two sites. Checked with random seeds, and against broken
+ * variants.
+ */
 import { expect, test } from 'vitest';
 import { decodeTicketMessage } from '../src/tickets/messages.ts';
 import {
@@ -13,7 +16,7 @@ import { SitesWorld, type Variant } from './sites-world.ts';
 
 const seeds = Number(process.env['SITES_SEEDS'] ?? 300);
 
-/** Six minutes of orders and faults. */
+/** Six minutes of operator commands and faults. */
 function run(seed: number, variant?: Variant, hasMaintenance = false): SitesWorld {
   const world = new SitesWorld(seed, variant);
   const sometime = (act: () => void): void => world.after(5000 + world.random.integer(300_000), act);
@@ -31,9 +34,9 @@ function run(seed: number, variant?: Variant, hasMaintenance = false): SitesWorl
   return world;
 }
 
-const told = (seed: number, world: SitesWorld): string => `seed ${seed}\n${world.story.slice(-60).join('\n')}`;
+const told = (seed: number, world: SitesWorld): string => `seed ${seed}\n${world.log.slice(-60).join('\n')}`;
 
-test('S22: what needs a ticket never runs at two sites; when all is well it runs where it is wanted', () => {
+test('S22: a resource that needs a ticket never runs at two sites, and runs at the requested site once faults stop', () => {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const world = run(seed, {}, seed % 2 === 0);
     expect(world.broken, told(seed, world)).toBeUndefined();
@@ -49,7 +52,7 @@ test('S22: what needs a ticket never runs at two sites; when all is well it runs
   }
 }, 120_000);
 
-/** A site whose steps are given something else than what is. */
+/** A site with altered options or falsified inputs. */
 function site(change: Partial<SiteOptions>, lie: (input: SiteInput) => SiteInput = (one) => one) {
   return (firstNumber: number, self: string): Pick<SiteTickets, 'step' | 'wakeAt'> => {
     const inner = new SiteTickets({ self, voters: ['north', 'south', 'arbiter'], ...change }, firstNumber);
@@ -61,10 +64,10 @@ function site(change: Partial<SiteOptions>, lie: (input: SiteInput) => SiteInput
 }
 
 const mutants: Readonly<Record<string, Variant>> = {
-  'an arbiter that lends at once after its restart': {
+  'an arbiter that grants a lease immediately after a restart': {
     makeVoter: (saved, now) => new TicketVoter('arbiter', saved, now - 60_000),
   },
-  'an arbiter that answers before the loan is on its disk': {
+  'an arbiter that responds before the lease is saved': {
     makeVoter: (saved, now) => {
       const inner = new TicketVoter('arbiter', saved, now);
       return {
@@ -87,10 +90,10 @@ const mutants: Readonly<Record<string, Variant>> = {
       };
     },
   },
-  'a site to which its own vote is enough': {
+  'a site that needs only its own vote': {
     makeSite: (firstNumber, self) => site({ voters: [self] })(firstNumber, self),
   },
-  'a site that gives back what is still in use': {
+  'a site that releases a ticket that is still in use': {
     makeSite: site({}, (input) =>
       input.type === 'observe'
         ? { ...input, view: { ...input.view, tickets: input.view.tickets.map((one) => ({ ...one, isInUse: false })) } }
@@ -99,9 +102,9 @@ const mutants: Readonly<Record<string, Variant>> = {
   },
 };
 
-/** Seeds are tried from here on, and 200 of them: this one takes three coincidences. */
+/** The first of the 200 seeds to try, for variants that need a rare coincidence. */
 const firstSeeds: Readonly<Record<string, number>> = {
-  'an arbiter that answers before the loan is on its disk': 1500,
+  'an arbiter that responds before the lease is saved': 1500,
 };
 
 test.each(Object.entries(mutants))(
@@ -116,7 +119,7 @@ test.each(Object.entries(mutants))(
   120_000,
 );
 
-test('S22 catches an arbiter that lets a pinned loan expire', () => {
+test('S22 catches an arbiter that lets a pinned lease expire', () => {
   const makeVoter: Variant['makeVoter'] = (saved, now) => {
     const inner = new TicketVoter('arbiter', saved, now);
     return {
@@ -128,7 +131,7 @@ test('S22 catches an arbiter that lets a pinned loan expire', () => {
   expect(seedsTried.find((seed) => run(seed, { makeVoter }, true).broken !== undefined)).toBeDefined();
 });
 
-/** North runs the service and is in maintenance with its daemon stopped; the lease has long ended. */
+/** North runs the service and is in maintenance with its daemon stopped. Its lease would have expired long ago. */
 function abandoned(): SitesWorld {
   const world = new SitesWorld(1);
   const { north, south } = world.sites;
@@ -143,11 +146,11 @@ function abandoned(): SitesWorld {
   return world;
 }
 
-test('a pinned ticket is not granted to another site, and comes back to its holder without a restart', () => {
+test('a pinned ticket is not granted to another site, and returns to its holder without a restart', () => {
   const world = abandoned();
   world.order('south', { type: 'grant' });
   world.pass(10_000);
-  expect(world.story.at(-1)).toContain('north has pinned the ticket');
+  expect(world.log.at(-1)).toContain('north has pinned the ticket');
 
   const { north } = world.sites;
   north.isStopped = false;
@@ -156,7 +159,7 @@ test('a pinned ticket is not granted to another site, and comes back to its hold
   north.isHandsOff = false;
   world.pass(30_000);
   expect(north.cib).toMatchObject({ isGranted: true, isPinned: false });
-  expect(world.story.filter((line) => /starting|stopping/.test(line))).toHaveLength(1);
+  expect(world.log.filter((line) => /starting|stopping/.test(line))).toHaveLength(1);
 });
 
 test('a pinned ticket can be seized, and its former holder then gives up its claim', () => {
@@ -173,7 +176,7 @@ test('a pinned ticket can be seized, and its former holder then gives up its cla
   expect(north.cib).toMatchObject({ isGranted: false, isPinned: false, loan: { site: 'south' } });
 });
 
-test('an ask that was sent before a pin does not remove it, even after a restart of the voter', () => {
+test('a request sent before a pin does not remove it, even after a voter restart', () => {
   const times = { lengthMs: 1000, afterMs: 0 };
   const voter = new TicketVoter(
     'arbiter',
@@ -187,7 +190,7 @@ test('an ask that was sent before a pin does not remove it, even after a restart
   expect(voter.take({ ...ask, number: 8 }, 0)?.loan).not.toHaveProperty('pin');
 });
 
-test('a site keeps its own vote when a pin is removed at the time of a renewal', () => {
+test('a site keeps its own vote when a pin is removed during a renewal', () => {
   const world = run(418, {}, true); // the two coincide in this seed
   const holder = Object.values(world.sites).find(({ cib }) => cib.isGranted);
   world.order(holder?.name ?? 'north', { type: 'revoke' });
@@ -200,7 +203,7 @@ const options: SiteOptions = { self: 'north', voters: ['north', 'south', 'arbite
 const ticket = { id: 'T', isGranted: false, isStandby: false, isInUse: false, isAutomatic: false } as const;
 const wall = 1_700_000_000_000;
 
-/** A site that has asked for the ticket at 0, with its own vote; the arbiter answers at `answeredAt`. */
+/** A site that requests the ticket at time 0 with its own vote. The arbiter responds at `answeredAt`. */
 function lentAt(answeredAt: number): readonly SiteEffect[] {
   const north = new SiteTickets(options, 0);
   const view = { isActing: true, lengthMs: 12_000, afterMs: 5000, wall };
@@ -223,7 +226,7 @@ function lentAt(answeredAt: number): readonly SiteEffect[] {
   return north.step({ type: 'message', message }, answeredAt);
 }
 
-test('a loan counts from when it was asked for, however late the answer comes', () => {
+test('a lease counts from the request, however late the response arrives', () => {
   expect(lentAt(4000)).toMatchObject([{ type: 'change', change: { isGranted: true, expiresAt: wall + 12_000 } }]);
 });
 
@@ -237,6 +240,6 @@ test.each([
   '{"type":"answer","ticket":"T","voter":"a","vote":"perhaps","term":1,"number":1}',
   '{"type":"return","ticket":"","site":"n","term":1,"number":1}',
   `{"type":"return","ticket":"${'x'.repeat(2000)}","site":"n","term":1,"number":1}`,
-])('what is no message of a voter is none: %s', (text) => {
+])('an invalid ticket message is rejected: %s', (text) => {
   expect(decodeTicketMessage(new TextEncoder().encode(text))).toBeUndefined();
 });

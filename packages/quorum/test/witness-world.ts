@@ -1,4 +1,4 @@
-/** A shared disk and an HTTP object in virtual time: delays, hanging paths, torn writes, clocks that run unlike. */
+/** Simulates a shared disk and an HTTP object in virtual time, with delays, hung paths, torn writes and clock drift. */
 import { type Base, type NodeId, type Random, seededRandom } from '@systole/kernel';
 import type { DeviceOptions } from '../src/base/options.ts';
 import type { WitnessVerdict, WitnessView } from '../src/witness/claim.ts';
@@ -52,7 +52,7 @@ interface Client {
   readonly id: NodeId;
   incarnation: number;
   witness: Witness | undefined;
-  /** How fast its clock runs; it shows `now × rate`. */
+  /** The rate of its clock, which reads `now × rate`. */
   readonly rate: number;
   wakeAt: number;
   isHung: boolean;
@@ -101,7 +101,7 @@ export class WitnessWorld {
     client.witness = this.kind === 'disk' ? new DiskWitness(common) : new HttpWitness({ ...common, cluster: 'demo' });
   }
 
-  /** The machine is gone; what it was writing is written, torn or not. */
+  /** Crashes the machine. A write in flight still reaches the disk, and may be torn. */
   crash(id: NodeId): void {
     const client = this.#client(id);
     client.incarnation += 1;
@@ -114,7 +114,7 @@ export class WitnessWorld {
     if (slot !== undefined && slot.some((byte) => byte !== 0)) slot.fill(0xee, 512, 1024);
   }
 
-  /** Its path swallows what it asks, and gives it on when the path is mended, however much later. */
+  /** Hangs or restores the node's path. Requests on a hung path are delivered when it is restored, however late. */
   hang(id: NodeId, isHung: boolean): void {
     this.#client(id).isHung = isHung;
   }
@@ -144,7 +144,7 @@ export class WitnessWorld {
     }
   }
 
-  /** At no true moment do two nodes hold the vote. */
+  /** Checks that no two nodes ever hold the vote at the same true time. */
   checkExclusive(): void {
     for (const [index, a] of this.grants.entries()) {
       for (const b of this.grants.slice(index + 1)) {
@@ -175,7 +175,7 @@ export class WitnessWorld {
     this.#reach(client, () => this.#answer(client.id, effect));
   }
 
-  /** There, done at once, and back. A hung path holds the request on the way. */
+  /** Performs one round trip. A hung path delays the request. */
   #reach(client: Client, act: () => Input): void {
     const { incarnation } = client;
     const there = 1 + this.random.integer(this.latencyMs);
@@ -211,5 +211,5 @@ export class WitnessWorld {
   }
 }
 
-/** The longest a lease of either kind lasts, with all margins. */
+/** The maximum lease duration for each kind of witness, including margins. */
 export const longest = { disk: 2 * DISK_LEASE_MS, http: 30_000 } as const;

@@ -15,7 +15,7 @@ const nodes = [1, 2, 3, 4];
 const base = baseOf(nodes);
 
 describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
-  test('gives its vote to the view that asks, and goes on giving it', () => {
+  test('grants its vote to the requesting view, and keeps renewing it', () => {
     const world = new WitnessWorld(kind, nodes);
     for (const node of [1, 2]) world.view(node, viewOf(5, [1, 2], base));
     world.run(60_000);
@@ -26,7 +26,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(world.grants.at(-1)?.until).toBeGreaterThan(world.now);
   });
 
-  test('gives it to one of two halves only: to the one with the tie breaker’s node', () => {
+  test('votes for only one of two halves, the one with the tie-breaker node', () => {
     const world = new WitnessWorld(kind, nodes, 1, { tieBreaker: 'highest' });
     for (const node of [1, 2]) world.view(node, viewOf(6, [1, 2], base));
     for (const node of [3, 4]) world.view(node, viewOf(7, [3, 4], base));
@@ -37,7 +37,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     ).toBe(true);
   });
 
-  test('gives it to no part with less than half of the votes, unless the last man may stand', () => {
+  test('votes for a partition with less than half of the votes only with last_man_standing', () => {
     for (const [algorithm, expected] of [
       ['ffsplit', 0],
       ['lastManStanding', 1],
@@ -49,7 +49,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     }
   });
 
-  test('is left alone by a view that may act without it: who is left when its first member dies need not wait', () => {
+  test('is not claimed by a view that is quorate without it, so survivors of its first member need not wait', () => {
     const world = new WitnessWorld(kind, nodes);
     for (const node of nodes) world.view(node, viewOf(5, nodes, base));
     world.run(10_000);
@@ -63,7 +63,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(world.grants[0]?.at).toBeLessThan(asked + 1500);
   });
 
-  test('runs out where it is not needed any more', () => {
+  test('lets the lease expire once the vote is no longer needed', () => {
     const world = new WitnessWorld(kind, nodes);
     world.view(1, viewOf(5, [1, 2], base));
     world.run(4000);
@@ -73,7 +73,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(world.grants).toHaveLength(length);
   });
 
-  test('moves with its holder at once, and says how long the view before may still count on it', () => {
+  test('follows its holder to a new view immediately, and reports how long the previous view may still rely on it', () => {
     const world = new WitnessWorld(kind, nodes);
     world.view(1, viewOf(5, [1, 2], base));
     world.run(4000);
@@ -86,7 +86,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(moved?.exclusiveAfterMs).toBeGreaterThanOrEqual((before?.until ?? 0) - (moved?.at ?? 0));
   });
 
-  test('changes hands only when the lease of its holder is over', () => {
+  test('moves to another holder only after the lease has expired', () => {
     const world = new WitnessWorld(kind, nodes);
     world.view(1, viewOf(5, [1, 2], base));
     world.view(3, viewOf(6, [3, 4], base));
@@ -97,7 +97,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(world.grants.at(-1)?.node).toBe(3);
   });
 
-  test('of a path that hangs is lost in time; what arrives late does no harm', () => {
+  test('is lost in time if the path hangs, and delayed requests do no harm', () => {
     const world = new WitnessWorld(kind, nodes);
     world.view(1, viewOf(5, [1, 2], base));
     world.view(3, viewOf(6, [3, 4], base));
@@ -111,7 +111,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(world.grants.at(-1)?.node).toBe(3);
   });
 
-  test('treats the lease of the previous run as another’s', () => {
+  test('treats the lease of a previous incarnation as another node’s', () => {
     const world = new WitnessWorld(kind, nodes);
     world.view(1, viewOf(5, [1, 2], base));
     world.run(4000);
@@ -125,7 +125,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     expect(world.grants.length).toBeGreaterThan(before);
   });
 
-  test('never gives it twice, whatever crashes, hangs, is torn or starts again', () => {
+  test('never grants its vote twice under crashes, hangs, torn writes and restarts', () => {
     for (let seed = 1; seed <= 150; seed++) {
       const world = new WitnessWorld(kind, nodes, seed, { algorithm: seed % 3 === 0 ? 'ffsplit' : 'lastManStanding' });
       world.latencyMs = [5, 50, 800, 2400][seed % 4] ?? 5;
@@ -156,181 +156,184 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
   });
 });
 
-describe.for(['disk', 'http'] as const)('a witness on %s that knows who has what was acknowledged last', (kind) => {
-  const two = baseOf([1, 2]);
-  const alone = (node: number, number: number, more: Partial<WitnessView> = {}): WitnessView => ({
-    ...viewOf(number, [node], two),
-    ...more,
-  });
-  const last = (world: WitnessWorld, node: number) => world.verdicts.findLast((verdict) => verdict.node === node);
+describe.for(['disk', 'http'] as const)(
+  'a witness on %s that notes which nodes hold the latest acknowledged change',
+  (kind) => {
+    const two = baseOf([1, 2]);
+    const alone = (node: number, number: number, more: Partial<WitnessView> = {}): WitnessView => ({
+      ...viewOf(number, [node], two),
+      ...more,
+    });
+    const last = (world: WitnessWorld, node: number) => world.verdicts.findLast((verdict) => verdict.node === node);
 
-  /** Node 1 is alone, has the vote, and acknowledges a change; then its power fails. */
-  function acknowledgedBy1(): WitnessWorld {
-    const world = new WitnessWorld(kind, [1, 2]);
-    world.view(1, alone(1, 5));
-    world.run(3000);
-    expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: false });
-    world.view(1, alone(1, 5, { acknowledgesAlone: true }));
-    world.run(100);
-    expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: true });
-    world.crash(1);
-    return world;
-  }
-
-  test('gives its vote to nobody who has not met one of them', () => {
-    const world = acknowledgedBy1();
-    world.view(2, alone(2, 9));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 2)).toMatchObject({ vote: 'deny', newestOn: [1] });
-    world.start(1);
-    world.view(1, alone(1, 10));
-    world.run(longest[kind]);
-    expect(last(world, 1)?.vote).toBe('grant');
-  });
-
-  test('gives it to one who acknowledged nothing alone, or whose partner did not', () => {
-    const world = new WitnessWorld(kind, [1, 2]);
-    world.view(1, alone(1, 5));
-    world.run(3000);
-    world.crash(1);
-    world.view(2, alone(2, 9));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 2)?.vote).toBe('grant');
-  });
-
-  test('gives it to who met one of them, though the two had no need of the vote, and without a wait', () => {
-    const world = acknowledgedBy1();
-    world.start(1);
-    world.run(longest[kind]);
-    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
-    world.run(longest[kind]);
-    expect(last(world, 1)?.reason).toContain('is not needed');
-    world.crash(1);
-    world.view(2, alone(2, 12));
-    world.run(2500);
-    expect(last(world, 2)?.vote).toBe('grant');
-  });
-
-  test.for([true, false])('counts who met one of them only once it has stored the CIB; vote needed: %s', (isNeeded) => {
-    const world = acknowledgedBy1();
-    world.start(1);
-    world.run(longest[kind]);
-    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), isNeeded, storedOn: [1] });
-    world.run(longest[kind] + 10_000);
-    world.crash(1);
-    world.view(2, alone(2, 12));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 2)).toMatchObject({ vote: 'deny', newestOn: [1] });
-  });
-
-  test.for([4, 5])('has view %i formed anew after a view 5 had the vote, also one whose slot is torn', (number) => {
-    const world = new WitnessWorld(kind, [1, 2]);
-    world.view(1, alone(1, 5));
-    world.run(3000);
-    world.crash(1);
-    if (kind === 'disk') world.tear(1);
-    world.view(2, alone(2, number));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 2)).toMatchObject({ vote: 'wait', mustExceed: 5 });
-    expect(world.verdicts.filter(({ node, vote }) => node === 2 && vote === 'grant')).toEqual([]);
-    world.view(2, alone(2, 6));
-    world.run(2500);
-    expect(last(world, 2)?.vote).toBe('grant');
-  });
-
-  test('gives it to no machine that does not remember a view in which its name had the newest', () => {
-    const world = new WitnessWorld(kind, [1, 2]);
-    for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
-    world.run(1000);
-    for (const node of [1, 2]) world.crash(node);
-    world.start(1);
-    world.view(1, alone(1, 12, { lineage: 7 }));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
-    expect(world.grants).toEqual([]);
-    world.start(2);
-    world.view(2, alone(2, 12, { lineage: 11 }));
-    world.run(2500);
-    expect(last(world, 2)?.vote).toBe('grant');
-  });
-
-  test('notes each view in which the same nodes acknowledge alone', () => {
-    const world = acknowledgedBy1();
-    world.start(1);
-    world.view(1, alone(1, 8, { lineage: 5 }));
-    world.run(longest[kind]);
-    expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: false });
-    world.view(1, alone(1, 8, { acknowledgesAlone: true }));
-    world.run(100);
-    expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: true });
-    world.view(1, alone(1, 9, { lineage: 5 }));
-    world.run(longest[kind]);
-    expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
-  });
-
-  test('has a cluster that was set up anew go on above the view that it has noted', () => {
-    const world = new WitnessWorld(kind, [1, 2]);
-    const both = (number: number): void => {
-      for (const node of [1, 2]) world.view(node, { ...viewOf(number, [1, 2], two), storedOn: [1, 2] });
-      world.run(4000);
-    };
-    both(400);
-    both(500);
-    both(2);
-    expect(last(world, 1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
-    both(501);
-    world.crash(1);
-    world.view(2, alone(2, 502, { lineage: 501 }));
-    world.run(2500);
-    expect(last(world, 2)?.vote).toBe('grant');
-  });
-
-  test('gives it where an operator goes on without, and takes what is there for the newest', () => {
-    const world = acknowledgedBy1();
-    world.view(2, alone(2, 9, { goesOnWithout: true }));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 2)?.vote).toBe('grant');
-    world.crash(2);
-    world.start(1);
-    world.view(1, alone(1, 10));
-    world.run(longest[kind] + 10_000);
-    expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
-  });
-
-  test('never lets a view acknowledge what a later one does not know, whatever hangs, crashes or is torn', () => {
-    let all = 0;
-    for (let seed = 1; seed <= 60; seed += 1) {
-      const world = new WitnessWorld(kind, [1, 2], seed, { algorithm: 'lastManStanding' });
-      world.latencyMs = [5, 50, 800][seed % 3] ?? 5;
-      /** What each node has on its disk, and what it acknowledged last. */
-      const has = new Map([1, 2].map((node) => [node, 0]));
-      let acknowledged = 0;
-      let number = 10;
-      let seen = 0;
-      for (let turn = 0; turn < 40; turn += 1) {
-        const node = 1 + world.random.integer(2);
-        const chance = world.random.integer(10);
-        if (chance === 0) world.crash(node);
-        else if (chance === 1 && !world.isUp(node)) world.start(node);
-        else if (chance === 2) world.hang(node, world.random.integer(2) === 0);
-        else if (chance === 3 && kind === 'disk' && !world.isUp(node)) world.tear(node);
-        else if (chance < 8 && world.isUp(node))
-          world.view(node, alone(node, (number += 1), { acknowledgesAlone: true }));
-        world.run(world.random.integer(4000));
-        for (const { node: holder, vote, isNoted } of world.verdicts.slice(seen)) {
-          if (vote !== 'grant') continue;
-          expect(has.get(holder), `seed ${seed}, turn ${turn}, node ${holder}`).toBe(acknowledged);
-          if (isNoted === true) has.set(holder, (acknowledged += 1));
-        }
-        seen = world.verdicts.length;
-      }
-      all += acknowledged;
+    /** Node 1 holds the vote alone and acknowledges a change. Then its power fails. */
+    function acknowledgedBy1(): WitnessWorld {
+      const world = new WitnessWorld(kind, [1, 2]);
+      world.view(1, alone(1, 5));
+      world.run(3000);
+      expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: false });
+      world.view(1, alone(1, 5, { acknowledgesAlone: true }));
+      world.run(100);
+      expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: true });
+      world.crash(1);
+      return world;
     }
-    expect(all).toBeGreaterThan(500);
-  });
-});
 
-describe('a slot of the disk', () => {
+    test('votes for no view that lacks the change', () => {
+      const world = acknowledgedBy1();
+      world.view(2, alone(2, 9));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 2)).toMatchObject({ vote: 'deny', newestOn: [1] });
+      world.start(1);
+      world.view(1, alone(1, 10));
+      world.run(longest[kind]);
+      expect(last(world, 1)?.vote).toBe('grant');
+    });
+
+    test('votes for either node if nothing was acknowledged alone', () => {
+      const world = new WitnessWorld(kind, [1, 2]);
+      world.view(1, alone(1, 5));
+      world.run(3000);
+      world.crash(1);
+      world.view(2, alone(2, 9));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 2)?.vote).toBe('grant');
+    });
+
+    test('votes without delay for a node that merged with a noted one, even if their view did not need the vote', () => {
+      const world = acknowledgedBy1();
+      world.start(1);
+      world.run(longest[kind]);
+      for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
+      world.run(longest[kind]);
+      expect(last(world, 1)?.reason).toContain('is not needed');
+      world.crash(1);
+      world.view(2, alone(2, 12));
+      world.run(2500);
+      expect(last(world, 2)?.vote).toBe('grant');
+    });
+
+    test.for([true, false])('counts a merged node only once it has stored the CIB; vote needed: %s', (isNeeded) => {
+      const world = acknowledgedBy1();
+      world.start(1);
+      world.run(longest[kind]);
+      for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), isNeeded, storedOn: [1] });
+      world.run(longest[kind] + 10_000);
+      world.crash(1);
+      world.view(2, alone(2, 12));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 2)).toMatchObject({ vote: 'deny', newestOn: [1] });
+    });
+
+    test.for([4, 5])('makes view %i re-form after view 5 held the vote, even if that slot is torn', (number) => {
+      const world = new WitnessWorld(kind, [1, 2]);
+      world.view(1, alone(1, 5));
+      world.run(3000);
+      world.crash(1);
+      if (kind === 'disk') world.tear(1);
+      world.view(2, alone(2, number));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 2)).toMatchObject({ vote: 'wait', mustExceed: 5 });
+      expect(world.verdicts.filter(({ node, vote }) => node === 2 && vote === 'grant')).toEqual([]);
+      world.view(2, alone(2, 6));
+      world.run(2500);
+      expect(last(world, 2)?.vote).toBe('grant');
+    });
+
+    test('does not vote for a node that does not remember the noted view', () => {
+      const world = new WitnessWorld(kind, [1, 2]);
+      for (const node of [1, 2]) world.view(node, { ...viewOf(11, [1, 2], two), storedOn: [1, 2] });
+      world.run(1000);
+      for (const node of [1, 2]) world.crash(node);
+      world.start(1);
+      world.view(1, alone(1, 12, { lineage: 7 }));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
+      expect(world.grants).toEqual([]);
+      world.start(2);
+      world.view(2, alone(2, 12, { lineage: 11 }));
+      world.run(2500);
+      expect(last(world, 2)?.vote).toBe('grant');
+    });
+
+    test('notes every view in which the same nodes acknowledge alone', () => {
+      const world = acknowledgedBy1();
+      world.start(1);
+      world.view(1, alone(1, 8, { lineage: 5 }));
+      world.run(longest[kind]);
+      expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: false });
+      world.view(1, alone(1, 8, { acknowledgesAlone: true }));
+      world.run(100);
+      expect(last(world, 1)).toMatchObject({ vote: 'grant', isNoted: true });
+      world.view(1, alone(1, 9, { lineage: 5 }));
+      world.run(longest[kind]);
+      expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
+    });
+
+    test('makes a re-created cluster continue above the noted view number', () => {
+      const world = new WitnessWorld(kind, [1, 2]);
+      const both = (number: number): void => {
+        for (const node of [1, 2]) world.view(node, { ...viewOf(number, [1, 2], two), storedOn: [1, 2] });
+        world.run(4000);
+      };
+      both(400);
+      both(500);
+      both(2);
+      expect(last(world, 1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
+      both(501);
+      world.crash(1);
+      world.view(2, alone(2, 502, { lineage: 501 }));
+      world.run(2500);
+      expect(last(world, 2)?.vote).toBe('grant');
+    });
+
+    test('votes for a view that an operator has told to proceed, and notes that view as the newest', () => {
+      const world = acknowledgedBy1();
+      world.view(2, alone(2, 9, { goesOnWithout: true }));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 2)?.vote).toBe('grant');
+      world.crash(2);
+      world.start(1);
+      world.view(1, alone(1, 10));
+      world.run(longest[kind] + 10_000);
+      expect(last(world, 1)).toMatchObject({ vote: 'deny', newestOn: [2] });
+    });
+
+    test('never lets a later view miss an acknowledged change under hangs, crashes and torn writes', () => {
+      let all = 0;
+      for (let seed = 1; seed <= 60; seed += 1) {
+        const world = new WitnessWorld(kind, [1, 2], seed, { algorithm: 'lastManStanding' });
+        world.latencyMs = [5, 50, 800][seed % 3] ?? 5;
+        /** The last change that each node has on disk. */
+        const has = new Map([1, 2].map((node) => [node, 0]));
+        let acknowledged = 0;
+        let number = 10;
+        let seen = 0;
+        for (let turn = 0; turn < 40; turn += 1) {
+          const node = 1 + world.random.integer(2);
+          const chance = world.random.integer(10);
+          if (chance === 0) world.crash(node);
+          else if (chance === 1 && !world.isUp(node)) world.start(node);
+          else if (chance === 2) world.hang(node, world.random.integer(2) === 0);
+          else if (chance === 3 && kind === 'disk' && !world.isUp(node)) world.tear(node);
+          else if (chance < 8 && world.isUp(node))
+            world.view(node, alone(node, (number += 1), { acknowledgesAlone: true }));
+          world.run(world.random.integer(4000));
+          for (const { node: holder, vote, isNoted } of world.verdicts.slice(seen)) {
+            if (vote !== 'grant') continue;
+            expect(has.get(holder), `seed ${seed}, turn ${turn}, node ${holder}`).toBe(acknowledged);
+            if (isNoted === true) has.set(holder, (acknowledged += 1));
+          }
+          seen = world.verdicts.length;
+        }
+        all += acknowledged;
+      }
+      expect(all).toBeGreaterThan(500);
+    });
+  },
+);
+
+describe('a disk slot', () => {
   const slot: Slot = {
     node: 65_535,
     incarnation: 2 ** 48 - 1,
@@ -342,7 +345,7 @@ describe('a slot of the disk', () => {
     sequence: 0xffffffff,
   };
 
-  test('is read as it was written, and no other way', () => {
+  test('round-trips, and is rejected if corrupted', () => {
     const bytes = encodeSlot(slot);
     expect(decodeSlot(bytes)).toEqual(slot);
     expect(decodeSlot(new Uint8Array(SLOT_BYTES))).toBe('empty');
@@ -354,7 +357,7 @@ describe('a slot of the disk', () => {
     expect(decodeSlot(bytes.subarray(1))).toBe('torn');
   });
 
-  test('may have a note, which is read where the rest is torn', () => {
+  test('may have a note, which is readable even if the rest is torn', () => {
     const all = Array.from({ length: 64 }, (_, index) => index + 1);
     const newest = { number: 2 ** 40, ballot: 2 ** 33 + 1, nodes: all, since: 2 ** 44 + 5 };
     const bytes = encodeSlot({ ...slot, newest });
@@ -367,7 +370,7 @@ describe('a slot of the disk', () => {
     expect(decodeNote(new Uint8Array(SLOT_BYTES))).toBeUndefined();
   });
 
-  test('has a header before it that names the cluster and the nodes', () => {
+  test('is preceded by a header that names the cluster and its nodes', () => {
     const header = { cluster: 'demo', nodes: [7, 300] };
     expect(decodeHeader(encodeHeader(header))).toEqual(header);
     expect(decodeHeader(new Uint8Array(SLOT_BYTES))).toBeUndefined();

@@ -1,4 +1,7 @@
-/** Our own fence agents and others, put through their contract; and one that lies, to see that it is noticed. */
+/**
+ * Checks the bundled and third-party fence agents against the agent contract, and checks that a lying agent is
+ * detected.
+ */
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -13,12 +16,12 @@ import { needs } from '../../../test/support/needs.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
 import { checkFenceAgent, type FenceDevice } from '../src/index.ts';
 
-let folder = '';
+let directory = '';
 let server: Server;
 const power = new Map([['alpha', true]]);
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-fence-'));
+  directory = mkdtempSync(join(tmpdir(), 'systole-fence-'));
   server = createServer((socket) => {
     socket.once('data', (data) => {
       const [verb = '', node = ''] = data.toString().trim().split(' ');
@@ -26,15 +29,15 @@ beforeAll(async () => {
     });
   });
   await new Promise<void>((resolve) => {
-    server.listen(join(folder, 'power.sock'), resolve);
+    server.listen(join(directory, 'power.sock'), resolve);
   });
 });
 afterAll(() => {
   server.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-/** Has the daemon's program do something with a disk. */
+/** Runs a disk command through the daemon's executable. */
 const onDisk = async (disk: string, what: object): Promise<void> => {
   const program = join(root, 'packages', 'daemon', 'src', 'host', 'disk', 'disk-command-process.ts');
   await run([process.execPath, program, disk, JSON.stringify(what)]);
@@ -52,10 +55,10 @@ async function findings(
   agent: string,
   parameters: Readonly<Record<string, string>>,
   target = 'alpha',
-  folders: readonly string[] = [],
+  directories: readonly string[] = [],
 ): Promise<readonly Finding[]> {
   const own = ownPlaces();
-  const places = { ...own, fence: [...folders, ...own.fence], node: process.execPath };
+  const places = { ...own, fence: [...directories, ...own.fence], node: process.execPath };
   const device: FenceDevice = {
     id: 'power',
     agent: { class: 'stonith', type: agent },
@@ -71,53 +74,53 @@ async function findings(
 const broken = (all: readonly Finding[]): readonly string[] =>
   all.filter(({ verdict }) => verdict === 'broken').map(({ check, text }) => `${check}: ${text}`);
 
-describe('fence agents keep their contract', () => {
+describe('fence agents satisfy the contract', () => {
   test('fence_netns, against a power switch', async () => {
-    const all = await findings('fence_netns', { socket: join(folder, 'power.sock') });
+    const all = await findings('fence_netns', { socket: join(directory, 'power.sock') });
     expect(all.filter(({ verdict }) => verdict !== 'kept')).toEqual([]);
     expect(all.length).toBeGreaterThanOrEqual(14);
     expect(power.get('alpha')).toBe(true);
   });
 
-  test('fence_netns succeeds in nothing without an answer', async () => {
-    const all = await findings('fence_netns', { socket: join(folder, 'absent.sock') });
+  test('fence_netns fails every action if the switch does not respond', async () => {
+    const all = await findings('fence_netns', { socket: join(directory, 'absent.sock') });
     const switched = all.filter(({ check }) => /^(?:off|on|reboot)/.test(check) && !check.includes('not exist'));
     expect(switched.every(({ verdict }) => verdict === 'broken')).toBe(true);
   });
 
-  test(
-    'fence_disk, on a disk whose node reads nothing: its messages are taken back again',
-    { timeout: 120_000 },
-    async () => {
-      const disks = diskFolder('fence-disk');
-      const disk = newDiskFile(disks, 'disk');
-      try {
-        const times = { watchdogS: 1, allocateS: 0, loopS: 1, msgwaitS: 1 };
-        await onDisk(disk, { type: 'create', times, uuid: '0f'.repeat(16) });
-        await onDisk(disk, { type: 'allocate', node: 'alpha' });
-        expect(broken(await findings('fence_disk', { devices: disk, watcher: 'assumed' }))).toEqual([]);
-      } finally {
-        rmSync(disks, { recursive: true });
-      }
-    },
-  );
+  test('fence_disk withdraws its messages if the target reads nothing', { timeout: 120_000 }, async () => {
+    const disks = diskFolder('fence-disk');
+    const disk = newDiskFile(disks, 'disk');
+    try {
+      const times = { watchdogS: 1, allocateS: 0, loopS: 1, msgwaitS: 1 };
+      await onDisk(disk, { type: 'create', times, uuid: '0f'.repeat(16) });
+      await onDisk(disk, { type: 'allocate', node: 'alpha' });
+      expect(broken(await findings('fence_disk', { devices: disk, watcher: 'assumed' }))).toEqual([]);
+    } finally {
+      rmSync(disks, { recursive: true });
+    }
+  });
 
   const dummy = needs('fence_dummy');
 
   test.skipIf(dummy.areMissing)(
-    `fence_dummy of the package fence-agents${dummy.note}`,
+    `fence_dummy from the fence-agents package${dummy.note}`,
     { timeout: 60_000 },
     async () => {
-      const all = await findings('fence_dummy', { type: 'file', status_file: join(folder, 'status'), plug: '1' }, '1');
-      // It has one plug and does not care which is named.
+      const all = await findings(
+        'fence_dummy',
+        { type: 'file', status_file: join(directory, 'status'), plug: '1' },
+        '1',
+      );
+      // It has one plug and ignores the plug name.
       expect(broken(all).filter((text) => !text.startsWith('off of a plug that does not exist'))).toEqual([]);
     },
   );
 });
 
-describe('an agent that lies is found out', () => {
-  test('by what it says itself a moment later', async () => {
-    const agents = join(folder, 'agents');
+describe('a lying agent is detected', () => {
+  test('by its own status a moment later', async () => {
+    const agents = join(directory, 'agents');
     mkdirSync(agents, { recursive: true });
     const path = join(agents, 'fence_liar');
     writeFileSync(
@@ -142,8 +145,8 @@ exit 0
 });
 
 describe('fence_manual', () => {
-  test('waits for a person, and does not take an older word for today’s', async () => {
-    const confirmed = join(folder, 'confirmed');
+  test('waits for an operator, and ignores an earlier confirmation', async () => {
+    const confirmed = join(directory, 'confirmed');
     mkdirSync(confirmed);
     writeFileSync(join(confirmed, 'alpha'), '');
     const places = ownPlaces();

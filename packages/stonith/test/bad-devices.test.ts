@@ -1,4 +1,4 @@
-/** Fence agents that lie, die, hang or are plugins of another kind, as real processes under real fencers. */
+/** Fence agents that lie, crash, hang or use another interface, run as real processes under real fencers. */
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,16 +8,16 @@ import type { FenceDevice } from '../src/index.ts';
 import { RealFencers } from './real-fencers.ts';
 import { description, usualActions } from './virtual-fencers.ts';
 
-/** For a device that comes to its end by itself: a busy machine may need long for megabytes. */
+/** The timeout for agents that exit by themselves. Writing megabytes can be slow on a busy machine. */
 const ampleMs = 100_000;
 vi.setConfig({ testTimeout: ampleMs + 20_000 });
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-bad-devices-'));
-const plugins = join(folder, 'plugins', 'external');
+const directory = mkdtempSync(join(tmpdir(), 'systole-bad-devices-'));
+const plugins = join(directory, 'plugins', 'external');
 mkdirSync(plugins, { recursive: true });
-const places = { ...ownPlaces(), fence: [folder], external: join(folder, 'plugins') };
+const places = { ...ownPlaces(), fence: [directory], external: join(directory, 'plugins') };
 afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 const open: RealFencers[] = [];
@@ -27,7 +27,7 @@ afterEach(() => {
 
 let count = 0;
 
-/** A fence agent: `$action` and `$plug` are read for its script, whose actions go into its log. */
+/** Creates a fence agent. The script can use `$action` and `$plug`, and its actions are logged. */
 function agent(
   script: string,
   actions: readonly string[] = usualActions,
@@ -47,12 +47,12 @@ fi
 echo "$action $plug" >>${logOf(name)}
 ${script}
 `;
-  writeFileSync(join(folder, name), text);
-  chmodSync(join(folder, name), 0o755);
+  writeFileSync(join(directory, name), text);
+  chmodSync(join(directory, name), 0o755);
   return name;
 }
 
-const logOf = (name: string): string => join(folder, `${name}.log`);
+const logOf = (name: string): string => join(directory, `${name}.log`);
 const actionsOf = (name: string): readonly string[] =>
   existsSync(logOf(name)) ? readFileSync(logOf(name), 'utf8').trim().split('\n') : [];
 
@@ -74,7 +74,7 @@ function fencers(nodes: readonly string[], ...devices: readonly FenceDevice[]): 
 const off = (target: string) => ({ target, action: 'off', timeoutMs: ampleMs }) as const;
 
 describe('a device that', () => {
-  test('claims success while the node still answers is not believed; the next one is tried', async () => {
+  test('reports success while the node still responds is not trusted, and the next one is tried', async () => {
     const [liar, honest] = [agent('exit 0'), agent('exit 0')];
     const all = fencers(['n1', 'n2'], device(liar), device(honest));
     all.giveAll({ type: 'optionsChanged', options: { watchdogTimeoutMs: 0, isConcurrent: true, goneTimeoutMs: 300 } });
@@ -84,7 +84,7 @@ describe('a device that', () => {
     expect(actionsOf(honest)).toEqual(['off n2']);
   });
 
-  test('dies half-way has not fenced, and is tried again before the next one is', async () => {
+  test('crashes partway has failed, and is retried before the next one', async () => {
     const dying = agent('[ "$action" = off ] && kill -KILL $$');
     const honest = agent('exit 0');
     const ending = await fencers(['n1'], device(dying), device(honest)).fence('n1', off('n3'));
@@ -92,19 +92,19 @@ describe('a device that', () => {
     expect(actionsOf(dying)).toEqual(['off n3', 'off n3']);
   });
 
-  test('hangs and ignores TERM loses its time and no more, and its children with it', async () => {
-    const hanging = agent(`trap '' TERM; sleep 60 & echo $! >${folder}/child; wait; wait`);
+  test('hangs and ignores SIGTERM is killed at its timeout, with its children', async () => {
+    const hanging = agent(`trap '' TERM; sleep 60 & echo $! >${directory}/child; wait; wait`);
     const honest = agent('exit 0');
     const all = fencers(['n1'], device(hanging, { pcmk_off_timeout: '1s' }), device(honest));
     expect(await all.fence('n1', off('n3'))).toMatchObject({ outcome: 'ok', devices: [honest] });
-    const child = readFileSync(join(folder, 'child'), 'utf8').trim();
+    const child = readFileSync(join(directory, 'child'), 'utf8').trim();
     await vi.waitFor(() => {
       const isGone = !existsSync(`/proc/${child}`) || readFileSync(`/proc/${child}/stat`, 'utf8').includes(') Z ');
       expect(isGone).toBe(true);
     });
   });
 
-  test('prints megabytes is read all the same', async () => {
+  test('prints megabytes is still read', async () => {
     const chatty = agent('yes noise | head -c 20000000; yes noise | head -c 20000000 >&2; exit 0');
     expect(await fencers(['n1'], device(chatty)).fence('n1', off('n3'))).toMatchObject({ outcome: 'ok' });
   });
@@ -115,22 +115,22 @@ describe('a device that', () => {
     expect((await all.fence('n1', off('n3'))).reason).toContain('ipmitool -P ****** failed');
   });
 
-  test('answers with a foreign code has failed, and why is told', async () => {
+  test('exits with an unknown code has failed, and the reason is reported', async () => {
     const foreign = agent(String.raw`printf '\033[2J\001no such \007plug\n' >&2; exit 42`);
     const ending = await fencers(['n1'], device(foreign, { pcmk_off_retries: '1' })).fence('n1', off('n3'));
     expect(ending).toMatchObject({ outcome: 'failed' });
-    // A terminal that shows it is not cleared.
+    // Control characters are escaped, so they cannot clear the operator's terminal.
     expect(ending.reason).toContain(String.raw`the agent exited with code 42: \x1b[2J\x01no such \x07plug`);
   });
 
   test.for([
-    ['does not describe itself', 'exit 1'],
-    ['describes itself in broken XML', 'echo "<resource-agent name=x><parameters>"; exit 0'],
-  ] as const)('%s is used as one that has the usual actions', async ([, answer]) => {
+    ['has no metadata', 'exit 1'],
+    ['has malformed metadata', 'echo "<resource-agent name=x><parameters>"; exit 0'],
+  ] as const)('%s is assumed to support the usual actions', async ([, answer]) => {
     const name = `fence_mute${(count += 1)}`;
     const script = `#!/bin/sh\nread -r line\n[ "$line" = action=metadata ] && { ${answer}; }\ncat >>${logOf(name)}\nexit 0\n`;
-    writeFileSync(join(folder, name), script);
-    chmodSync(join(folder, name), 0o755);
+    writeFileSync(join(directory, name), script);
+    chmodSync(join(directory, name), 0o755);
     const all = fencers(['n1'], device(name));
     expect(await all.fence('n1', off('n3'))).toMatchObject({ outcome: 'ok' });
     expect(actionsOf(name)).toContain('nodename=n3');
@@ -138,19 +138,19 @@ describe('a device that', () => {
   });
 });
 
-describe('two fencers at once', () => {
-  test('asked for the same act once, and both get the result', async () => {
-    const slow = agent(`until [ -e ${folder}/both-asked ]; do sleep 0.05; done; exit 0`);
+describe('two concurrent fencers', () => {
+  test('with the same request fence once, and both get the result', async () => {
+    const slow = agent(`until [ -e ${directory}/both-asked ]; do sleep 0.05; done; exit 0`);
     const all = fencers(['n1', 'n2'], device(slow));
     const first = all.fence('n1', off('n3'));
     await vi.waitFor(() => expect(actionsOf(slow)).toHaveLength(1), { timeout: ampleMs });
     const second = all.fence('n2', off('n3'));
-    writeFileSync(join(folder, 'both-asked'), '');
+    writeFileSync(join(directory, 'both-asked'), '');
     expect(await Promise.all([first, second])).toMatchObject([{ outcome: 'ok' }, { outcome: 'ok' }]);
     expect(actionsOf(slow)).toEqual(['off n3']);
   });
 
-  test('asked in the same instant act once as well', async () => {
+  test('with simultaneous requests also fence once', async () => {
     const slow = agent('exit 0');
     const all = fencers(['n1', 'n2'], device(slow));
     const both = await Promise.all([all.fence('n1', off('n3')), all.fence('n2', off('n3'))]);
@@ -158,9 +158,9 @@ describe('two fencers at once', () => {
     expect(actionsOf(slow)).toEqual(['off n3']);
   });
 
-  test('that fence each other do not meet where a delay lets one go first', async () => {
+  test('that target each other avoid a fence race if one has a delay', async () => {
     const parting = agent('exit 0');
-    // Each of them is alone, as after a split: no other node can tell them to stop.
+    // Each is alone, as in a split brain, so no other node can stop them.
     const [one, two] = [fencers(['n1'], device(parting)), fencers(['n2'], device(parting, { pcmk_delay_base: '2s' }))];
     const first = await one.fence('n1', off('n2'));
     two.close(); // n2 is off
@@ -171,9 +171,9 @@ describe('two fencers at once', () => {
   });
 });
 
-describe('a device of another kind', () => {
-  test('a plugin of cluster-glue is asked in its own words, with its parameters in the environment', async () => {
-    const log = join(folder, 'glue.log');
+describe('other device types', () => {
+  test('a cluster-glue plugin gets its own action names, with its parameters in the environment', async () => {
+    const log = join(directory, 'glue.log');
     const script = `#!/bin/sh
 case $1 in
 getinfo-xml) echo '<parameters><parameter name="hostlist"/></parameters>' ;;
@@ -193,7 +193,7 @@ esac
     expect(readFileSync(log, 'utf8')).toBe('off n3 on 10.0.0.1\nreset n2 on 10.0.0.1\n');
   });
 
-  test('one that refuses a node its storage may leave it talking, and lets it in again where it runs', async () => {
+  test('a storage fence device may leave the node responding, and unfences it on the node itself', async () => {
     const actions = ['on automatic=1 on_target=1', 'off', 'status', 'monitor', 'metadata'];
     const storage = agent('exit 0', actions);
     const all = fencers(['n1', 'n2'], device(storage));
@@ -201,7 +201,7 @@ esac
     expect(await all.fence('n1', off('n2'))).toMatchObject({ outcome: 'ok', devices: [storage] });
     expect(await all.fence('n1', { ...off('n2'), action: 'on' })).toMatchObject({ outcome: 'ok', executor: 'n2' });
     expect(actionsOf(storage)).toEqual(['off n2', 'on n2']);
-    // The one that it would have to run on is not there.
+    // Unfencing must run on the target, which is absent.
     expect(await all.fence('n1', { ...off('n3'), action: 'on' })).toMatchObject({ outcome: 'noDevice' });
   });
 });

@@ -1,4 +1,4 @@
-/** A fencing that waits is called off when its target is a full member again. */
+/** Pending fencing is cancelled when its target fully rejoins. */
 import { describe, expect, test } from 'vitest';
 import { targetOf } from '../src/index.ts';
 import {
@@ -39,7 +39,7 @@ function join(fencers: VirtualFencers, node: string, incarnation = 1, isConflict
   fencers.giveAll({ type: 'memberJoined', node, incarnation, isConflictFree });
 }
 
-/** All are one cluster again, and gamma has told what it runs. */
+/** Merges the partitions, and has gamma report its resources. */
 function meet(fencers: VirtualFencers, incarnation = 1, isConflictFree = true): void {
   fencers.members(all);
   fencers.runFor(20);
@@ -51,8 +51,8 @@ const runs = (fencers: VirtualFencers): readonly string[] =>
     .filter(({ action }) => action === 'off' || action === 'reboot')
     .map(({ action, atMs }) => `${action} ${atMs}`);
 
-describe('a fencing that the cluster has ordered for a lost node', () => {
-  test('is called off for one that never went, but is lost by the CIB of those who came', () => {
+describe('automatic fencing of a lost node', () => {
+  test("is cancelled for a node that never left, but that the merged partition's CIB lists as lost", () => {
     const fencers = split('fence_a', { pcmk_delay_base: '5s' });
     fencers.members(all);
     fencers.giveAll({ type: 'cibAgreed' });
@@ -65,7 +65,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(runs(fencers)).toEqual([]);
   });
 
-  test('is called off while it waits for its delay', () => {
+  test('is cancelled during its delay', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '5s' });
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.runFor(1500);
@@ -76,7 +76,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.fencer('beta').history()).toMatchObject([{ state: 'failed', outcome: 'refused' }]);
   });
 
-  test('is called off at both ends, where each had ordered the other’s', () => {
+  test('is cancelled on both sides if each was fencing the other', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '5s' });
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.give('gamma', { ...order, target: 'alpha', requestId: 'y' });
@@ -89,7 +89,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect([fencers.answer('x').outcome, fencers.answer('y').outcome]).toEqual(['refused', 'refused']);
   });
 
-  test('is called off while its agent still works, or rests before another try', () => {
+  test('is cancelled while its agent is running or waiting to retry', () => {
     for (const agent of ['fence_slow', 'fence_bad']) {
       const fencers = split(agent);
       fencers.give('alpha', { ...order, requestId: 'x' });
@@ -101,7 +101,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     }
   });
 
-  test('is called off by the node that carries it out, also where the one that asked is lost', () => {
+  test('is cancelled by the executing node, even if the originator is lost', () => {
     const fencers = new VirtualFencers(all, agents);
     const power = device('power', 'fence_a', { pcmk_delay_base: '5s' });
     fencers.give('beta', { type: 'devicesChanged', devices: [power] });
@@ -117,7 +117,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.actions).toEqual([]);
   });
 
-  test('waits for a word of its target that has just come back, though not for long', () => {
+  test('waits briefly for a returning target to report its resources', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '2s' });
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.runFor(1900);
@@ -128,7 +128,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.actions).toEqual(['fence_a reboot gamma @alpha']);
   });
 
-  test('goes on where the target has begun what the others may have begun', () => {
+  test('continues if the target may have started a second copy of a resource', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '2s' });
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.runFor(1000);
@@ -139,7 +139,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.actions).toEqual(['fence_a reboot gamma @alpha']);
   });
 
-  test('goes on where it was ordered of a member, unless another incarnation of it has joined since', () => {
+  test('continues if the target was a member when it was requested, unless a new incarnation has joined', () => {
     const fencers = new VirtualFencers(all, agents);
     fencers.devices(device('power', 'fence_a', { pcmk_delay_base: '5s' }));
     for (const node of all) join(fencers, node);
@@ -154,7 +154,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.answer('x').outcome).toBe('refused');
   });
 
-  test('goes on where a person wants it as well', () => {
+  test('continues if an operator has also requested it', () => {
     const fencers = split('fence_a', { pcmk_delay_base: '2s' });
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.give('alpha', { ...order, client: 'root', requestId: 'y' });
@@ -164,7 +164,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.actions).toEqual(['fence_a reboot gamma @alpha']);
   });
 
-  test('switches on again what is off of several power supplies', () => {
+  test('switches power supplies back on when cancelled', () => {
     const fencers = split('fence_a');
     fencers.devices(device('a', 'fence_a'), device('b', 'fence_slow'));
     fencers.levels(level('gamma', 1, 'a', 'b'));
@@ -180,7 +180,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     ]);
   });
 
-  test('that has begun to take storage away is too late to be called off', () => {
+  test('cannot be cancelled once it has started to revoke storage access', () => {
     const fencers = split('fence_fabric');
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.runFor(1000);
@@ -190,7 +190,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     expect(fencers.answer('x')).toMatchObject({ outcome: 'ok', devices: ['power'] });
   });
 
-  test('takes the message back that its target has not read, also while others wait for the device', () => {
+  test('withdraws an unread disk message, even while other jobs wait for the device', () => {
     const fencers = split('fence_disk');
     fencers.give('alpha', { ...order, requestId: 'x' });
     fencers.give('alpha', { ...order, target: 'delta', requestId: 'y' });
@@ -205,7 +205,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
     ]);
   });
 
-  test('is called off in the queue of those that are fenced one at a time', () => {
+  test('is cancelled while queued under concurrent-fencing=false', () => {
     const fencers = split('fence_slow');
     fencers.options({ isConcurrent: false });
     fencers.give('alpha', { ...order, target: 'delta', requestId: 'w' });
@@ -219,7 +219,7 @@ describe('a fencing that the cluster has ordered for a lost node', () => {
 });
 
 describe('a fence agent that outlives its daemon', () => {
-  /** Alpha's daemon dies while its agent is at work against gamma, and is started again. */
+  /** Restarts alpha's daemon while its agent is fencing gamma. */
   const restarted = (): { readonly fencers: VirtualFencers; readonly killed: () => readonly string[] } => {
     const before = split('fence_slow');
     before.give('alpha', { ...order, requestId: 'x' });
@@ -235,7 +235,7 @@ describe('a fence agent that outlives its daemon', () => {
     return { fencers, killed };
   };
 
-  test('is ended when its target is a member again', () => {
+  test('is killed when its target rejoins', () => {
     const { fencers, killed } = restarted();
     join(fencers, 'beta');
     expect(killed()).toEqual([]);
@@ -243,7 +243,7 @@ describe('a fence agent that outlives its daemon', () => {
     expect(killed().map(targetOf)).toEqual(['gamma']);
   });
 
-  test('goes on where its target has begun what the others may have begun', () => {
+  test('keeps running if its target may have started a second copy of a resource', () => {
     const { fencers, killed } = restarted();
     join(fencers, 'gamma', 2, false);
     expect(killed()).toEqual([]);

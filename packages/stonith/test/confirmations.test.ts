@@ -1,4 +1,4 @@
-/** What a lost DC has had fenced counts for the next one, as long as the target can have begun nothing. */
+/** Fencing done for a lost DC counts for the next one, as long as the target cannot have started anything since. */
 import type { Epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import type { FencingEvent } from '../src/contract/fencing-event.ts';
@@ -17,9 +17,9 @@ const fenced: FencingEvent = {
 };
 
 test.for([
-  ['counts after a change of view', 50, fenced],
-  ['is void after a time without quorum, in which others may have had it', 9000, undefined],
-] as const)('a proof %s', ([, withoutQuorumMs, expected]) => {
+  ['stays valid after a view change', 50, fenced],
+  ['expires after a period without quorum, in which another partition may have had it', 9000, undefined],
+] as const)('a confirmation %s', ([, withoutQuorumMs, expected]) => {
   const confirmations = new Confirmations();
   confirmations.quorumChanged(true, 0);
   confirmations.ended(fenced, false, 1000);

@@ -1,4 +1,4 @@
-/** Laws of fencing under failing devices, lost messages and changing members. */
+/** Invariants of fencing under failing devices, lost messages and membership changes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { FenceAction } from '../src/index.ts';
@@ -6,7 +6,7 @@ import { type Agent, description, device, level, usualActions, VirtualFencers } 
 
 const names = ['alpha', 'beta', 'gamma'] as const;
 
-/** What a device does, call by call; the last goes on for ever. */
+/** A device's behaviour for each call. The last entry repeats forever. */
 type Behaviour = readonly ('works' | 'fails' | 'hangs')[];
 
 const behaviour: fc.Arbitrary<Behaviour> = fc.array(fc.constantFrom('works', 'fails', 'hangs'), {
@@ -14,7 +14,7 @@ const behaviour: fc.Arbitrary<Behaviour> = fc.array(fc.constantFrom('works', 'fa
   maxLength: 4,
 });
 
-interface Story {
+interface Scenario {
   readonly devices: readonly Behaviour[];
   readonly levels: readonly (readonly number[])[];
   readonly requests: readonly {
@@ -28,7 +28,7 @@ interface Story {
   readonly seed: number;
 }
 
-const story: fc.Arbitrary<Story> = fc.record({
+const scenario: fc.Arbitrary<Scenario> = fc.record({
   devices: fc.array(behaviour, { minLength: 1, maxLength: 3 }),
   levels: fc.array(fc.array(fc.nat(2), { minLength: 1, maxLength: 2 }), { maxLength: 2 }),
   requests: fc.array(
@@ -45,16 +45,16 @@ const story: fc.Arbitrary<Story> = fc.record({
   seed: fc.nat(1000),
 });
 
-/** The target is a fourth node that is lost already. */
+/** The target is a fourth node that is already lost. */
 const target = 'delta';
 
-interface Told {
+interface Outcome {
   readonly fencers: VirtualFencers;
-  /** When an agent was told to do something to the target, and whether it did. */
+  /** The submitted requests, by id. */
   readonly asked: ReadonlyMap<string, { readonly asks: string; readonly action: FenceAction; readonly at: number }>;
 }
 
-function tell({ devices, levels, requests, cuts, departures, watchdogMs, seed }: Story): Told {
+function play({ devices, levels, requests, cuts, departures, watchdogMs, seed }: Scenario): Outcome {
   const calls = devices.map(() => 0);
   const agents: Readonly<Record<string, Agent>> = Object.fromEntries(
     devices.map((one, index) => [
@@ -118,11 +118,11 @@ function tell({ devices, levels, requests, cuts, departures, watchdogMs, seed }:
 
 const runs = { numRuns: 300 };
 
-describe('whatever devices and the network do', () => {
+describe('under any device and network faults', () => {
   test('every request is answered exactly once', () => {
     fc.assert(
-      fc.property(story, (one) => {
-        const { fencers, asked } = tell(one);
+      fc.property(scenario, (one) => {
+        const { fencers, asked } = play(one);
         const answers = fencers.effects.flatMap(({ effect }) =>
           effect.type === 'fenceEnded' ? [effect.requestId] : [],
         );
@@ -132,10 +132,10 @@ describe('whatever devices and the network do', () => {
     );
   });
 
-  test('success is never without a device that did it, or the time of the watchdog', () => {
+  test('success requires a successful device or an expired watchdog timeout', () => {
     fc.assert(
-      fc.property(story, (one) => {
-        const { fencers, asked } = tell(one);
+      fc.property(scenario, (one) => {
+        const { fencers, asked } = play(one);
         for (const { effect, atMs } of fencers.effects) {
           if (effect.type !== 'fenceEnded' || effect.outcome !== 'ok') continue;
           const request = asked.get(effect.requestId);
@@ -154,7 +154,7 @@ describe('whatever devices and the network do', () => {
           expect(effect.devices.length).toBeGreaterThan(0);
           if (effect.devices.includes('watchdog')) {
             expect(one.watchdogMs).toBeGreaterThan(0);
-            // A request that joined another shares its wait.
+            // A merged request shares the wait of the first one.
             const first = Math.min(
               ...[...asked.values()].filter(({ action }) => action === effect.action).map(({ at }) => at),
             );
@@ -169,8 +169,8 @@ describe('whatever devices and the network do', () => {
 
   test('a level succeeds only with all its devices', () => {
     fc.assert(
-      fc.property(story, (one) => {
-        const { fencers } = tell(one);
+      fc.property(scenario, (one) => {
+        const { fencers } = play(one);
         const levels = one.levels
           .map((level_) => level_.filter((index) => index < one.devices.length).map((index) => `d${index}`))
           .filter((level_) => level_.length > 0);
@@ -185,10 +185,10 @@ describe('whatever devices and the network do', () => {
     );
   });
 
-  test('once all is over no timer runs, no process is left, and nothing is pending', () => {
+  test('no timer, process or pending operation is left at the end', () => {
     fc.assert(
-      fc.property(story, (one) => {
-        const { fencers } = tell(one);
+      fc.property(scenario, (one) => {
+        const { fencers } = play(one);
         const departed = new Set(one.departures.map(({ who }) => who));
         for (const name of names) {
           if (departed.has(name)) continue;

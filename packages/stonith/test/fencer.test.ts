@@ -33,8 +33,8 @@ function cluster(seed = 1): VirtualFencers {
   return fencers;
 }
 
-describe('a fencing', () => {
-  test('runs a device that can do it and reports with proof who did it', () => {
+describe('a fencing operation', () => {
+  test('runs a capable device and reports the device and the executing node', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({
@@ -46,7 +46,7 @@ describe('a fencing', () => {
     expect(fencers.actions).toEqual(['fence_a off gamma @alpha']);
   });
 
-  test('is heard of by every node, once, and stands in every history', () => {
+  test('is reported to every node once, and recorded in every history', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     fencers.fence('alpha', 'gamma');
@@ -57,7 +57,7 @@ describe('a fencing', () => {
     expect(fencers.fencer('beta').history()).toMatchObject([{ target: 'gamma', state: 'ok', originator: 'alpha' }]);
   });
 
-  test('is known after all nodes have stopped, by what each has kept; one that was under way then has failed', () => {
+  test('is restored from the saved histories after a full restart, as failed if it was in progress', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     fencers.fence('alpha', 'gamma');
@@ -83,16 +83,16 @@ describe('a fencing', () => {
     expect(next.fencer('alpha').history()).toHaveLength(2);
   });
 
-  test('starts without waiting for anyone where a device is known to work here', () => {
+  test('starts without waiting for peers if a local device is verified', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     fencers.give('alpha', { type: 'askDevice', requestId: 'm', device: 'power', action: 'monitor', timeoutMs: 5000 });
     fencers.runFor(200);
     fencers.cut.add('beta>alpha');
-    expect(fencers.fence('alpha', 'gamma').tookMs).toBe(101); // its place in the order, and the agent
+    expect(fencers.fence('alpha', 'gamma').tookMs).toBe(101); // 1 ms to be ordered, plus the agent
   });
 
-  test('waits for all answers where no device has proved itself, but not for a member that leaves', () => {
+  test('waits for all offers if no device is verified, but not for a departing member', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     fencers.cut.add('beta>alpha');
@@ -103,7 +103,7 @@ describe('a fencing', () => {
     expect(fencers.answer('x').outcome).toBe('ok');
   });
 
-  test('asks the node that has the device', () => {
+  test('is delegated to the node that has the device', () => {
     const fencers = cluster();
     const power = device('power', 'fence_a', { pcmk_host_list: 'gamma' });
     fencers.give('beta', { type: 'devicesChanged', devices: [power] });
@@ -112,7 +112,7 @@ describe('a fencing', () => {
     expect(fencers.actions).toEqual(['fence_a off gamma @beta']);
   });
 
-  test('does not ask a peer that has left to try its next device', () => {
+  test('does not try the next device of a peer that has left', () => {
     const fencers = cluster();
     const devices = ['first', 'second'].map((id) => device(id, 'fence_slow', { pcmk_host_list: 'gamma' }));
     fencers.give('beta', { type: 'devicesChanged', devices });
@@ -126,7 +126,7 @@ describe('a fencing', () => {
     });
   });
 
-  test('is never left to the target while another node can do it', () => {
+  test('is never delegated to the target while another node can do it', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'alpha beta' }));
     fencers.options({ goneTimeoutMs: 0 });
@@ -134,7 +134,7 @@ describe('a fencing', () => {
     expect(fencers.actions).toEqual(['fence_a off alpha @beta']);
   });
 
-  test('of itself is done by a node that is alone', () => {
+  test('of the local node is executed locally if it is alone', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'alpha' }));
     fencers.members(['alpha']);
@@ -143,14 +143,14 @@ describe('a fencing', () => {
     expect(fencers.actions).toEqual(['fence_a off alpha @alpha']);
   });
 
-  test('without a device that can do it fails as such', () => {
+  test('fails with noDevice if no device can fence the target', () => {
     const fencers = cluster();
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'delta' }));
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({ outcome: 'noDevice', devices: [] });
     expect(fencers.actions).toEqual([]);
   });
 
-  test('goes on to another device when one fails, and says why at the end', () => {
+  test('tries another device when one fails, and reports all failures at the end', () => {
     const fencers = cluster();
     fencers.devices(
       device('bad', 'fence_bad', { pcmk_host_list: 'gamma', pcmk_off_retries: '1' }),
@@ -165,7 +165,7 @@ describe('a fencing', () => {
     );
   });
 
-  test('that succeeds by another device tells everyone what went wrong before', () => {
+  test('that succeeds with another device reports the earlier failures to all nodes', () => {
     const fencers = cluster();
     const listed = { pcmk_host_list: 'gamma', pcmk_off_retries: '1' };
     fencers.devices(device('bad', 'fence_bad', listed), device('good', 'fence_a'));
@@ -179,7 +179,7 @@ describe('a fencing', () => {
     expect(fencers.fencer('beta').history()).toMatchObject([{ state: 'ok', setbacks }]);
   });
 
-  test('is tried twice by a device unless configured otherwise, a second apart', () => {
+  test('tries a device twice by default, a second apart', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.devices(device('bad', 'fence_bad', { pcmk_host_list: 'gamma' }));
@@ -191,7 +191,7 @@ describe('a fencing', () => {
     expect(fencers.actions).toHaveLength(6);
   });
 
-  test('by an agent that outlasts its time is a timeout and not tried again', () => {
+  test('is not retried after the agent times out', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));
@@ -199,7 +199,7 @@ describe('a fencing', () => {
     expect(fencers.actions).toHaveLength(1);
   });
 
-  test('may take the device’s own time where it has one', () => {
+  test('uses the device’s own timeout if it has one', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma', pcmk_off_timeout: '15' }));
@@ -210,7 +210,7 @@ describe('a fencing', () => {
     );
   });
 
-  test('by reboot is off where the agent has no reboot', () => {
+  test('uses off instead of reboot if the agent does not support reboot', () => {
     const fencers = cluster();
     fencers.devices(device('off', 'fence_off', { pcmk_host_list: 'gamma' }));
     expect(fencers.fence('alpha', 'gamma', { action: 'reboot' }).outcome).toBe('ok');
@@ -218,8 +218,8 @@ describe('a fencing', () => {
   });
 });
 
-describe('proof', () => {
-  test('a device that claims success while the target still answers is not believed', () => {
+describe('confirmation', () => {
+  test('a device that reports success while the target still responds is not trusted', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('liar', 'fence_a', { pcmk_host_list: 'gamma' }));
     const ended = fencers.fence('alpha', 'gamma');
@@ -228,7 +228,7 @@ describe('proof', () => {
     expect(ended.devices).toEqual([]);
   });
 
-  test('a target that is no member any more, and is heard all the same, has to fall silent too', () => {
+  test('a target that is no longer a member must also stop sending heartbeats', () => {
     const fencers = cluster();
     const deaf = (): void => fencers.members(['alpha', 'beta'], true, ['alpha', 'beta', 'gamma']);
     deaf();
@@ -246,7 +246,7 @@ describe('proof', () => {
     expect(fencers.answer('x')).toMatchObject({ outcome: 'ok', devices: ['liar'] });
   });
 
-  test('that it still runs is enough for a node to disbelieve that it was fenced, whichever node did it', () => {
+  test('a running node rejects any report that it was fenced', () => {
     const fencers = new VirtualFencers(['alpha', 'beta'], agents);
     fencers.devices(device('liar', 'fence_a', { pcmk_host_list: 'alpha' }));
     const request = { type: 'fence', target: 'alpha', action: 'off', timeoutMs: 20_000 } as const;
@@ -266,7 +266,7 @@ describe('proof', () => {
     ).not.toContain('ok');
   });
 
-  test('what was done for a node that was hit is told by who did it, once that node is gone', () => {
+  test('the executing node reports the result if the originator fenced itself and is gone', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     const power = device('power', 'fence_a', { pcmk_host_list: 'alpha' });
     fencers.give('beta', { type: 'devicesChanged', devices: [power] });
@@ -280,7 +280,7 @@ describe('proof', () => {
     expect(fencers.fencer('gamma').history()).toMatchObject([{ target: 'alpha', state: 'ok', executor: 'beta' }]);
   });
 
-  test('one of two power supplies is not the end of a node that asked for its own fencing', () => {
+  test("switching off one of two power supplies does not complete a node's self-requested fencing", () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     const listed = { pcmk_host_list: 'alpha' };
     const [a, b] = [device('a', 'fence_a', listed), device('b', 'fence_slow', listed)];
@@ -288,7 +288,7 @@ describe('proof', () => {
     fencers.levels(level('alpha', 1, 'a', 'b'));
     fencers.runFor(200);
     fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'alpha', action: 'off', timeoutMs: 20_000 });
-    fencers.runFor(2000); // a is off, b at work
+    fencers.runFor(2000); // a is off, b is in progress
     expect(fencers.actions).toEqual(['fence_a off alpha @beta', 'fence_slow off alpha @beta']);
     fencers.cut.add('alpha>beta').add('alpha>gamma');
     fencers.members(['beta', 'gamma']);
@@ -301,10 +301,10 @@ describe('proof', () => {
     ).not.toContain('ok');
   });
 
-  test('a target that was away before a device acted on it has to go again', () => {
+  test('a target that was absent before the device acted must disappear again', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('liar', 'fence_a', { pcmk_host_list: 'gamma' }));
-    fencers.cut.add('beta>alpha'); // its answer is waited for
+    fencers.cut.add('beta>alpha'); // alpha waits for beta's offer
     fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });
     fencers.runFor(200);
     fencers.members(['alpha', 'beta']);
@@ -323,7 +323,7 @@ describe('proof', () => {
     expect(reactions.map(({ node, effect }) => `${node} ${effect.type}`)).toEqual(['beta resetSelf', 'gamma stopSelf']);
   });
 
-  test('who is cut off from something else than power is told to reset itself, and waited for', () => {
+  test('a node that is cut off from something other than power is told to reset itself, and awaited', () => {
     const fabric = { ...agents, fence_fabric: fabricAgent };
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], fabric);
     fencers.devices(device('fabric', 'fence_fabric', { pcmk_host_list: 'gamma' }, { meta: { provides: 'unfencing' } }));
@@ -345,7 +345,7 @@ describe('proof', () => {
     expect(fencers.answer('x')).toMatchObject({ outcome: 'ok', devices: ['power'] });
   });
 
-  test('a person’s word counts for a node that is not a member, and for no other', () => {
+  test('manual confirmation is accepted only for a node that is not a member', () => {
     const fencers = cluster();
     fencers.give('alpha', { type: 'confirmDown', requestId: 'a', target: 'gamma', by: 'root' });
     expect(fencers.answer('a')).toMatchObject({ outcome: 'ok', devices: ['a human'] });
@@ -353,7 +353,7 @@ describe('proof', () => {
     expect(fencers.answer('b').outcome).toBe('refused');
   });
 
-  test('a person’s word ends what is under way', () => {
+  test('manual confirmation ends the operations in progress', () => {
     const fencers = cluster();
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));
     fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'reboot', timeoutMs: 60_000 });
@@ -365,7 +365,7 @@ describe('proof', () => {
 });
 
 describe('levels', () => {
-  test('need all their devices; the first that fails leads to the next level', () => {
+  test('need all their devices; the first failure moves on to the next level', () => {
     const fencers = cluster();
     const listed = { pcmk_host_list: 'gamma', pcmk_off_retries: '1' };
     fencers.devices(device('a', 'fence_a', listed), device('bad', 'fence_bad', listed), device('b', 'fence_b', listed));
@@ -378,7 +378,7 @@ describe('levels', () => {
     ]);
   });
 
-  test('are tried by index, and exclude devices that stand in none', () => {
+  test('are tried in index order, and exclude devices that are in no level', () => {
     const fencers = cluster();
     const listed = { pcmk_host_list: 'gamma', pcmk_off_retries: '1' };
     fencers.devices(device('a', 'fence_a', listed), device('bad', 'fence_bad', listed));
@@ -387,7 +387,7 @@ describe('levels', () => {
     expect(fencers.actions.some((action) => action.startsWith('fence_a '))).toBe(false);
   });
 
-  test('of several devices turn a reboot into all off, then all on', () => {
+  test('with several devices split a reboot into all off, then all on', () => {
     const fencers = cluster();
     const listed = { pcmk_host_list: 'gamma' };
     fencers.devices(device('a', 'fence_a', listed), device('b', 'fence_b', listed));
@@ -401,7 +401,7 @@ describe('levels', () => {
     ]);
   });
 
-  test('do not switch on again what is set to stay off or cannot be switched on', () => {
+  test('do not switch on a device that is configured to stay off or does not support on', () => {
     const fencers = cluster();
     fencers.devices(
       device('a', 'fence_a', { pcmk_host_list: 'gamma', pcmk_reboot_action: 'off' }),
@@ -412,7 +412,7 @@ describe('levels', () => {
     expect(fencers.actions).toEqual(['fence_a off gamma @alpha', 'fence_off off gamma @alpha']);
   });
 
-  test('after a failed off go on with a whole reboot at the next level', () => {
+  test('continue with a full reboot at the next level after a failed off', () => {
     const fencers = cluster();
     const listed = { pcmk_host_list: 'gamma', pcmk_off_retries: '1' };
     fencers.devices(device('a', 'fence_a', listed), device('bad', 'fence_bad', listed), device('b', 'fence_b', listed));
@@ -427,7 +427,7 @@ describe('levels', () => {
 });
 
 describe('delays', () => {
-  test('of a device hold off and reboot back, and of the request the first device only', () => {
+  test('of a device apply to off and reboot; that of a request applies only to the first device', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.devices(device('a', 'fence_a', { pcmk_host_list: 'gamma', pcmk_delay_base: '1' }));
@@ -436,7 +436,7 @@ describe('delays', () => {
     expect(fencers.fence('alpha', 'gamma', { action: 'on' }).tookMs).toBe(100);
   });
 
-  test('per node apply to the nodes they name', () => {
+  test('per node apply only to the named nodes', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.devices(device('a', 'fence_a', { pcmk_host_list: 'gamma delta', pcmk_delay_base: 'delta:2s' }));
@@ -444,7 +444,7 @@ describe('delays', () => {
     expect(fencers.fence('alpha', 'delta').tookMs).toBe(2100);
   });
 
-  test('at random lie between base and maximum and differ by seed', () => {
+  test('that are random lie between the base and the maximum, and vary with the seed', () => {
     const delays = [1, 2, 3, 4, 5].map((seed) => {
       const fencers = cluster(seed);
       fencers.members(['alpha']);
@@ -456,8 +456,8 @@ describe('delays', () => {
   });
 });
 
-describe('requests for the same', () => {
-  test('join what is under way here and share its end', () => {
+describe('duplicate requests', () => {
+  test('merge with a local operation and share its outcome', () => {
     const fencers = cluster();
     fencers.devices(device('a', 'fence_a', { pcmk_host_list: 'gamma' }));
     const request = { type: 'fence', target: 'gamma', action: 'off', timeoutMs: 20_000 } as const;
@@ -467,7 +467,7 @@ describe('requests for the same', () => {
     expect(fencers.actions).toHaveLength(1);
   });
 
-  test('join what another node has begun', () => {
+  test("merge with another node's operation", () => {
     const fencers = cluster();
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));
     const request = { type: 'fence', target: 'gamma', action: 'off', timeoutMs: 20_000 } as const;
@@ -478,25 +478,22 @@ describe('requests for the same', () => {
     expect(fencers.actions).toHaveLength(1);
   });
 
-  test.for(['root', 'te'])(
-    'of two nodes in the same instant are one, also where one of them comes from %s',
-    (client) => {
-      const fencers = cluster();
-      fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma', pcmk_action_limit: '-1' }));
-      for (const name of ['alpha', 'beta']) expect(fencers.fence(name, 'gamma', { action: 'on' }).outcome).toBe('ok'); // the device is known to work there
-      const { actions } = fencers;
-      const request = { type: 'fence', target: 'gamma', action: 'reboot', timeoutMs: 20_000 } as const;
-      fencers.give('alpha', { ...request, requestId: 'one', client: 'root' });
-      fencers.give('beta', { ...request, requestId: 'two', client });
-      expect([fencers.answer('one'), fencers.answer('two')]).toMatchObject([
-        { outcome: 'ok', executor: 'alpha' },
-        { outcome: 'ok', executor: 'alpha' },
-      ]);
-      expect(fencers.actions).toEqual([...actions, 'fence_slow reboot gamma @alpha']);
-    },
-  );
+  test.for(['root', 'te'])('from two nodes at the same instant are merged, even if one comes from %s', (client) => {
+    const fencers = cluster();
+    fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma', pcmk_action_limit: '-1' }));
+    for (const name of ['alpha', 'beta']) expect(fencers.fence(name, 'gamma', { action: 'on' }).outcome).toBe('ok'); // verifies the device on both nodes
+    const { actions } = fencers;
+    const request = { type: 'fence', target: 'gamma', action: 'reboot', timeoutMs: 20_000 } as const;
+    fencers.give('alpha', { ...request, requestId: 'one', client: 'root' });
+    fencers.give('beta', { ...request, requestId: 'two', client });
+    expect([fencers.answer('one'), fencers.answer('two')]).toMatchObject([
+      { outcome: 'ok', executor: 'alpha' },
+      { outcome: 'ok', executor: 'alpha' },
+    ]);
+    expect(fencers.actions).toEqual([...actions, 'fence_slow reboot gamma @alpha']);
+  });
 
-  test('of a person go on where the one that they had joined is called off', () => {
+  test('from an operator continue if the operation that they merged with is cancelled', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma', pcmk_delay_base: '5s' }));
     fencers.members(['alpha', 'beta']);
@@ -512,7 +509,7 @@ describe('requests for the same', () => {
     expect(fencers.actions).toEqual(['fence_slow reboot gamma @beta']);
   });
 
-  test('do not join what was begun before their target came back', () => {
+  test('do not merge with an operation that started before the target rejoined', () => {
     const fencers = cluster();
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma', pcmk_action_limit: '-1' }));
     const request = { type: 'fence', target: 'gamma', action: 'off', timeoutMs: 20_000 } as const;
@@ -527,7 +524,7 @@ describe('requests for the same', () => {
     expect(fencers.actions).toHaveLength(2);
   });
 
-  test('begin their own when the node that had begun is lost', () => {
+  test('start their own operation if the originator is lost', () => {
     const fencers = cluster();
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));
     const request = { type: 'fence', target: 'gamma', action: 'off', timeoutMs: 20_000 } as const;
@@ -540,7 +537,7 @@ describe('requests for the same', () => {
     expect(fencers.actions).toEqual(['fence_slow off gamma @alpha', 'fence_slow off gamma @beta']);
   });
 
-  test('count for the DC that comes after the one that had itself fenced, until the node is heard again', () => {
+  test("from the next DC are satisfied by its predecessor's self-fencing, until that node responds again", () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
     for (const node of ['alpha', 'beta', 'gamma'])
@@ -571,7 +568,7 @@ describe('requests for the same', () => {
     expect(fencers.actions).toHaveLength(3);
   });
 
-  test('of a node make it know that it is the target, long after who asked has lost sight of it, and when it comes back', () => {
+  test('leave a node aware that it is a target, long after losing contact with the originator and after rejoining', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));
     const request = { type: 'fence', target: 'gamma', action: 'off', timeoutMs: 20_000 } as const;
@@ -597,7 +594,7 @@ describe('requests for the same', () => {
     expect(isTarget()).toBe(true);
   });
 
-  test('for another action do not join', () => {
+  test('for a different action do not merge', () => {
     const fencers = cluster();
     fencers.devices(device('a', 'fence_a', { pcmk_host_list: 'gamma' }));
     const request = { type: 'fence', target: 'gamma', timeoutMs: 20_000 } as const;
@@ -608,7 +605,7 @@ describe('requests for the same', () => {
     expect(fencers.actions).toHaveLength(2);
   });
 
-  test('are spared by tolerance if the same was done recently enough', () => {
+  test('are skipped within the tolerance after an identical success', () => {
     const fencers = cluster();
     fencers.devices(device('a', 'fence_a', { pcmk_host_list: 'gamma' }));
     fencers.fence('alpha', 'gamma');
@@ -620,7 +617,7 @@ describe('requests for the same', () => {
 });
 
 describe('a device', () => {
-  test('runs one action at a time unless its limit says otherwise', () => {
+  test('runs one action at a time by default', () => {
     const timeOf = (parameters: Readonly<Record<string, string>>): number => {
       const fencers = cluster();
       fencers.members(['alpha']);
@@ -636,7 +633,7 @@ describe('a device', () => {
     expect(timeOf({ pcmk_action_limit: '-1' })).toBe(8000);
   });
 
-  test('that became free too late does not act any more', () => {
+  test('drops a job that has waited too long', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma delta', pcmk_off_timeout: '30' }));
@@ -655,8 +652,8 @@ describe('a device', () => {
   });
 });
 
-describe('nodes one at a time', () => {
-  test('is what concurrent-fencing=false means', () => {
+describe('serialised fencing', () => {
+  test('fences one node at a time with concurrent-fencing=false', () => {
     const fencers = cluster();
     fencers.members(['alpha']);
     fencers.options({ isConcurrent: false });
@@ -671,13 +668,13 @@ describe('nodes one at a time', () => {
 });
 
 describe('the watchdog', () => {
-  test('fences a silent node by waiting, where this partition has quorum', () => {
+  test('fences an unresponsive node by waiting, if this partition has quorum', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000 });
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({ outcome: 'ok', devices: ['watchdog'], tookMs: 10_003 });
   });
 
-  test('proves nothing without quorum, for a node that has none, or if it still answers', () => {
+  test('confirms nothing without quorum, without a watchdog, or while the node responds', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000, watchdogNodes: ['delta', 'beta'] });
     expect(fencers.fence('alpha', 'gamma').outcome).toBe('noDevice');
@@ -689,7 +686,7 @@ describe('the watchdog', () => {
     expect(fencers.fence('alpha', 'delta').outcome).toBe('noDevice');
   });
 
-  test('proves nothing once its daemon has stopped it and left services running', () => {
+  test('confirms nothing if the daemon disarmed it and left resources running', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000 });
     const nodes = [{ name: 'gamma', id: '3', attributes: {}, isUnguarded: true }];
@@ -704,7 +701,7 @@ describe('the watchdog', () => {
     [0, 'noDevice', 'the node has no watchdog'],
     [60_000, 'noDevice', 'its timeout is 60 s, and fencing-watchdog-timeout is 10 s'],
     [5000, 'ok', 'not responding for longer'],
-  ] as const)('that takes %i ms (0: there is none) makes it %s', ([watchdogMs, outcome, reason]) => {
+  ] as const)('with a timeout of %i ms (0: none) gives the outcome %s', ([watchdogMs, outcome, reason]) => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000 });
     const nodes = [{ name: 'gamma', id: '3', attributes: {}, watchdogMs }];
@@ -714,7 +711,7 @@ describe('the watchdog', () => {
     expect(ended.reason).toContain(reason);
   });
 
-  test('proves nothing of a remote node, nor does a message on a disk: it needs another device', () => {
+  test('cannot fence a remote node, and neither can a disk message', () => {
     const fencers = new VirtualFencers(['alpha', 'beta'], { fence_disk: works });
     fencers.options({ watchdogTimeoutMs: 10_000 });
     const nodes = [{ name: 'gamma', id: '3', attributes: {}, isUnguarded: true, isRemote: true }];
@@ -725,7 +722,7 @@ describe('the watchdog', () => {
     expect(fencers.actions).toEqual([]);
   });
 
-  test('nor does a message on a disk, unless another program is said to read it', () => {
+  test('being disarmed also invalidates a disk message, unless another watcher is configured', () => {
     const fencers = new VirtualFencers(['alpha', 'beta'], { fence_disk: works });
     const nodes = [{ name: 'gamma', id: '3', attributes: {}, isUnguarded: true }];
     fencers.giveAll({ type: 'membersChanged', members: ['alpha', 'beta'], isQuorate: true, nodes });
@@ -759,7 +756,7 @@ describe('the watchdog', () => {
 });
 
 describe('history', () => {
-  test('is shared with a fencer that comes', () => {
+  test('is shared with a joining fencer', () => {
     const fencers = new VirtualFencers(['alpha', 'beta'], agents);
     fencers.members(['alpha']);
     fencers.members(['beta']);
@@ -773,7 +770,7 @@ describe('history', () => {
     expect(fencers.fencer('beta').history()).toEqual(fencers.fencer('alpha').history());
   });
 
-  test('is cleaned everywhere, but for what is under way', () => {
+  test('is cleared on all nodes, except for pending operations', () => {
     const fencers = cluster();
     fencers.devices(device('a', 'fence_a', { pcmk_host_list: 'gamma' }));
     fencers.fence('alpha', 'gamma');
@@ -782,7 +779,7 @@ describe('history', () => {
     expect(fencers.fencer('alpha').history()).toEqual([]);
   });
 
-  test('keeps five hundred and then drops the older half', () => {
+  test('keeps five hundred entries and then drops the older half', () => {
     const fencers = cluster();
     for (let count = 0; count <= 500; count += 1) {
       fencers.give('alpha', { type: 'confirmDown', requestId: `c${count}`, target: `n${count}`, by: 'root' });
@@ -803,13 +800,13 @@ describe('messages from peers', () => {
     { kind: 'toString' },
     { kind: 'query' },
     { kind: 'performed', operation: 'x', step: -1 },
-  ])('that are none are rejected (%#)', (message) => {
+  ])('are rejected if invalid (%#)', (message) => {
     const fencers = cluster();
     fencers.give('alpha', { type: 'peerMessage', from: 'beta', message });
     expect(fencers.effects.at(-1)?.effect).toMatchObject({ type: 'rejected' });
   });
 
-  test('about unknown operations change nothing', () => {
+  test('about unknown operations are ignored', () => {
     const fencers = cluster();
     const before = fencers.effects.length;
     const message = { kind: 'performed', operation: 'fence_none', step: 1, outcome: 'ok', reason: '' };
@@ -817,7 +814,7 @@ describe('messages from peers', () => {
     expect(fencers.effects).toHaveLength(before);
   });
 
-  test('that claim a step is done, from a node that was not asked, are not believed', () => {
+  test('that report a step result from a node that was not assigned the step are ignored', () => {
     const fencers = cluster();
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));
     fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });

@@ -1,4 +1,4 @@
-/** Fencers of several nodes on real processes, in real time; what they say to each other takes a turn of the event loop. */
+/** Runs the fencers of several nodes with real processes in real time. Each message takes one event loop turn. */
 import { existsSync } from 'node:fs';
 import { epoch, type Instant, instant, seededRandom } from '@systole/kernel';
 import type { AgentPlaces } from '@systole/ra';
@@ -24,7 +24,7 @@ export class RealFencers {
   #requests = 0;
   #isClosed = false;
 
-  /** `places` of each node: agents act on what is the node's own. */
+  /** `places` is where the fencers look for agents. */
   constructor(names: readonly string[], places: AgentPlaces) {
     for (const [index, name] of names.entries()) {
       this.#nodes.set(name, {

@@ -1,6 +1,6 @@
 /**
- * Fencers of several nodes in virtual time: messages take a millisecond, in one order for all, agents are functions, nothing really runs.
- * Used by this package's tests and by the conformance cases.
+ * Runs the fencers of several nodes in virtual time. Messages are totally ordered and take one millisecond, and agents
+ * are functions. Used by this package's tests and by the conformance cases.
  */
 import type { FencingLevel } from '@systole/cib';
 import { type Epoch, type Instant, type ProcessEnded, seededRandom, type StartProcess } from '@systole/kernel';
@@ -15,7 +15,7 @@ import {
   type StonithInput,
 } from '../src/index.ts';
 
-/** What an agent does with its input: how long it takes, and what comes of it. */
+/** The duration and result of one agent run. */
 export interface AgentRun {
   readonly ms: number;
   readonly code: number;
@@ -33,16 +33,16 @@ interface AgentCall {
   readonly atMs: number;
 }
 
-/** A run of an agent, for looking back. */
+/** A recorded agent run. */
 export interface AgentRecord extends AgentCall, AgentRun {
-  /** Which try of its job this was, from 1. */
+  /** The attempt number within its job, starting at 1. */
   readonly attempt: number;
   readonly hasTimedOut: boolean;
 }
 
 export type Agent = (call: AgentCall) => AgentRun;
 
-/** A description that offers the given actions, as `name` or `name attribute=value`. */
+/** Agent metadata with the given actions, each as `name` or `name attribute=value`. */
 export const description = (
   name: string,
   actions: readonly string[],
@@ -74,7 +74,7 @@ interface Node {
 
 export class VirtualFencers {
   nowMs = 1000;
-  /** Every run of an agent but those for its description, in the order of their begin. */
+  /** Every agent run except metadata requests, in start order. */
   readonly calls: AgentRecord[] = [];
   readonly effects: { readonly node: string; readonly atMs: number; readonly effect: StonithEffect }[] = [];
   /** Links that are cut, as `from>to`. */
@@ -122,7 +122,7 @@ export class VirtualFencers {
     for (const name of this.#nodes.keys()) this.give(name, input);
   }
 
-  /** The members of one partition learn of each other. */
+  /** Notifies the members of one partition of their membership. */
   members(names: readonly string[], isQuorate = true, heard: readonly string[] = names): void {
     for (const name of names) {
       if (this.#nodes.has(name)) this.give(name, { type: 'membersChanged', members: names, isQuorate, heard });
@@ -229,7 +229,7 @@ export class VirtualFencers {
     this.#events.push({ atMs: this.nowMs + delayMs, order: (this.#order += 1), run });
   }
 
-  /** Lets time pass until nothing happens any more, or for so long. */
+  /** Advances time by `limitMs`. */
   runFor(limitMs: number): void {
     const endMs = this.nowMs + limitMs;
     for (;;) {
@@ -242,7 +242,7 @@ export class VirtualFencers {
     this.nowMs = endMs;
   }
 
-  /** Lets time pass until nothing happens any more. */
+  /** Advances time until no events are left. */
   run(): void {
     while (this.#events.length > 0) {
       const next = this.#events.toSorted((a, b) => a.atMs - b.atMs || a.order - b.order)[0];
@@ -253,7 +253,7 @@ export class VirtualFencers {
     }
   }
 
-  /** Asks a node to fence and lets time pass until it has answered. */
+  /** Requests fencing on a node and advances time until it responds. */
   fence(name: string, target: string, fields: Partial<Fence> = {}): FenceEnded & { readonly tookMs: number } {
     const requestId = fields.requestId ?? `request ${(this.#order += 1)}`;
     const beganMs = this.nowMs;
@@ -261,7 +261,7 @@ export class VirtualFencers {
     return { ...this.answer(requestId), tookMs: this.nowMs - beganMs };
   }
 
-  /** Lets time pass until a request has been answered. */
+  /** Advances time until the request has a response. */
   answer(requestId: string): FenceEnded {
     for (;;) {
       const found = this.effects.find(({ effect }) => effect.type === 'fenceEnded' && effect.requestId === requestId);
@@ -274,7 +274,7 @@ export class VirtualFencers {
     }
   }
 
-  /** What agents were asked to do to nodes, as `agent action target @node`. */
+  /** The power actions that agents ran, as `agent action target @node`. */
   get actions(): readonly string[] {
     return this.calls
       .filter(({ action }) => ['on', 'off', 'reboot', 'reset'].includes(action))
@@ -282,14 +282,14 @@ export class VirtualFencers {
   }
 }
 
-/** An agent that does what it is told at once. */
+/** An agent that always succeeds. */
 export const works: Agent = ({ action, agent }) => ({
   ms: 100,
   code: 0,
   ...(action === 'metadata' ? { stdout: description(agent, usualActions) } : {}),
 });
 
-/** An agent that describes itself and can do nothing. */
+/** An agent that provides metadata and fails every other action. */
 export const fails: Agent = ({ action, agent }) => ({
   ms: 100,
   code: action === 'metadata' ? 0 : 1,

@@ -36,7 +36,7 @@ const transition = (
   },
 });
 
-/** Starts the transition and answers: what was asked to run since the last look, and how it ended. */
+/** Starts the transition. The result exposes the actions started since the last call, and the outcome. */
 function play(graph: Transition) {
   const engine = new TransitionEngine();
   const seen: TransitionEffect[] = [];
@@ -56,7 +56,7 @@ function play(graph: Transition) {
 }
 
 describe('a transition', () => {
-  test('begins an action only when everything it waits for is done', () => {
+  test('starts an action only when all its predecessors are done', () => {
     const run = play(
       transition(
         [action('stop'), action('probe'), action('start')],
@@ -75,7 +75,7 @@ describe('a transition', () => {
     expect(run.ended()).toMatchObject({ outcome: 'complete', done: 3, skipped: 0 });
   });
 
-  test('passes through pseudo-actions at once', () => {
+  test('completes pseudo-actions immediately', () => {
     const run = play(
       transition(
         [action('a'), action('all', { kind: 'pseudo' }), action('b')],
@@ -89,11 +89,11 @@ describe('a transition', () => {
     expect(run.begun()).toEqual([0, 2]);
   });
 
-  test('without actions is complete at once', () => {
+  test('without actions completes immediately', () => {
     expect(play(transition([], [])).ended()).toMatchObject({ outcome: 'complete', done: 0 });
   });
 
-  test('never begins what waits for a failed action, and lets what is under way end', () => {
+  test('never starts successors of a failed action, and lets running actions finish', () => {
     const run = play(transition([action('stop'), action('start'), action('other')], [[0, 1]]));
     run.answer(0, 'failed');
     expect(run.ended()).toBeUndefined();
@@ -108,14 +108,14 @@ describe('a transition', () => {
     });
   });
 
-  test('goes on after an action that may fail', () => {
+  test('continues after an action that is allowed to fail', () => {
     const run = play(transition([action('notify', { canFail: true }), action('start')], [[0, 1]]));
     run.answer(0, 'failed');
     run.answer(1);
     expect(run.ended()).toMatchObject({ outcome: 'complete' });
   });
 
-  test('ends early when an action gives no answer in time', () => {
+  test('ends early when an action times out', () => {
     const run = play(transition([action('a', { timeoutMs: 5000 }), action('b')], [[0, 1]]));
     expect(run.timers()).toEqual([{ type: 'startTimer', id: 'te.t.0', delayMs: 6000 }]);
     run.give({ type: 'timerExpired', id: 'te.t.0' });
@@ -125,7 +125,7 @@ describe('a transition', () => {
     });
   });
 
-  test('begins nothing more after an abort, and the strongest request for what follows counts', () => {
+  test('starts nothing after an abort, and the strongest requested follow-up wins', () => {
     const run = play(transition([action('a'), action('b')], [[0, 1]]));
     run.give({ type: 'abort', reason: 'node lost', priority: abortAll, then: 'shutdown' });
     run.give({ type: 'abort', reason: 'configuration changed', priority: abortAll, then: 'restart' });
@@ -134,7 +134,7 @@ describe('a transition', () => {
     expect(run.ended()).toMatchObject({ outcome: 'aborted', then: 'shutdown', reason: 'node lost', skipped: 1 });
   });
 
-  test('begins nothing while it is held, and does not end; then it goes on, or is aborted', () => {
+  test('neither starts actions nor ends while paused, until it is resumed or aborted', () => {
     for (const next of ['resume', 'abort'] as const) {
       const run = play(transition([action('stop'), action('start')], [[0, 1]]));
       run.give({ type: 'hold' });
@@ -149,21 +149,21 @@ describe('a transition', () => {
     }
   });
 
-  test('that has nothing left to begin ends, held or not', () => {
+  test('ends when nothing is left to start, even if paused', () => {
     const run = play(transition([action('stop')], []));
     run.give({ type: 'hold' });
     run.answer(0);
     expect(run.ended()?.outcome).toBe('complete');
   });
 
-  test('begins no operation after an abort, even of a resource with the highest priority', () => {
+  test('starts no operation after an abort, even for a resource with the highest priority', () => {
     const run = play(transition([action('a'), action('urgent', { priority: abortAll })], [[0, 1]]));
     run.give(abort);
     run.answer(0);
     expect(run.begun()).toEqual([0]);
   });
 
-  test('still tells what was done when it is aborted: notifications have the highest priority there is', () => {
+  test('still sends notifications for completed actions after an abort', () => {
     const run = play(
       transition(
         [
@@ -191,14 +191,14 @@ describe('a transition', () => {
     expect(run.ended()).toMatchObject({ outcome: 'aborted', skipped: 1 });
   });
 
-  test('keeps to the batch limit, highest priority first', () => {
+  test('respects the batch limit, highest priority first', () => {
     const run = play(transition([action('a'), action('b'), action('c', { priority: 9 })], [], { batchLimit: 2 }));
     expect(run.begun()).toEqual([2, 0]);
     run.answer(2);
     expect(run.begun()).toEqual([2, 0, 1]);
   });
 
-  test('keeps to the limit of operations on each node', () => {
+  test('respects the per-node operation limit', () => {
     const on = (node: string, key: string): TransitionAction => action(key, { node });
     const actions = [on('n1', 'a'), on('n1', 'b'), on('n2', 'c'), on('n1', 'd')];
     const run = play(transition(actions, [], { nodeActionLimit: 1 }));
@@ -212,7 +212,7 @@ describe('a transition', () => {
     expect(run.ended()).toMatchObject({ outcome: 'complete', done: 4 });
   });
 
-  test('keeps to the migration limit of each node', () => {
+  test('respects the per-node migration limit', () => {
     const migrate = (key: string, source: string, target: string): TransitionAction =>
       action(key, { operation: 'migrate_to', source, target });
     const run = play(
@@ -225,7 +225,7 @@ describe('a transition', () => {
     expect(run.begun()).toEqual([0, 2, 1]);
   });
 
-  test('ignores answers that come twice, late, or from another transition', () => {
+  test('ignores duplicate and late results, and those of another transition', () => {
     const run = play(transition([action('a'), action('b')], [[0, 1]]));
     run.give({ type: 'actionEnded', transitionId: 'older', action: 0, outcome: 'failed' });
     run.answer(0);
@@ -234,7 +234,7 @@ describe('a transition', () => {
     expect(run.ended()).toMatchObject({ outcome: 'complete', done: 2 });
   });
 
-  test('says so when actions wait for each other', () => {
+  test('reports a dependency cycle', () => {
     const run = play(
       transition(
         [action('a'), action('b')],
@@ -268,7 +268,7 @@ describe('an aborted transition with operations in flight', () => {
 
   test.each([
     ['fails', { type: 'actionEnded', transitionId: 't', action: 0, outcome: 'failed' }],
-    ['has no result in time', { type: 'timerExpired', id: 'te.t.0' }],
+    ['times out', { type: 'timerExpired', id: 'te.t.0' }],
   ] as const)('aborts the next one when an operation %s', (_, input) => {
     const run = aborted(transition([action('other'), action('later')], [[0, 1]]));
     run.give(input);

@@ -184,14 +184,14 @@ export function withOpenMigrations(before: Cib, after: Cib, features: number): O
   for (const [index, state] of before.status.nodes.entries()) {
     // Node states keep their index, and only those that the message touched are new objects.
     if (after.status.nodes[index] === state) continue;
-    const told = nodeState(after, state.name ?? state.id);
+    const updated = nodeState(after, state.name ?? state.id);
     const isUnread =
       isNoted &&
-      told !== undefined &&
-      isLost(told) &&
+      updated !== undefined &&
+      isLost(updated) &&
       !isLost(state) &&
       !replicatedOption(after, 'fencing-enabled', features);
-    const now = isUnread ? stillSending(told) : told;
+    const now = isUnread ? stillSending(updated) : updated;
     for (const [position, entry] of state.history.entries())
       if (now?.history[position] !== entry) arrivals.push(...lostArrivals(entry, now));
   }

@@ -152,7 +152,7 @@ export class HeartbeatSender {
     this.#urgentBeats =
       this.#last === undefined || isDifferent(this.#last, frame) ? urgentBeats : this.#urgentBeats - 1;
     this.#last = frame;
-    const canWait = this.#urgentBeats <= 0 && membership.readsPatience;
+    const canWait = this.#urgentBeats <= 0 && membership.isDeferrable;
     this.#outbox.toAll(frame, isSecond, canWait);
     this.#toRepeat = canWait && !this.#wasWoken && !membership.isLeaving ? frame : undefined;
     this.#wasWoken = false;

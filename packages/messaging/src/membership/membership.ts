@@ -188,7 +188,7 @@ export class Membership {
   /**
    * Whether datagrams may be marked as deferrable: all members support that, and no non-member has been heard recently.
    */
-  get readsPatience(): boolean {
+  get isDeferrable(): boolean {
     const { features, members } = this.view;
     if (!this.active || this.frozen || members.length < 2 || (features & supportsDeferrable) === 0) return false;
     const { now, timing } = this.#context;

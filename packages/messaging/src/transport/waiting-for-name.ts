@@ -47,7 +47,7 @@ export class WaitingForName {
   }
 
   /** Handles a peer's report that another machine is using this node's name. */
-  told({ node, listsMe }: Peer): void {
+  claimReceived({ node, listsMe }: Peer): void {
     if (!listsMe || this.#context.nameTakenUntil !== undefined) this.heard(node);
   }
 

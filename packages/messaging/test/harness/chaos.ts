@@ -1,7 +1,7 @@
 /**
- * One seeded run of random faults over a cluster under load, then quiet: after it all nodes must share one active view.
- * Which kinds of faults a seed has at all is drawn first (swarm testing): a run with everything hides what a run with
- * one thing shows.
+ * One seeded run of random faults against a cluster under load. After the faults stop, all nodes must converge on one
+ * active view. Each seed first draws a subset of the fault types (swarm testing), because enabling all of them masks
+ * bugs that a single one exposes.
  */
 import { type Instant, type NodeId, seededRandom } from '@systole/kernel';
 import { cryptoSeal } from '../../src/wire/aes-gcm-seal.ts';
@@ -14,11 +14,11 @@ export interface ChaosResult {
   readonly deliveries: number;
   readonly installations: number;
   readonly steps: number;
-  /** Milliseconds from the end of the faults to one active view; undefined: not within the limit. */
+  /** Milliseconds from the end of the faults until there is one active view. */
   readonly settledMs: number;
 }
 
-/** Some hundred datagrams of all times, for an attacker to play again. */
+/** Samples a few hundred datagrams from the whole run, for replay attacks. */
 function record(cluster: Cluster): readonly { from: NodeId; to: NodeId; bytes: Uint8Array }[] {
   const recorded: { from: NodeId; to: NodeId; bytes: Uint8Array }[] = [];
   let count = 0;
@@ -30,7 +30,7 @@ function record(cluster: Cluster): readonly { from: NodeId; to: NodeId; bytes: U
   return recorded;
 }
 
-/** What an engine keeps stays within its bounds, always. */
+/** Periodically checks that every engine's memory is within its limits. */
 function checkBounds(cluster: Cluster): void {
   for (const { id, engine, pausedUntil } of cluster.up) {
     if (engine === undefined || pausedUntil >= 0) continue;
@@ -47,7 +47,7 @@ function checkBounds(cluster: Cluster): void {
   cluster.at(cluster.now + 250, () => checkBounds(cluster));
 }
 
-/** `settleMsMax`: so long after the faults there must be one view. */
+/** `settleMsMax` is the time allowed for converging on one view after the faults stop. */
 export function chaos(
   seed: number,
   faultMs = 12_000,
@@ -150,7 +150,7 @@ export function chaos(
       }
     });
   }
-  // Damping would keep whatever failed thrice out for most of the run, and so most of the changes from happening.
+  // Flap damping would exclude failing nodes for most of the run, and so suppress most view changes.
   if (chance(75)) {
     for (let at = 1000; at < faultMs; at += 100) {
       cluster.at(at, () => {
@@ -162,7 +162,7 @@ export function chaos(
     }
   }
   cluster.run(faultMs);
-  // Quiet: everything is healed and on.
+  // Heal all faults and start all nodes.
   cluster.heal();
   cluster.loss = 0;
   cluster.duplicate = 0;

@@ -1,6 +1,6 @@
 /**
- * Engines on a virtual network: seeded loss, duplication, delay, cuts, pauses, crashes with restart. Time is whole
- * milliseconds; everything that happens is an entry of one queue, in the order of (time, number).
+ * Runs engines on a virtual network with seeded loss, duplication, delay, partitions, pauses, crashes and restarts.
+ * Time is in whole milliseconds, and all events are in one queue, ordered by time and then insertion.
  */
 import { type Epoch, type Instant, type NodeId, type Random, seededRandom } from '@systole/kernel';
 import type { Configuration, LinkConfiguration } from '../../src/context/configuration.ts';
@@ -31,21 +31,21 @@ export interface ClusterOptions {
   readonly seal?: Seal;
   readonly loss?: number;
   readonly duplicate?: number;
-  /** Delay of a datagram: the first number plus up to the second. */
+  /** Datagram delay: the minimum, and the maximum random addition. */
   readonly delayMs?: readonly [number, number];
   readonly links?: readonly LinkConfiguration[];
   readonly linkMode?: Configuration['linkMode'];
   readonly configuration?: Partial<Configuration>;
-  /** Where a machine receives unicast, and sends from; 5400 and the link if not given. */
+  /** A machine's unicast port. Defaults to 5400 plus the link id. */
   readonly portOf?: (id: NodeId) => number;
   readonly policy?: (nodes: readonly NodeId[]) => QuorumPolicy;
-  /** Hosts read each datagram as it comes, also one that can wait: as without the means to leave it in the kernel. */
+  /** Hosts read deferrable datagrams on arrival too, as on systems that cannot defer them. */
   readonly isHasty?: boolean;
-  /** In place of the engine that ships: another one, or a broken one. */
+  /** Replaces the real engine, for example with a broken one. */
   readonly makeEngine?: (options: EngineOptions) => Engine;
-  /** In place of the virtual network. */
+  /** Replaces the virtual network. */
   readonly carrier?: (cluster: Cluster) => Carrier;
-  /** Milliseconds a save takes, at most. */
+  /** The maximum duration of a save. */
   readonly saveMs?: number;
   /** Called for each datagram: false drops it. */
   readonly filter?: (
@@ -57,7 +57,7 @@ export interface ClusterOptions {
   ) => boolean;
 }
 
-/** What brings the nodes' datagrams to each other. */
+/** A transport for the nodes' datagrams. */
 export interface Carrier {
   readonly started: (machine: Machine) => void;
   readonly ended: (machine: Machine) => void;
@@ -135,7 +135,7 @@ export interface Delivery {
   readonly isUnconfirmed?: true;
 }
 
-/** One machine: its disk outlives its engines. */
+/** One machine. Its saved state survives engine restarts. */
 export class Machine {
   readonly id: NodeId;
   engine: Engine | undefined;
@@ -143,9 +143,11 @@ export class Machine {
   saved: StateRecord | undefined;
   pausedUntil = -1;
   inbox: (() => void)[] = [];
-  /** Datagrams that can wait, and since when they do: read before anything else is done. */
+  /** Deferred datagrams with their arrival times. They are read before any other input. */
   kept: { readonly since: number; readonly datagram: Extract<EngineInput, { type: 'datagram' }> }[] = [];
-  /** Saves take so long, one after the other; `Infinity`: they never finish. Absent: as the cluster's options say. */
+  /**
+   * The duration of each save; saves are sequential. With `Infinity` they never finish. Defaults to the cluster option.
+   */
   saveMs: number | undefined;
   savesDoneAt = 0;
   wakeAt = Number.MAX_SAFE_INTEGER;
@@ -186,7 +188,7 @@ export class Cluster {
   loss: number;
   duplicate: number;
   delayMs: readonly [number, number];
-  /** `from>to` or `from>to/link`: nothing gets through. */
+  /** Blocked paths, as `from>to` or `from>to/link`. */
   readonly cuts = new Set<string>();
   filter: Filter | undefined;
   #messages = 0;
@@ -237,7 +239,7 @@ export class Cluster {
     return this.machines.get(id) as Machine;
   }
 
-  /** One more machine, whatever it is configured as; `id` is the harness's name for it. */
+  /** Adds a machine with any configuration. `id` identifies it in the harness and may differ from its node id. */
   addMachine(id: NodeId, configuration: Configuration): Machine {
     const machine = new Machine(id, configuration);
     this.machines.set(id, machine);
@@ -295,7 +297,7 @@ export class Cluster {
     this.laws.crashed(machine.runKey);
   }
 
-  /** The machine stands still until then; what arrives waits. */
+  /** Pauses the machine. Its inputs are queued until it resumes. */
   pause(id: NodeId, ms: number): void {
     const machine = this.machine(id);
     if (machine.engine === undefined || machine.pausedUntil > this.now) return;
@@ -332,7 +334,7 @@ export class Cluster {
     this.cuts.clear();
   }
 
-  /** The body names its submission; the handle is returned. */
+  /** Submits a message whose body identifies the submission, and returns its handle. */
   submit(id: NodeId, service: Service = 'agreed', size = 0): number {
     const machine = this.machine(id);
     this.#messages += 1;
@@ -364,18 +366,18 @@ export class Cluster {
     if (at >= machine.wakeAt) return;
     machine.wakeAt = at;
     this.at(at, () => {
-      if (machine.wakeAt === at) this.#wake(machine, generation); // else an earlier one has replaced it
+      if (machine.wakeAt === at) this.#wake(machine, generation); // otherwise an earlier wake-up has replaced this one
     });
   }
 
   #wake(machine: Machine, generation: number): void {
     if (machine.generation !== generation || machine.engine === undefined) return;
     machine.wakeAt = Number.MAX_SAFE_INTEGER;
-    if (machine.pausedUntil > this.now) return; // resumption wakes it
+    if (machine.pausedUntil > this.now) return; // it is woken when it resumes
     if (machine.engine.wakeAt() <= this.now) {
       machine.sameInstant = machine.lastTick === this.now ? machine.sameInstant + 1 : 0;
       machine.lastTick = this.now;
-      if (machine.sameInstant > 5000) throw new Error(`node ${machine.id} asks for ticks without end at ${this.now}`);
+      if (machine.sameInstant > 5000) throw new Error(`node ${machine.id} requests ticks endlessly at ${this.now}`);
       this.input(machine, { type: 'tick' });
     } else this.#schedule(machine);
   }
@@ -392,7 +394,7 @@ export class Cluster {
     });
   }
 
-  /** Runs it, if the machine's engine is there; as soon as the machine is awake. */
+  /** Runs `run` as soon as the machine is not paused. Does nothing if its engine is down. */
   whenAwake(machine: Machine, run: () => void): void {
     if (machine.engine === undefined) return;
     if (machine.pausedUntil > this.now) machine.inbox.push(run);
@@ -514,7 +516,7 @@ export class Cluster {
     return this.options.portOf?.(id) ?? 5400 + link;
   }
 
-  /** Puts a datagram on the wire; also for tests that forge or replay. */
+  /** Puts a datagram on the wire. Tests also use this to forge or replay datagrams. */
   send(from: NodeId, to: NodeId, link: number, via: 'multicast' | 'unicast', bytes: Uint8Array): void {
     const pair = `${from}>${to}`;
     if (this.cuts.has(pair) || this.cuts.has(`${pair}/${link}`)) return;
@@ -544,7 +546,7 @@ export class Cluster {
     else this.whenAwake(receiver, () => this.input(receiver, datagram));
   }
 
-  /** Runs what happens in the next `ms` milliseconds. */
+  /** Advances time by `ms` milliseconds. */
   run(ms: number): this {
     const end = this.now + ms;
     for (let next = this.#queue.next; next !== undefined && next.at <= end; next = this.#queue.next) {
@@ -556,7 +558,7 @@ export class Cluster {
     return this;
   }
 
-  /** Runs until `condition` holds; the milliseconds it took, or undefined after `limit`. */
+  /** Runs until `condition` holds. Returns the elapsed milliseconds, or undefined if `limit` is exceeded. */
   runUntil(condition: () => boolean, limit: number): number | undefined {
     const start = this.now;
     while (!condition()) {
@@ -569,7 +571,7 @@ export class Cluster {
     return this.now - start;
   }
 
-  /** All nodes that are up share one active view of exactly themselves, quorate if they are a majority. */
+  /** Whether all running nodes share one active view of exactly themselves, with quorum if they are a majority. */
   isSettled(): boolean {
     const up = this.up;
     const [first] = up;

@@ -1,4 +1,4 @@
-/** A process group of Corosync in place of the harness's network. */
+/** Replaces the harness's network with a simulated Corosync process group. */
 import type { Instant } from '@systole/kernel';
 import { ProcessGroups, type RingTiming } from '../../../simulator/src/world/network/process-groups.ts';
 import type { Timing } from '../../src/context/configuration.ts';
@@ -6,7 +6,7 @@ import { type CarrierInput, GroupCarrier } from '../../src/corosync/group-carrie
 import type { GroupMember } from '../../src/corosync/process-group.ts';
 import { aLink, type Carrier, type Cluster, type ClusterOptions, type Machine } from './cluster.ts';
 
-/** A ring that has been made as quick as Corosync allows, and the engine's timing for it. */
+/** The fastest ring timing that Corosync allows, and the matching engine timing. */
 const ring: RingTiming = { tokenMs: 1000, consensusMs: 1200 };
 const timing: Timing = { heartbeatMs: 200, suspectMs: 2800, suspectMaxMs: 5600 };
 
@@ -17,7 +17,7 @@ interface Running {
 
 function carryBy(timingOfRing: RingTiming, cluster: Cluster): Carrier {
   const running = new Map<Machine, Running>();
-  /** Machines without power. */
+  /** Machines that are powered off. */
   const off = new Set<number>();
   const groups = new ProcessGroups(
     Array.from({ length: cluster.options.nodes }, (_, index) => index + 1),
@@ -52,7 +52,7 @@ function carryBy(timingOfRing: RingTiming, cluster: Cluster): Carrier {
       const self = running.get(machine);
       running.delete(machine);
       if (self === undefined) return;
-      // The daemon alone, or the whole machine.
+      // Either only the daemon or the whole machine goes down.
       if (cluster.random.integer(2) === 0) groups.ended(self.member);
       else {
         off.add(machine.id);

@@ -1,4 +1,4 @@
-/** One example of every frame, with unlike values in all fields. */
+/** One example of every frame, with distinct values in all fields. */
 import type { QuorumMemory } from '@systole/kernel';
 import type { Frame } from '../../src/wire/frames.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The guarantees G1 … G9 of the protocol and the exclusiveness of quorum, checked on what the applications of all nodes
- * are told. A broken law is thrown as `LawBroken`; nothing here knows how the engine works.
+ * Checks the protocol's guarantees G1 to G9 and the exclusivity of quorum, using only the effects that applications
+ * see. A violation throws `LawBroken`.
  */
 import type { NodeId } from '@systole/kernel';
 import type { Departure, EngineEffect } from '../../src/context/contract.ts';
@@ -20,13 +20,13 @@ interface Submitted {
   fate: 'open' | 'accepted' | 'rejected';
 }
 
-/** One run of a node, as its application sees it. */
+/** One incarnation of a node, as its application sees it. */
 interface NodeRun {
   readonly node: NodeId;
   readonly key: string;
   view: View | undefined;
   active: boolean;
-  /** Messages delivered in the present view. */
+  /** The number of messages delivered in the current view. */
   count: number;
   lastSequence: number;
   survivors: readonly NodeId[] | undefined;
@@ -40,7 +40,7 @@ interface ViewRecord {
   readonly installedBy: Set<string>;
   /** Highest sequence delivered as safe or durable, not transitionally. */
   safe: number;
-  /** Members that left the view regularly: the last sequence each delivered. */
+  /** The members that moved on to another view, with the last sequence number that each delivered. */
   readonly left: Map<
     string,
     {
@@ -64,7 +64,7 @@ export class Laws {
   readonly #messages = new Map<string, Submitted>();
   readonly #persisted = new Map<string, Set<NodeId>>();
   readonly #unconfirmed: { readonly run: string; readonly view: string; readonly sequence: number }[] = [];
-  /** By run. */
+  /** Keyed by incarnation. */
   readonly #held = new Map<string, Held>();
   readonly #activeAt = new Map<string, number>();
   readonly #delivered = new Map<string, Set<string>>();
@@ -111,7 +111,7 @@ export class Laws {
 
   fate(body: Uint8Array, fate: 'accepted' | 'rejected'): void {
     const message = this.#messages.get(textOf(body));
-    if (message === undefined) return this.#fail('G8', `fate of an unknown message ${textOf(body)}`);
+    if (message === undefined) return this.#fail('G8', `outcome for unknown message ${textOf(body)}`);
     if (message.fate !== 'open') this.#fail('G8', `${textOf(body)} is ${fate} after ${message.fate}`);
     message.fate = fate;
   }
@@ -142,7 +142,7 @@ export class Laws {
     else this.#held.set(run, held);
   }
 
-  /** Once a view says that it is alone, no node that runs may believe itself quorate in another. */
+  /** Once a view's quorum is exclusive, no running node may hold quorum in an older view. */
   exclusive(now: number, isRunning: (run: string) => boolean): void {
     for (const [node, held] of this.#held) {
       if (now <= held.exclusiveFrom) continue;
@@ -195,7 +195,7 @@ export class Laws {
       if (exit.survivors !== survivors)
         this.#fail('G4', `survivors of ${keyOf(from.tag)} differ: ${survivors}, ${exit.survivors}`);
       if (exit.clean !== clean)
-        this.#fail('G4', `${run.key} has ${clean} leave ${keyOf(from.tag)} cleanly, ${other} ${exit.clean}`);
+        this.#fail('G4', `${run.key} saw ${clean} leave ${keyOf(from.tag)} cleanly, but ${other} saw ${exit.clean}`);
     }
     record.left.set(run.key, { next, last: run.lastSequence, count: run.count, survivors, clean });
     if (run.lastSequence < record.safe)
@@ -262,23 +262,24 @@ export class Laws {
 
   #mustBeStored(view: string, sequence: number): void {
     const stored = this.#persisted.get(`${view}:${sequence}`)?.size ?? 0;
-    if (stored < this.#quorum) this.#fail('G7', `${sequence} of ${view} is called durable, ${stored} have it on disk`);
+    if (stored < this.#quorum)
+      this.#fail('G7', `${sequence} of ${view} is confirmed as durable, but only ${stored} have it on disk`);
   }
 
-  /** At the end of a run: FIFO per origin, and fates. */
+  /** Final checks: FIFO order per origin, and the outcome of every message. */
   finish(liveRuns: ReadonlySet<string>): void {
     for (const [key, record] of this.#views) {
       const last = new Map<NodeId, number>();
       for (const { origin, text } of record.log) {
         const number = Number(/^m\d+\.\d+\.(\d+);/.exec(text)?.[1] ?? Number.NaN);
-        if (number <= (last.get(origin) ?? -1)) this.#fail('G3', `${text} of ${key} is out of its origin's order`);
+        if (number <= (last.get(origin) ?? -1)) this.#fail('G3', `${text} of ${key} violates FIFO order`);
         last.set(origin, number);
       }
     }
     for (const [text, { view, run, fate }] of this.#messages) {
       const state = this.#runs.get(run) as NodeRun;
       if (fate === 'open' && liveRuns.has(run) && (state.view === undefined || keyOf(state.view.tag) !== view)) {
-        this.#fail('G8', `the fate of ${text} is not known although its view ${view} is over`);
+        this.#fail('G8', `${text} has no outcome although its view ${view} has ended`);
       }
       if (fate === 'accepted' && !this.#delivered.get(text)?.has(run))
         this.#fail('G8', `${text} was accepted and not delivered`);
@@ -287,7 +288,10 @@ export class Laws {
       for (const other of this.#delivered.get(text) ?? []) {
         const otherExit = this.#views.get(view)?.left.get(other);
         if (exit !== undefined && otherExit?.next === exit.next) {
-          this.#fail('G8', `${text} was rejected at ${run}, and ${other}, that moved on with it, delivered it`);
+          this.#fail(
+            'G8',
+            `${text} was rejected at ${run}, but delivered by ${other}, which moved to the same next view`,
+          );
         }
       }
     }

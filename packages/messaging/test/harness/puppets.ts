@@ -1,6 +1,6 @@
 /**
- * One real engine among puppets: nodes whose every frame the test writes. A puppet keeps its session proven by echoing
- * the engine's heartbeats, and answers nothing by itself.
+ * One real engine among puppets: scripted peers whose frames the test writes. A puppet echoes the engine's heartbeats
+ * to keep its session proven, and sends nothing else on its own.
  */
 import { type Epoch, type Instant, type NodeId, type QuorumMemory, seededRandom } from '@systole/kernel';
 import { decodeFrames } from '../../src/wire/decode.ts';
@@ -31,15 +31,15 @@ export class PuppetTheatre {
   readonly puppets = new Map<NodeId, Puppet>();
   now = 1000;
   effects: EngineEffect[] = [];
-  /** What the engine has sent since last asked, to whomever. */
+  /** The frames that the engine has sent, to any peer, since the last `take`. */
   sent: Frame[] = [];
   /** The engine's newest heartbeat. */
   heartbeat: HeartbeatFrame | undefined;
-  /** What all puppets' heartbeats say beyond the defaults. */
-  say: Partial<HeartbeatFrame> = {};
-  /** Nodes that all puppets say they do not hear. */
+  /** Overrides for all puppets' heartbeats. */
+  overrides: Partial<HeartbeatFrame> = {};
+  /** Nodes that all puppets report as unreachable. */
   readonly unheard = new Set<NodeId>();
-  /** Where given, saves are not answered but kept here. */
+  /** If set, saves are not completed, and their tokens are collected here. */
   heldSaves: number[] | undefined;
   incarnation = 0;
   memory: QuorumMemory;
@@ -91,7 +91,7 @@ export class PuppetTheatre {
     return this.puppets.get(node) as Puppet;
   }
 
-  /** What was sent since the last call. */
+  /** Returns the frames sent since the last call. */
   take(): Frame[] {
     const { sent } = this;
     this.sent = [];
@@ -204,12 +204,12 @@ export class PuppetTheatre {
         me,
         ...others.map((other) => ({ ...me, node: other.node, incarnation: other.incarnation, number: other.beats })),
       ].map((echo) => (this.unheard.has(echo.node) ? { ...echo, heard: false, silenceMs: 1000 } : echo)),
-      ...this.say,
+      ...this.overrides,
       ...more,
     };
   }
 
-  /** Lets time pass with every (given) puppet beating every 50 ms. */
+  /** Advances time, with the given puppets (default: all) sending a heartbeat every 50 ms. */
   run(ms: number, beating: readonly NodeId[] = [...this.puppets.keys()]): EngineEffect[] {
     const effects: EngineEffect[] = [];
     for (const end = this.now + ms; this.now < end;) {
@@ -249,7 +249,9 @@ export class PuppetTheatre {
     };
   }
 
-  /** Brings the engine into an active view with all puppets, led by `leader`, and lets the puppets say so. */
+  /**
+   * Brings the engine into an active view initiated by `leader`, and makes the puppets' heartbeats report that view.
+   */
   join(leader: NodeId, nodes: readonly NodeId[], number = 100): ViewTag {
     this.run(200);
     const proposal = this.proposal(leader, number, nodes);
@@ -257,7 +259,7 @@ export class PuppetTheatre {
     const own = this.takeOf('promise')[0]?.report.view;
     if (own === undefined) throw new Error('the engine did not promise');
     this.send(leader, this.installation(proposal, [{ view: own, members: [this.self], cut: 0 }]));
-    this.say = { view: proposal.attempt, members: nodes, active: true };
+    this.overrides = { view: proposal.attempt, members: nodes, active: true };
     this.send(leader, { type: 'activation', view: proposal.attempt });
     this.run(100);
     this.take();

@@ -1,4 +1,4 @@
-/** Clusters that have come to rest in one view, and what changed since. */
+/** Helpers to start a cluster with a stable view and to count later view changes. */
 import { Cluster, type ClusterOptions } from './cluster.ts';
 
 export function settledCluster(options: ClusterOptions): Cluster {
@@ -8,7 +8,7 @@ export function settledCluster(options: ClusterOptions): Cluster {
   return cluster;
 }
 
-/** Views installed by all nodes together since `at`. */
+/** The total number of view installations on all nodes since `at`. */
 export function changesSince(cluster: Cluster, at: number): number {
   return [...cluster.machines.values()].reduce(
     (sum, { views }) => sum + views.filter((entry) => entry.at > at).length,

@@ -1,6 +1,6 @@
 /**
- * `node packages/messaging/test/harness/soak.ts FROM COUNT [FAILURES]`: runs seeds, prints what broke and a summary.
- * Ends with status 1 as soon as so many seeds (15) have failed.
+ * `node packages/messaging/test/harness/soak.ts FROM COUNT [FAILURES]` runs a range of seeds, and prints each failure
+ * and a summary. It stops after FAILURES failed seeds (default 15), and exits with status 1 if any failed.
  */
 import { chaos } from './chaos.ts';
 

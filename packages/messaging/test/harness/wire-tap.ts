@@ -1,4 +1,4 @@
-/** Looks into datagrams under the identity seal, and takes frames out of them: for faults that hit one kind of frame. */
+/** Inspects and rewrites datagrams that use the identity seal, to inject faults into one frame type. */
 import { decodeFrames } from '../../src/wire/decode.ts';
 import { encodeFrame } from '../../src/wire/encode.ts';
 import type { Frame } from '../../src/wire/frames.ts';
@@ -12,7 +12,7 @@ export function framesIn(bytes: Uint8Array): readonly Frame[] {
   return decodeFrames(bytes.subarray(0, bytes.length - tagBytes), inside) ?? [];
 }
 
-/** The datagram with only the frames that `keep` keeps (or replaces), sealed again. */
+/** Rebuilds the datagram with only the frames that `keep` accepts or replaces. */
 export function rewrite(bytes: Uint8Array, keep: (frame: Frame) => Frame | boolean): Uint8Array {
   const header = readHeader(bytes);
   if (typeof header === 'string') return bytes;

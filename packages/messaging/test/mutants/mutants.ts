@@ -1,19 +1,19 @@
 /**
- * Deliberately broken variants of the engine, each of which a law or a directed scenario must catch. `find` stands
- * exactly once in its file; where it does not any more, the list has to follow the code.
+ * Mutants of the engine, each of which an invariant or a directed test must catch. `find` must occur exactly once in
+ * its file; update it when the code changes.
  */
 export interface Mutant {
   readonly name: string;
   readonly file: string;
   readonly find: string;
   readonly replace: string;
-  /** Random seeds up to so many, or the test file and a part of the name of the test that must fail. */
+  /** Either the number of random seeds to try, or a test file and part of the name of the test that must fail. */
   readonly killedBy: { readonly seeds: number } | { readonly test: string; readonly name: string };
 }
 
 export const mutants: readonly Mutant[] = [
   {
-    name: 'the cut is the least of what members have',
+    name: 'the cut is the minimum of what the members hold',
     file: 'membership/attempt.ts',
     find: 'let cut = holders.reduce((most, { received }) => Math.max(most, received), 0);',
     replace:
@@ -28,14 +28,14 @@ export const mutants: readonly Mutant[] = [
     killedBy: { seeds: 40 },
   },
   {
-    name: 'each member judges for itself who left in order',
+    name: 'each member decides on its own who left gracefully',
     file: 'membership/departures.ts',
     find: 'if (this.#isAgreed(node, incarnation, left)) return',
     replace: "if (this.#cause(node, incarnation) === 'left') return",
-    killedBy: { test: 'views', name: 'a member that does not hear the leaver' },
+    killedBy: { test: 'views', name: 'a member that cannot reach the leaving node' },
   },
   {
-    name: 'leaving is remembered by node, not by its incarnation',
+    name: 'a leave is recorded per node instead of per incarnation',
     file: 'membership/evaluation.ts',
     find: 'return this.#membership.leaving.get(peer.node) === peer.incarnation;',
     replace: 'return this.#membership.leaving.has(peer.node);',
@@ -56,70 +56,70 @@ export const mutants: readonly Mutant[] = [
     killedBy: { seeds: 40 },
   },
   {
-    name: 'a frozen node learns marks from heartbeats',
+    name: 'a frozen node accepts watermarks from heartbeats',
     file: 'order/order.ts',
     find: 'if (this.frozen || !this.active || this.isSequencer) return;\n    if (highest',
     replace: 'if (!this.active || this.isSequencer) return;\n    if (highest',
     killedBy: { test: 'pitfalls', name: 'P5:' },
   },
   {
-    name: 'a node goes on in its view after it promised to another',
+    name: 'a node continues in its view after promising to another',
     file: 'membership/acceptor.ts',
     find: 'this.#currentView.order.frozen = true;\n    this.#quorum.freeze();',
     replace: 'this.#quorum.freeze();',
     killedBy: { seeds: 40 },
   },
   {
-    name: 'an equal number of another initiator is promised to',
+    name: 'a node promises to an equal number from another initiator',
     file: 'membership/proposal-check.ts',
     find: 'if (tag.number <= promisedNumber ||',
     replace: 'if (tag.number < promisedNumber ||',
     killedBy: { test: 'pitfalls', name: 'P3:' },
   },
   {
-    name: 'a lost activation is not made up for when the view ends',
+    name: 'a lost activation is not inferred when the view ends',
     file: 'membership/current-view.ts',
     find: 'if (!this.active && cut > 0) this.#activateLate();',
     replace: '',
     killedBy: { test: 'pitfalls', name: 'P6:' },
   },
   {
-    name: 'a lost activation is not learned from heartbeats',
+    name: 'a lost activation is not inferred from heartbeats',
     file: 'membership/membership.ts',
     find: 'if (frame.active && !this.active) this.activate();',
     replace: '',
     killedBy: { test: 'pitfalls', name: 'P4:' },
   },
   {
-    name: "a node's own pause is held against the others",
+    name: "a local pause counts against the peers' timeouts",
     file: 'engine.ts',
     find: 'if (peer.lastHeard !== never) peer.lastHeard = Math.min(now, peer.lastHeard + gap);',
     replace: '',
-    killedBy: { test: 'detection', name: 'without anything left to read' },
+    killedBy: { test: 'detection', name: 'with no datagrams left to read' },
   },
   {
-    name: 'announced stalls are ignored',
+    name: 'advertised stalls are ignored',
     file: 'peers/peers.ts',
     find: 'if (stall > 0) limit = Math.max(limit, 2 * stall + 2 * heartbeatMs);',
     replace: '',
     killedBy: { test: 'detection', name: 'of half a second' },
   },
   {
-    name: 'silence that all confirm is waited on like a path fault',
+    name: 'a crash that all members confirm is delayed like a path fault',
     file: 'membership/evaluation.ts',
     find: 'return heardRecently ? timing.partialMs : 0;',
     replace: 'return timing.partialMs;',
     killedBy: { test: 'detection', name: 'of one of' },
   },
   {
-    name: 'nodes lost together are put out one by one',
+    name: 'nodes that fail together are removed one by one',
     file: 'membership/evaluation.ts',
     find: 'if (wavering) hold = Math.max(',
     replace: 'if (wavering && hold < 0) hold = Math.max(',
     killedBy: { test: 'pitfalls', name: 'P14:' },
   },
   {
-    name: 'members are taken from views whose others stay behind',
+    name: 'nodes are taken from views whose other members cannot join',
     file: 'membership/target.ts',
     find: 'if (bereft === 0) continue;',
     replace: 'if (bereft === 0 || bereft !== 0) continue;',
@@ -133,35 +133,35 @@ export const mutants: readonly Mutant[] = [
     killedBy: { seeds: 40 },
   },
   {
-    name: 'a view counts itself alone at once',
+    name: "a view's quorum is exclusive immediately",
     file: 'quorum/quorum-tracker.ts',
     find: 'Math.ceil(1.01 * leaseMs) + 50',
     replace: '0 * leaseMs',
     killedBy: { seeds: 40 },
   },
   {
-    name: 'messages without a place are forgotten when the view ends',
+    name: 'unordered messages are not rejected when the view ends',
     file: 'order/submission-queue.ts',
     find: 'for (const { handle } of this.#queue.slice(this.#head)) if (handle !== undefined) this.#reject(handle);',
     replace: '',
     killedBy: { seeds: 40 },
   },
   {
-    name: "frames of another view's order are taken",
+    name: 'ordering frames from another view are accepted',
     file: 'frame-dispatch.ts',
     find: '!sameTag(frame.view, membership.view.tag) ||',
     replace: '',
     killedBy: { seeds: 40 },
   },
   {
-    name: 'submissions are ordered as they come',
+    name: 'submissions are ordered in arrival order',
     file: 'order/sequencer.ts',
     find: 'intake.early.set(entry.local, entry);',
     replace: 'intake.early.set(intake.next, entry); if (entry.local < intake.next) continue;',
     killedBy: { seeds: 40 },
   },
   {
-    name: 'the disk is not waited for before durability is acknowledged',
+    name: 'durability is acknowledged without waiting for the disk',
     file: 'order/order.ts',
     find: 'return first === undefined ? this.log.received : first - 1;',
     replace: 'return first === -1 ? 0 : this.log.received;',
@@ -175,7 +175,7 @@ export const mutants: readonly Mutant[] = [
     killedBy: { test: 'quorum-tracker', name: 'before it is saved' },
   },
   {
-    name: 'a counter may come twice',
+    name: 'a counter is accepted twice',
     file: 'wire/replay-window.ts',
     find: 'if (counter < 1) return false;',
     replace: 'if (counter > 0) return true;',
@@ -186,10 +186,10 @@ export const mutants: readonly Mutant[] = [
     file: 'transport/datagram-receiver.ts',
     find: 'proven: peer.proven,',
     replace: 'proven: (peer.proven = true),',
-    killedBy: { test: 'datagram-receiver', name: 'played to a restarted one' },
+    killedBy: { test: 'datagram-receiver', name: 'replayed to a restarted one' },
   },
   {
-    name: 'an earlier incarnation is let in',
+    name: 'an earlier incarnation is accepted',
     file: 'transport/datagram-receiver.ts',
     find: 'const isEarlier = prefix.incarnation < peer.incarnation;',
     replace: 'const isEarlier = prefix.incarnation < 0;',

@@ -1,6 +1,6 @@
 /**
- * `node packages/messaging/test/mutants/run.ts [PART OF A NAME]`: makes each mutant in a copy of the package and runs
- * what must kill it. Prints one line a mutant; ends with status 1 if one survives.
+ * `node packages/messaging/test/mutants/run.ts [PART OF A NAME]` applies each mutant to a copy of the package and runs
+ * the test that must kill it. It prints one line per mutant, and exits with status 1 if any survives.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -13,19 +13,19 @@ const modules = join(packageRoot, '../../node_modules');
 
 function copyOf(mutant: Mutant): string {
   const root = mkdtempSync(join(tmpdir(), 'systole-mutant-'));
-  for (const folder of ['src', 'test', 'package.json'])
-    cpSync(join(packageRoot, folder), join(root, folder), { recursive: true });
+  for (const directory of ['src', 'test', 'package.json'])
+    cpSync(join(packageRoot, directory), join(root, directory), { recursive: true });
   symlinkSync(modules, join(root, 'node_modules'));
   const path = join(root, 'src', mutant.file);
   const source = readFileSync(path, 'utf8');
   const parts = source.split(mutant.find);
   if (parts.length !== 2)
-    throw new Error(`"${mutant.name}": its text stands ${parts.length - 1} times in ${mutant.file}`);
+    throw new Error(`"${mutant.name}": its search text occurs ${parts.length - 1} times in ${mutant.file}`);
   writeFileSync(path, parts.join(mutant.replace));
   return root;
 }
 
-/** What was wrong with the mutant, or undefined if it survived. */
+/** The failure that killed the mutant, or undefined if it survived. */
 function verdict(mutant: Mutant, root: string): string | undefined {
   const { killedBy } = mutant;
   const command =

@@ -163,9 +163,9 @@ function forgottenReason(
   { nameOf }: QuorumOptions,
 ): string {
   const named = (nodes: readonly NodeId[]): readonly string[] => nodes.map(nameOf).toSorted();
-  const [who, whom] = [named(forgetful).join(' and '), named(absent).join(' or ')];
+  const [amnesiacs, holders] = [named(forgetful).join(' and '), named(absent).join(' or ')];
   const have = forgetful.length === 1 ? 'has' : 'have';
-  return `${got} of ${total} votes would be enough, but ${who} ${have} lost acknowledged data, and the newest configuration may exist only on ${whom}: start ${whom}, or run "systole quorum force" to continue without it`;
+  return `${got} of ${total} votes would be enough, but ${amnesiacs} ${have} lost acknowledged data, and the newest configuration may exist only on ${holders}: start ${holders}, or run "systole quorum force" to continue without it`;
 }
 
 function elsewhereReason(
@@ -173,8 +173,8 @@ function elsewhereReason(
   newestOn: readonly NodeId[],
   { nameOf }: QuorumOptions,
 ): string {
-  const whom = newestOn.map(nameOf).toSorted().join(' or ');
-  return `${got} of ${total} votes, ${needed} needed; the quorum device withholds its vote because the latest acknowledged changes exist only on ${whom}: start ${whom}, or run "systole quorum proceed" to continue without these changes`;
+  const holders = newestOn.map(nameOf).toSorted().join(' or ');
+  return `${got} of ${total} votes, ${needed} needed; the quorum device withholds its vote because the latest acknowledged changes exist only on ${holders}: start ${holders}, or run "systole quorum proceed" to continue without these changes`;
 }
 
 function reasonFor(

@@ -109,7 +109,7 @@ export class Watcher {
   }
 
   *#open(): DiskProcedure<Place | undefined> {
-    const { node, hasBooted, start, nowMs, report: tell } = this.#options;
+    const { node, hasBooted, start, nowMs, report } = this.#options;
     const { header, taken } = yield* takeSlot(node);
     // A cleared mailbox with our signature proves to the sender that this node was down after its message. Sign only
     // after a reboot: not after a mere daemon restart or when a disk returns, and not on a disk that was absent when
@@ -118,7 +118,7 @@ export class Watcher {
     const isAfterBoot = hasBooted && !this.#hasStarted && !isLate;
     const found = actionAtStart(taken.letter, { hasBooted: isAfterBoot, start });
     if (found.type === 'refuse') {
-      tell({ type: 'refused', reason: found.reason });
+      report({ type: 'refused', reason: found.reason });
       return undefined;
     }
     if (found.type === 'reset') this.#reset(found.how, found.from);
@@ -126,7 +126,7 @@ export class Watcher {
       yield* writeMailbox(header, taken.slot, isAfterBoot ? mailboxAfterBoot(node) : clearedMailbox);
     this.#hasStarted = true;
     this.#written = undefined;
-    tell({ type: 'ready', header, slot: taken.slot });
+    report({ type: 'ready', header, slot: taken.slot });
     return { header, mine: taken };
   }
 
@@ -137,11 +137,11 @@ export class Watcher {
   }
 
   *#look(place: Place): DiskProcedure<void> {
-    const { nowMs, report: tell } = this.#options;
+    const { nowMs, report } = this.#options;
     const { header, mine } = place;
     const begunAtMs = nowMs();
     yield* this.#answer(place, yield* checkMailbox(header, mine));
-    tell({ type: 'looked', begunAtMs });
+    report({ type: 'looked', begunAtMs });
     if (this.#wanted === undefined || this.isOver || this.#wanted.uuid !== header.uuid) return;
     const { note, uuid } = this.#wanted;
     if (JSON.stringify(note) === JSON.stringify(this.#written)) return;
@@ -149,11 +149,11 @@ export class Watcher {
     this.#written = note;
     // A sender that wrote its message before this note relied on the previous note, so check the mailbox again.
     yield* this.#answer(place, yield* checkMailbox(header, mine));
-    tell({ type: 'noted', note, uuid });
+    report({ type: 'noted', note, uuid });
   }
 
   *#answer({ header, mine }: Place, mailbox: MailboxContent | undefined): DiskProcedure<void> {
-    const { report: tell } = this.#options;
+    const { report } = this.#options;
     const found = actionFor(mailbox);
     switch (found.type) {
       case 'nothing':
@@ -162,11 +162,11 @@ export class Watcher {
         this.#reset(found.how, found.from);
         break;
       case 'leave':
-        tell({ type: 'leave', from: found.from });
+        report({ type: 'leave', from: found.from });
         break;
       case 'clear':
         yield* writeMailbox(header, mine.slot, clearedMailbox);
-        tell({ type: 'remark', text: found.reason });
+        report({ type: 'remark', text: found.reason });
         break;
     }
   }

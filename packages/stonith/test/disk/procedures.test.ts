@@ -36,8 +36,8 @@ const mailboxesOn = (disk: SimulatedDisk): readonly string[] =>
     ({ node, letter: mailbox }) => `${node}: ${mailbox?.message ?? 'nonsense'} of ${mailbox?.from ?? '?'}`,
   );
 
-describe('slots on a disk', () => {
-  test('stand where sbd has them', () => {
+describe('disk slots', () => {
+  test('have the same layout as in sbd', () => {
     const disk = newDisk();
     const head = [...disk.bytes.subarray(0, 49)];
     expect(new TextDecoder().decode(disk.bytes.slice(0, 8))).toBe('SBD_SBD_');
@@ -51,7 +51,7 @@ describe('slots on a disk', () => {
     expect([...disk.bytes.subarray(1024, 1028)]).toEqual([3, 0x6e, 0x32, 0]);
   });
 
-  test('may have sectors of 4096 bytes', () => {
+  test('support 4096-byte sectors', () => {
     const disk = new SimulatedDisk(4 * 1024 * 1024);
     const header = run(disk, createSlots(defaultDiskTimes, { sectorBytes: 4096, uuid }));
     run(disk, takeSlot('n1'));
@@ -63,7 +63,7 @@ describe('slots on a disk', () => {
   test.for([
     [512, 255],
     [4096, 127],
-  ] as const)('with sectors of %i bytes are %i, and leave alone what begins at 1 MiB', ([sectorBytes, slots]) => {
+  ] as const)('with %i-byte sectors number %i, and stay within the first 1 MiB', ([sectorBytes, slots]) => {
     const disk = new SimulatedDisk(4 * 1024 * 1024);
     disk.bytes.fill(0xaa);
     const header = run(disk, createSlots(defaultDiskTimes, { sectorBytes, uuid }));
@@ -73,7 +73,7 @@ describe('slots on a disk', () => {
     expect(disk.bytes.subarray(slotAreaBytes).every((byte) => byte === 0xaa)).toBe(true);
   });
 
-  test('are not those of a disk on which their making broke off', () => {
+  test('are invalid if their initialisation was interrupted', () => {
     const disk = newDisk();
     const making = new Running(disk, createSlots(defaultDiskTimes, { sectorBytes: 512, uuid }));
     making.step();
@@ -81,20 +81,20 @@ describe('slots on a disk', () => {
     expect(decodeHeader(disk.bytes).ok).toBe(false);
   });
 
-  test('are a node’s once, whatever the case of its name', () => {
+  test('are allocated once per node, ignoring case', () => {
     const disk = newDisk();
     run(disk, takeSlot('alpha'));
     expect(run(disk, takeSlot('Alpha')).taken.slot).toBe(0);
     expect(namesOn(disk)).toEqual(['0 alpha']);
   });
 
-  test('are 255, and the 256th node gets none', () => {
+  test('are limited to 255', () => {
     const disk = newDisk();
     for (let index = 1; index <= 255; index++) run(disk, takeSlot(`n${index}`));
     expect(() => run(disk, takeSlot('n256'))).toThrow('all 255 slots are in use');
   });
 
-  test('of two nodes that take the same one, the one whose name stands there after the pause keeps it', () => {
+  test('go to the node whose name is there after the pause, if two allocate the same one', () => {
     const disk = newDisk();
     const two = [new Running(disk, takeSlot('n1')), new Running(disk, takeSlot('n2'))];
     while (!two.every((one) => one.isOver)) for (const one of two) one.step();
@@ -102,14 +102,14 @@ describe('slots on a disk', () => {
     expect(new Set(two.map((one) => one.value.taken.slot))).toEqual(new Set([0, 1]));
   });
 
-  test('refuse names that do not fit', () => {
+  test('reject names that are too long', () => {
     expect(() => run(newDisk(), takeSlot('x'.repeat(64)))).toThrow(DiskError);
     expect(() => run(newDisk(), takeSlot(''))).toThrow(DiskError);
   });
 });
 
-describe('a message on a disk', () => {
-  test('is for a node that has a slot', () => {
+describe('a disk message', () => {
+  test('requires the target to have a slot', () => {
     const disk = newDisk();
     run(disk, takeSlot('n2'));
     run(disk, writeMessage('n2', { message: 'reset', from: 'n1' }));
@@ -117,18 +117,18 @@ describe('a message on a disk', () => {
     expect(() => run(disk, writeMessage('ghost', { message: 'reset', from: 'n1' }))).toThrow('ghost has no slot');
   });
 
-  test('does not count if the disk does not keep it', () => {
+  test('fails if the disk does not retain it', () => {
     const disk = newDisk();
     run(disk, takeSlot('n2'));
     const posting = new Running(disk, writeMessage('n2', { message: 'reset', from: 'n1' }));
     while (disk.writes < 6) posting.step();
-    disk.bytes.fill(0, mailboxOffset(run(disk, readHeader()), 0), 2000); // another writer, or a disk that lies
+    disk.bytes.fill(0, mailboxOffset(run(disk, readHeader()), 0), 2000); // another writer, or a faulty disk
     expect(() => {
       while (!posting.isOver) posting.step();
     }).toThrow('did not retain');
   });
 
-  test('that was torn has not been written, and is no message for its reader', () => {
+  test('that is torn counts as unwritten, and its reader ignores it', () => {
     const disk = newDisk();
     const { header, taken } = run(disk, takeSlot('n2'));
     disk.bytes.fill(0xff, mailboxOffset(header, 0), mailboxOffset(header, 0) + 512);
@@ -138,8 +138,8 @@ describe('a message on a disk', () => {
   });
 });
 
-describe('a message and a watcher that takes its note back', () => {
-  test('never miss each other, whichever of their steps comes first', () => {
+describe('a message and a watcher that withdraws its note', () => {
+  test('never miss each other, in any interleaving', () => {
     let isOver = false;
     for (let before = 0; !isOver; before++) {
       const disk = newDisk();
@@ -157,8 +157,8 @@ describe('a message and a watcher that takes its note back', () => {
   });
 });
 
-describe('a watcher’s look', () => {
-  test('sees what was written before it began', () => {
+describe('a watcher’s poll', () => {
+  test('sees everything written before it started', () => {
     const disk = newDisk();
     const { header, taken } = run(disk, takeSlot('n2'));
     expect(run(disk, checkMailbox(header, taken))).toEqual({ message: 'clear', from: '' });
@@ -169,22 +169,22 @@ describe('a watcher’s look', () => {
   test.for([
     ['was wiped', (disk: SimulatedDisk): unknown => disk.bytes.fill(0)],
     [
-      'was initialised anew',
+      'was reinitialised',
       (disk: SimulatedDisk) => run(disk, createSlots(defaultDiskTimes, { sectorBytes: 512, uuid: 'ff'.repeat(16) })),
     ],
     [
-      'gave our slot to another',
+      'gave this slot to another node',
       (disk: SimulatedDisk): unknown => disk.bytes.set(encodeSlot({ node: 'n3' }, 512), 512),
     ],
     ['breaks', (disk: SimulatedDisk): unknown => (disk.isBroken = true)],
-  ] as const)('does not count on a disk that %s', ([, spoil]) => {
+  ] as const)('fails on a disk that %s', ([, spoil]) => {
     const disk = newDisk();
     const { header, taken } = run(disk, takeSlot('n2'));
     spoil(disk);
     expect(() => run(disk, checkMailbox(header, taken))).toThrow(DiskError);
   });
 
-  test('can leave a note, which is nothing to sbd and void when torn', () => {
+  test('can write a note, which sbd ignores and which is invalid if torn', () => {
     const disk = newDisk();
     const { header, taken } = run(disk, takeSlot('n2'));
     run(disk, noteWatcher(header, taken, { isArmed: true, deathS: 10 }));

@@ -1,11 +1,11 @@
-/** A disk in memory that can hang, refuse, tear a write in the middle, and be shared by procedures that take turns. */
+/** An in-memory disk that can hang, fail, tear writes, and be shared by interleaved procedures. */
 import { DiskError, type DiskProcedure, type DiskStep } from '../../src/disk/procedures.ts';
 
 export class SimulatedDisk {
   readonly bytes: Uint8Array;
-  /** Everything fails from now on. */
+  /** If set, all I/O fails. */
   isBroken = false;
-  /** The next write reaches the disk only up to this many bytes, and then fails. */
+  /** The next write stores only this many bytes, and then fails. */
   tearAfterBytes: number | undefined;
   writes = 0;
 
@@ -28,7 +28,7 @@ export class SimulatedDisk {
   }
 }
 
-/** A procedure on a disk, step by step, so that several can take turns. */
+/** Runs a procedure one step at a time, so that several can be interleaved. */
 export class Running<Value> {
   readonly #procedure: DiskProcedure<Value>;
   readonly #disk: SimulatedDisk;
@@ -45,7 +45,7 @@ export class Running<Value> {
   }
 
   get value(): Value {
-    if (this.#at.done !== true) throw new Error('it goes on');
+    if (this.#at.done !== true) throw new Error('the procedure has not finished');
     return this.#at.value;
   }
 
@@ -64,7 +64,7 @@ export class Running<Value> {
   }
 }
 
-/** A procedure from its beginning to its end. */
+/** Runs a procedure to completion. */
 export function run<Value>(disk: SimulatedDisk, procedure: DiskProcedure<Value>): Value {
   const running = new Running(disk, procedure);
   while (!running.isOver) running.step();

@@ -4,7 +4,7 @@ import { createSlots, listSlots, writeMessage, readHeader, takeSlot } from '../.
 import { firstPollMs, Watcher } from '../../src/disk/watcher.ts';
 import { run, SimulatedDisk } from './simulated-disk.ts';
 
-/** A machine that has booted, and a message to it that has not been read yet. */
+/** A machine that has just booted, with an unread message on its disk. */
 class Scene {
   readonly disk = new SimulatedDisk();
   readonly deaths: string[] = [];
@@ -37,8 +37,8 @@ class Scene {
   }
 }
 
-describe('after a boot a watcher takes a deadly message', () => {
-  test('for one that the boot has obeyed, if it reads it at once, and says so', () => {
+describe('after a boot, a watcher treats a fencing message as', () => {
+  test('already obeyed if it reads it immediately, and reports that', () => {
     const scene = new Scene();
     scene.look();
 
@@ -46,7 +46,7 @@ describe('after a boot a watcher takes a deadly message', () => {
     expect(scene.mailbox).toEqual({ message: 'clear', from: 'n2' });
   });
 
-  test('also if the disk appears a little late, since the node waits for it', () => {
+  test('already obeyed if the disk appears slightly late, because the node waits for it', () => {
     const scene = new Scene();
     scene.disk.isBroken = true;
     scene.look();
@@ -57,7 +57,7 @@ describe('after a boot a watcher takes a deadly message', () => {
     expect(scene.deaths).toEqual([]);
   });
 
-  test('for one to this incarnation, if the disk has answered late', () => {
+  test('addressed to this incarnation if the disk responds later than that', () => {
     const scene = new Scene();
     scene.nowMs += firstPollMs;
     scene.look();
