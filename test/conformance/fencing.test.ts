@@ -179,7 +179,7 @@ class Driver {
     if (step['expect'] !== 'refused') return;
     // The configuration's schema refuses it; should it get past that, the fencer says so and leaves it out.
     const refusals = this.fencers.effects.flatMap(({ effect }) => (effect.type === 'rejected' ? [effect.reason] : []));
-    expect(refusals.some((reason) => reason.includes(`index ${index};`))).toBe(true);
+    expect(refusals.some((reason) => reason.includes(`index ${index} and is ignored`))).toBe(true);
   }
 
   #fence(step: Step): void {

@@ -100,7 +100,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
     await lab.powerOff(first);
     await lab.systole(survivor, '--force', 'node', 'clearstate', first);
     await cluster.runsOn('address', survivor, first);
-    expect(await lab.systole(survivor, 'history', 'fencing')).toContain(`says that ${first} is down`);
+    expect(await lab.systole(survivor, 'history', 'fencing')).toContain(`confirmed that ${first} is down`);
     expect(cluster.watch.overlaps()).toEqual([]);
   });
 });

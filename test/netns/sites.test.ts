@@ -69,7 +69,7 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
     expect(await systole('north', 'site', 'ticket', 'grant', 'T')).toMatchObject({ code: 0 });
     await moved('north');
     const refused = await systole('south', 'site', 'ticket', 'grant', 'T');
-    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('north has it') as string });
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('north holds the ticket') as string });
 
     expect(await systole('north', 'site', 'ticket', 'move', 'T', 'south')).toMatchObject({ code: 0 });
     await moved('south');
@@ -86,7 +86,7 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
     expect((await systole('south', '--wait', 'cluster', 'stop')).stderr).toContain('ticket T is pinned to this site');
     await south.lab.daemon('south').ended;
     const isKept = async (): Promise<boolean> =>
-      (await systole('north', 'site', 'ticket', 'grant', 'T')).stderr.includes('south has pinned it');
+      (await systole('north', 'site', 'ticket', 'grant', 'T')).stderr.includes('south has pinned the ticket');
     await north.lab.until('the lease has ended, and the ticket is still refused', isKept, 60_000, 1000);
     expect(await runsAt('north')).toBe(false);
     const restartedAt = south.lab.log.length;
@@ -101,7 +101,7 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
     await moved('north');
     await until(
       'south knows',
-      async () => /lost: \d of 3/.test((await systole('south', 'site', 'ticket')).stdout),
+      async () => /lost: only \d of 3/.test((await systole('south', 'site', 'ticket')).stdout),
       20_000,
     );
   } finally {

@@ -40,7 +40,7 @@ test.for(['cib', 'membership', 'all'] as const)(
     const { violation, transcript } = run(powerCut({ kind: 'diskLoss', node: 1, record, loss: 'gone' }), shipped);
 
     expect(violation).toBeUndefined();
-    expect(transcript.lines(0, Infinity).join('\n')).toContain('switch on n3');
+    expect(transcript.lines(0, Infinity).join('\n')).toContain('start n3');
   },
 );
 

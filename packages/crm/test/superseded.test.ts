@@ -46,7 +46,7 @@ test('a superseded configuration is reported until the next configuration change
 test('nothing is superseded if one partition made no changes', () => {
   const bus = parted(() => undefined);
   expect(bus.node('beta').controller.replica.state.records.map(({ command }) => command ?? '')).not.toContainEqual(
-    expect.stringContaining('gave way'),
+    expect.stringContaining('superseded'),
   );
 });
 

@@ -1,7 +1,7 @@
 /**
  * Tracks the health of each link to each peer, and chooses the paths for outgoing frames.
  *
- * A peer is up on a link while both ends report hearing each other there. A node is reachable if any link carries its
+ * A peer is up on a link while both ends report receiving each other's heartbeats on it. A node is reachable if any link carries its
  * traffic, so losing a link never changes the membership. It only changes where data is sent:
  * - `passive`: the best link on which all other members are up, or failing that, each member's own best link;
  * - `active`: every link; receivers drop duplicates;

@@ -90,7 +90,7 @@ describe('a watcher of a disk', () => {
     const { heard } = await watch([disk]);
     post(disk, message);
     await vi.waitFor(() => expect(death()).toBe(written), 20_000);
-    await vi.waitFor(() => expect(heard).toContain(`dying: n1 says "${message}" on ${disk}`), 20_000);
+    await vi.waitFor(() => expect(heard).toContain(`dying: n1 sent "${message}" on ${disk}`), 20_000);
   });
 
   test('answers a question by emptying its mailbox, unsigned', async () => {

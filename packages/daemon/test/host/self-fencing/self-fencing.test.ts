@@ -320,9 +320,9 @@ describe('the next run after one that broke off', () => {
     const machine = new Machine();
     const whileArming = async (): Promise<void> => {
       on(disk, writeMessage('n1', { message: 'reset', from: 'n2' }));
-      await vi.waitFor(() => expect(machine.said.join()).toContain('fails: n2 says "reset"'), 20_000);
+      await vi.waitFor(() => expect(machine.said.join()).toContain('fails: n2 sent "reset"'), 20_000);
     };
-    await expect(machine.start({ disks: [disk], countdownS: 3, whileArming })).rejects.toThrow('n2 says "reset"');
+    await expect(machine.start({ disks: [disk], countdownS: 3, whileArming })).rejects.toThrow('n2 sent "reset"');
     expect(readFileSync(machine.trigger, 'utf8')).toBe('b');
     expect(machine.disarmed).toBe(0);
   });
@@ -332,7 +332,7 @@ describe('the next run after one that broke off', () => {
     const machine = new Machine();
     await machine.breakOff(disk);
     on(disk, writeMessage('n1', { message: 'off', from: 'n2' }));
-    await expect(machine.start({ hasBooted: false })).rejects.toThrow('n2 says "off"');
+    await expect(machine.start({ hasBooted: false })).rejects.toThrow('n2 sent "off"');
     expect(readFileSync(machine.trigger, 'utf8')).toBe('o');
     rmSync(machine.trigger);
     await machine.start({});
