@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { durationOf } from '../../packages/console/page/format.ts';
 import { openPage, startChromium } from '../../packages/console/test/chromium.ts';
 import { readKeys } from '../../packages/daemon/src/configuration/key-file.ts';
-import { openPass, sealPass } from '../../packages/daemon/src/http/passes/pass.ts';
+import { openToken, sealToken } from '../../packages/daemon/src/http/sessions/session-token.ts';
 import type { Lab } from '../lab/cluster.ts';
 import { withConsoleUser } from '../lab/console-user.ts';
 import { devices, Visitor } from '../lab/console-visitor.ts';
@@ -363,8 +363,8 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
 async function age(page: Page, keyFile: string): Promise<void> {
   const keys = await readKeys(keyFile);
   const cookie = (await page.context().cookies()).find(({ name }) => name === '__Host-systole');
-  const pass = openPass(cookie?.value ?? '', keys, Date.now());
+  const pass = openToken(cookie?.value ?? '', keys, Date.now());
   if (cookie === undefined || !pass.ok) throw new Error('the page has no session token');
-  const value = sealPass({ ...pass.value, doneAt: pass.value.doneAt - 2 * 3_600_000 }, keys);
+  const value = sealToken({ ...pass.value, doneAt: pass.value.doneAt - 2 * 3_600_000 }, keys);
   await page.context().addCookies([{ ...cookie, value }]);
 }

@@ -1,6 +1,6 @@
 const core = ['kernel', 'cib', 'messaging', 'quorum', 'ra', 'pe', 'te', 'lrm', 'stonith', 'crm'];
 
-/** Who may import whom among the packages. `docs/architecture.md` shows it as a picture; `imports.test.ts` holds the source to it. */
+/** The allowed dependencies of each package. `docs/architecture.md` has a diagram; `imports.test.ts` enforces them. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   kernel: [],
   cib: ['kernel'],
@@ -30,8 +30,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * The folders of each package from top to bottom: a file imports from its own folder and from lines below. Folders on one
- * line do not know each other. `.` is `src` itself; a package that is not here has no other folder.
+ * The directories of each package, from top to bottom. A file may import from its own directory and from lower lines, but not from
+ * other directories on its line. `.` is `src` itself. A package that is not listed has no subdirectories.
  */
 export const folders: Readonly<Record<string, readonly string[]>> = {
   cib: ['acl schema', 'xml', 'changes', 'configuration', 'options', 'rules', 'model'],
@@ -55,7 +55,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'host/messaging host/remote http/routes',
     'host/sites',
     'host/corosync host/quorum-device http/request',
-    'http/passes',
+    'http/sessions',
     'host/answers host/disk host/locks host/names',
     'host/announcer host/resources host/takeover',
     'configuration',
@@ -105,7 +105,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   stonith: ['.', 'disk fencing', 'devices', 'contract'],
 };
 
-/** Packages, and folders of packages, that may use Node's modules. */
+/** Paths that may import Node.js modules. */
 export const mayTouchNode: readonly string[] = [
   'packages/daemon/src/',
   'packages/linux/src/',
@@ -115,7 +115,7 @@ export const mayTouchNode: readonly string[] = [
   'packages/simulator/src/main.ts',
 ];
 
-/** Modules of Node that only calculate, and who may use them. */
+/** Node.js modules without I/O, and the packages that may import them. */
 export const mayCalculate: Readonly<Record<string, readonly string[]>> = {
   cib: ['node:crypto', 'node:zlib'],
   messaging: ['node:crypto', 'node:zlib'],

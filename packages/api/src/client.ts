@@ -8,11 +8,11 @@ import type {
   ConsoleAccess,
   ConsoleLink,
   ConsoleRequest,
-  EndPassesRequest,
+  RevokeSessionsRequest,
   LinkRequest,
   MetricsAccess,
   MetricsRequest,
-  PassesEnded,
+  SessionsRevoked,
 } from './console-settings.ts';
 import type {
   AttributesRequest,
@@ -301,7 +301,7 @@ export class Client {
     return this.#post(routes.consoleLink, request);
   }
 
-  endPasses(request: EndPassesRequest): Promise<PassesEnded> {
+  revokeSessions(request: RevokeSessionsRequest): Promise<SessionsRevoked> {
     return this.#post(routes.endPasses, request);
   }
 

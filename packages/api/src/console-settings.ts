@@ -86,12 +86,12 @@ export interface ConsoleLink extends ConsoleAccess {
 }
 
 /** Selects whose sessions to revoke. Without any field, the caller's. */
-export interface EndPassesRequest {
+export interface RevokeSessionsRequest {
   readonly user?: string;
   readonly all?: true;
 }
 
-export interface PassesEnded {
+export interface SessionsRevoked {
   /** Absent if the sessions of all users were revoked. */
   readonly user?: string;
   /** Nodes that have not confirmed the revocation. They receive it when they become reachable. */

@@ -53,7 +53,7 @@ export interface RouteBodies {
   enableConsole: { request: api.ConsoleRequest; response: api.ConsoleAccess };
   disableConsole: { request: Empty; response: Empty };
   createConsoleLink: { request: api.LinkRequest; response: api.ConsoleLink };
-  endConsoleSessions: { request: api.EndPassesRequest; response: api.PassesEnded };
+  endConsoleSessions: { request: api.RevokeSessionsRequest; response: api.SessionsRevoked };
   takeOver: { request: api.TakeoverRequest; response: api.Gathered };
   runTool: object;
   getMetrics: object;

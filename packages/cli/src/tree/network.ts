@@ -78,7 +78,7 @@ export const webConsole: Level = {
       options: [['--all', 'sign out all users']],
       arguments: [any('USER', 'text')],
       isRaw: true,
-      run: async (context, args) => (await consoleCommands()).endPasses(context, args),
+      run: async (context, args) => (await consoleCommands()).revokeSessions(context, args),
     },
   ],
 };

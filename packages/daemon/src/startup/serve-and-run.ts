@@ -21,7 +21,7 @@ import { memberNames, nodeAddresses } from '@systole/status/membership';
 import { SharedStatus } from '@systole/status/shared-status';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
-import { SignIn } from '../http/passes/sign-in.ts';
+import { SignIn } from '../http/sessions/sign-in.ts';
 import { SiteService } from '../host/sites/site-service.ts';
 import type { StartedNode } from './start-node.ts';
 
@@ -107,14 +107,14 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       consoles: () => consoleHost.consoles(memberNames(backend)),
     },
     certificateProblem: () => consoleHost.certificateProblem,
-    passes: consolePeers,
+    sessions: consolePeers,
     signIn: new SignIn({
       keys: () => readKeys(configuration.key),
       now: () => daemon.wall(),
       revocations: () => consolePeers.revocations,
       revoke: (what) => consolePeers.revokeSoon(what),
       random: () => randomBytes(16).toString('base64url'),
-      byPassword: (user, password, from) => passwords.guest({ user, password, from }),
+      byPassword: (user, password, from) => passwords.principal({ user, password, from }),
     }),
   };
   const status = new SharedStatus(backend, daemon.events);
@@ -136,7 +136,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
         groupsOf: (user: string, isFresh: boolean) => identity.groupsOf(user, isFresh),
         group: socketGroup,
         release: version,
-        takesPasswords: () => passwords.areTaken,
+        acceptsPasswords: () => passwords.areTaken,
         may: () => consoleHost.may,
       };
       const served = await serve(createConsoleApp(backend, facts), socket);

@@ -14,7 +14,7 @@ import { Hono } from 'hono';
 import { expect, onTestFinished, test } from 'vitest';
 import { CallerAccess } from '../../src/http/request/caller-access.ts';
 import type { App } from '../../src/http/request/respond.ts';
-import { nowRoutes } from '../../src/http/routes/now.ts';
+import { liveStatusRoutes } from '../../src/http/routes/live-status.ts';
 import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { largeCib, withCib } from './large-cluster.ts';
 import { OneNode } from './one-node.ts';
@@ -58,7 +58,7 @@ test('64 pages, one of which never reads, do not keep each other from the last s
     context.set('access', new CallerAccess(backend, { user, groups: [], isPrivileged: user === 'root' }));
     await next();
   });
-  nowRoutes(app, backend);
+  liveStatusRoutes(app, backend);
   const directory = mkdtempSync(join(tmpdir(), 'systole-readers-'));
   const server = createAdaptorServer({ fetch: app.fetch });
   await new Promise<void>((resolve) => server.listen(join(directory, 'socket'), resolve));

@@ -1,7 +1,7 @@
 /** A cluster of one node with virtual time, and the interface on top of it: real decisions, no sockets. */
 import { createApp } from '../../src/http/app.ts';
 import { createConsoleApp } from '../../src/http/console-app.ts';
-import { SignIn } from '../../src/http/passes/sign-in.ts';
+import { SignIn } from '../../src/http/sessions/sign-in.ts';
 import type { Backend } from '../../src/http/request/backend.ts';
 import { collect } from '../../src/host/cluster-query/collector.ts';
 import { ConsolePeers } from '../../src/host/console/console-peers.ts';
@@ -82,7 +82,7 @@ export class OneNode {
       saved: { resources: [], survivors: [], hasRebooted: true },
       now: this.#instant(),
     });
-    const passes = new ConsolePeers({
+    const peers = new ConsolePeers({
       self: 'n1',
       known: { urls: {}, revocations: [] },
       now: wallClock,
@@ -149,12 +149,12 @@ export class OneNode {
           { name: 'n2', isMember: false },
         ],
       },
-      passes,
+      sessions: peers,
       signIn: new SignIn({
         keys: () => Promise.resolve([{ id: 0, key: new Uint8Array(32), primary: true }]),
         now: () => wallClock(),
-        revocations: () => passes.revocations,
-        revoke: (what) => passes.revokeSoon(what),
+        revocations: () => peers.revocations,
+        revoke: (what) => peers.revokeSoon(what),
         random: () => `code${(this.#codes += 1)}`,
         byPassword: (user, password) =>
           Promise.resolve(
@@ -169,7 +169,7 @@ export class OneNode {
         Promise.resolve(user === 'stranger' ? undefined : this.outsiders.has(user) ? [] : ['haclient']),
       group: 'haclient',
       release: '0.1.0',
-      takesPasswords: () => Promise.resolve(true),
+      acceptsPasswords: () => Promise.resolve(true),
       may: () => this.may,
     });
     this.run(2000);

@@ -194,10 +194,10 @@ describe('a session token', () => {
     const [bob, carol] = [await signedIn(), await signedIn('carol')];
     const stream = await send(consoleRoutes.now, bob);
     for (const request of [{ user: 'bob' }, { all: true } as const])
-      await expect(one.client('carol').endPasses(request)).rejects.toThrow('carol may not sign');
-    expect(await one.client('carol').endPasses({})).toEqual({ user: 'carol', unreached: ['n2'] });
+      await expect(one.client('carol').revokeSessions(request)).rejects.toThrow('carol may not sign');
+    expect(await one.client('carol').revokeSessions({})).toEqual({ user: 'carol', unreached: ['n2'] });
     expect([await known(carol), await known(bob)]).toMatchObject([undefined, { user: 'bob' }]);
-    await one.client('root').endPasses({ all: true });
+    await one.client('root').revokeSessions({ all: true });
     expect(await stream.text()).not.toContain('root: sign everybody out');
   });
 });
@@ -252,27 +252,27 @@ test.for(['look', 'operate', 'configure'] as const)(
     const [operates, configures] = [may === 'look' ? refused : 200, may === 'configure' ? 200 : refused];
     // No session, revoked, read-only, sign-in too old, restricted by a role, unrestricted.
     const everybody = [200, 200, 200, 200, 200, 200];
-    const anyPass = [401, 401, 200, 200, 200, 200];
+    const anySession = [401, 401, 200, 200, 200, 200];
     const readsAll = [401, 401, 200, 200, 403, 200];
     const table: Record<Exclude<keyof typeof consoleRoutes, 'do'>, readonly [readonly number[], (string | object)?]> = {
       hello: [everybody],
       signIn: [everybody, { user: 'bob', password: 'right' }],
-      handover: [anyPass, {}],
+      handover: [anySession, {}],
       resilience: [readsAll],
-      now: [anyPass],
-      why: [anyPass, '?about=web'],
-      configuration: [anyPass],
-      plan: [anyPass, { lines: ['resource stop web'] }],
+      now: [anySession],
+      why: [anySession, '?about=web'],
+      configuration: [anySession],
+      plan: [anySession, { lines: ['resource stop web'] }],
       timeline: [readsAll],
       failovers: [readsAll],
       availability: [readsAll],
       changes: [readsAll],
       difference: [readsAll, `?epoch=${one.node.cib.version.epoch}`],
       node: [readsAll],
-      dependencies: [anyPass],
+      dependencies: [anySession],
       loadBalancers: [readsAll],
       agents: [[401, 401, configures, configures, configures, configures]],
-      signOut: [anyPass, {}],
+      signOut: [anySession, {}],
     };
     const actions = {
       'resource stop web': [401, 401, 401, 401, operates, operates],

@@ -48,13 +48,13 @@ export async function link(context: Context, args: readonly string[], advice = '
   if (!made.isUp && !context.isJson) throw new SystoleError('failed', notUp(made));
 }
 
-export async function endPasses(context: Context, args: readonly string[]): Promise<void> {
+export async function revokeSessions(context: Context, args: readonly string[]): Promise<void> {
   const options = { all: { type: 'boolean' } } as const;
   const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
   const [user] = positionals;
   if (user === '' || positionals.length > (values.all === true ? 0 : 1))
     throw new UsageError('specify one user, or --all');
-  const ended = await context.client.endPasses(
+  const ended = await context.client.revokeSessions(
     values.all === true ? { all: true } : user === undefined ? {} : { user },
   );
   const later =

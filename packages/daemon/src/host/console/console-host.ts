@@ -25,7 +25,7 @@ import type { NodeFile } from '../../configuration/node-file.ts';
 import type { Logger } from '@systole/linux/system/log';
 import { type Certificate, keptCertificate } from './certificate.ts';
 import { readCertificateFiles } from './certificate-files.ts';
-import { ConsoleFolder } from './console-folder.ts';
+import { ConsoleDirectory } from './console-directory.ts';
 import type { ConsolePeers } from './console-peers.ts';
 import { checkListenAddress, isAnswering, startConsole } from './console-process.ts';
 import { authorityKey, metricsToken, tokenDigest } from './derived-secrets.ts';
@@ -197,7 +197,7 @@ export class ConsoleHost {
 
   async #publish(wanted: ConsoleConfiguration, certificate: Certificate): Promise<void> {
     const { configuration, cluster, serve } = this.#options;
-    const directory = await ConsoleFolder.open(this.#directory);
+    const directory = await ConsoleDirectory.open(this.#directory);
     const { socket: path, group } = directory;
     this.#endServing ??= await serve({ path, ...(group === undefined ? {} : { group }) });
     const { metrics, listen } = wanted;
@@ -279,7 +279,7 @@ export class ConsoleHost {
 
   /** Removes the published settings, which makes the process exit. */
   async #withdraw(wanted: ConsoleConfiguration): Promise<void> {
-    await ConsoleFolder.clear(this.#directory);
+    await ConsoleDirectory.clear(this.#directory);
     this.close();
     this.#wanted = wanted;
     this.#announce();

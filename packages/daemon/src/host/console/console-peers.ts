@@ -3,7 +3,7 @@
  * no quorum is needed. It is sent after each change, and repeated until every member has responded.
  */
 import { checkRequest, type ConsoleNotice, type Gathered, type Revocation } from '@systole/api';
-import { compacted, newTo, revocationOf } from '../../http/passes/revocations.ts';
+import { compacted, newTo, revocationOf } from '../../http/sessions/revocations.ts';
 
 /**
  * Delay after a membership change, divided by the number of members to inform. A joining node therefore sends first,

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { ListenAddress } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { consoleUser } from './console-folder.ts';
+import { consoleUser } from './console-directory.ts';
 
 const run = promisify(execFile);
 

@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { fail, ok, type Result } from '@systole/kernel';
-import type { Guest } from '../../http/passes/sign-in.ts';
+import type { Principal } from '../../http/sessions/sign-in.ts';
 import { callC } from '@systole/linux/native/library';
 import { pamLibrary } from '@systole/linux/native/pam';
 import { endProtection } from '@systole/linux/processes/oom-protection';
@@ -49,7 +49,7 @@ export class Passwords {
    * Fails with a message for the user. Root must use a sign-in link, because its password protects more than this
    * cluster.
    */
-  async guest(question: PasswordQuestion): Promise<Result<Guest, string>> {
+  async principal(question: PasswordQuestion): Promise<Result<Principal, string>> {
     if (this.#asking >= atOnce) return fail('too many concurrent sign-ins; try again shortly');
     this.#asking += 1;
     try {

@@ -12,7 +12,7 @@ import type {
 import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
 import type { NodeRequest } from '@systole/node';
-import type { SignIn } from '../passes/sign-in.ts';
+import type { SignIn } from '../sessions/sign-in.ts';
 import type { EventSource } from '@systole/status/change-times';
 import type { SharedStatus } from '@systole/status/shared-status';
 import type { StatusSources } from '@systole/status/status-sources';
@@ -51,7 +51,7 @@ export interface Backend extends StatusSources {
   readonly metrics: () => Promise<string>;
   /** Authenticates console users. */
   readonly signIn: SignIn;
-  readonly passes: {
+  readonly sessions: {
     /**
      * Revokes sessions, and resolves once that is on this node's disk. `after` is taken from the session token being
      * revoked.

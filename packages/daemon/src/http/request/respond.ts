@@ -7,7 +7,7 @@ import { checkRequest, type ErrorBody, type RequestKind, statusOfCode } from '@s
 import type { Answer } from '@systole/crm';
 import { SystoleError } from '@systole/kernel';
 import type { Context, Hono } from 'hono';
-import type { Pass } from '../passes/pass.ts';
+import type { SessionToken } from '../sessions/session-token.ts';
 import type { CallerAccess } from './caller-access.ts';
 
 export type Environment = {
@@ -16,7 +16,7 @@ export type Environment = {
   Variables: {
     readonly access: CallerAccess;
     /** The session token of a console user. */
-    readonly pass?: Pass;
+    readonly token?: SessionToken;
     /** False once that user's groups have changed: an open stream then ends, and the page reconnects. */
     readonly hasSamePermissions?: () => boolean;
   };

@@ -5,10 +5,10 @@
 import {
   type ConsoleLink,
   type ConsoleRequest,
-  type EndPassesRequest,
+  type RevokeSessionsRequest,
   type LinkRequest,
   type MetricsRequest,
-  type PassesEnded,
+  type SessionsRevoked,
   routes,
 } from '@systole/api';
 import type { Answer } from '@systole/crm';
@@ -17,7 +17,7 @@ import type { CallerAccess } from '../request/caller-access.ts';
 import { type App, withBody } from '../request/respond.ts';
 
 export function networkRoutes(app: App, backend: Backend): void {
-  const { network, node, passes, record, signIn } = backend;
+  const { network, node, sessions, record, signIn } = backend;
 
   /** Requires full write access, because these ports expose the whole cluster. */
   async function act(access: CallerAccess, what: string, done: () => Promise<unknown>): Promise<Answer> {
@@ -55,17 +55,17 @@ export function networkRoutes(app: App, backend: Backend): void {
     ),
   );
   app.post(routes.endPasses, (context) =>
-    withBody<EndPassesRequest>(context, 'endPasses', async (request, access) => {
+    withBody<RevokeSessionsRequest>(context, 'endPasses', async (request, access) => {
       const { user: caller } = access.caller;
       const whose = request.all === true ? {} : { user: request.user ?? caller };
       const what = `sign ${whose.user ?? 'everybody'} out of the console`;
       const refused = whose.user === caller ? undefined : access.refusal({ type: 'all', right: 'write', what });
       if (refused !== undefined) return refused;
-      await passes.revoke(whose);
+      await sessions.revoke(whose);
       record('info', 'access.ended', `${caller}: ${what}`, { user: caller });
-      const told = await passes.spread();
+      const told = await sessions.spread();
       const unreached = network.consoles().flatMap(({ name }) => (told.includes(name) ? [] : [name]));
-      return { ok: true, value: { ...whose, unreached } satisfies PassesEnded };
+      return { ok: true, value: { ...whose, unreached } satisfies SessionsRevoked };
     }),
   );
   // Open to every shell user, because the session gets that user's own permissions and no more.

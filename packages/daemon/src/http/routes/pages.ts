@@ -7,17 +7,17 @@ import type { Backend } from '../request/backend.ts';
 import type { DraftPermissions } from '../request/draft-actions.ts';
 import type { App, AppContext } from '../request/respond.ts';
 import { draftRoutes } from './drafts.ts';
-import { nowRoutes } from './now.ts';
+import { liveStatusRoutes } from './live-status.ts';
 import { questionRoutes } from './questions.ts';
 import { resilienceRoutes } from './resilience.ts';
-import { storyRoutes } from './story.ts';
+import { timelineRoutes } from './timeline.ts';
 import { topologyRoutes } from './topology.ts';
 
 export function pageRoutes(app: App, backend: Backend, permissionsOf: (context: AppContext) => DraftPermissions): void {
-  nowRoutes(app, backend);
+  liveStatusRoutes(app, backend);
   resilienceRoutes(app, backend, consoleRoutes.resilience);
   questionRoutes(app, backend);
-  storyRoutes(app, backend);
+  timelineRoutes(app, backend);
   topologyRoutes(app, backend);
   draftRoutes(app, backend, permissionsOf);
 }

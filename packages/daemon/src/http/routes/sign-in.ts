@@ -8,7 +8,7 @@ import {
   type SignOutRequest,
 } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
-import type { Pass } from '../passes/pass.ts';
+import type { SessionToken } from '../sessions/session-token.ts';
 import type { DraftPermissions } from '../request/draft-actions.ts';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
@@ -21,25 +21,25 @@ export interface ConsoleFacts {
   /** `api.group`: only its members may use the cluster, apart from root and the cluster's own user. */
   readonly group: string | undefined;
   readonly release: string;
-  readonly takesPasswords: () => Promise<boolean>;
+  readonly acceptsPasswords: () => Promise<boolean>;
   readonly may: () => ConsoleCeiling;
 }
 
 /** Set by `systole-console`: the session cookie, the page token and the client's address. */
-const headers = { pass: 'x-systole-pass', page: 'x-systole-page', from: 'x-systole-from' } as const;
+const headers = { token: 'x-systole-pass', page: 'x-systole-page', from: 'x-systole-from' } as const;
 
-const needsPass = (context: AppContext, message: string): Response =>
+const needsSession = (context: AppContext, message: string): Response =>
   refuse(context, { ok: false, code: 'signIn', message, details: { need: 'pass' } });
 
 export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): void {
   const { signIn } = backend;
-  const passOf = (context: AppContext) =>
-    signIn.check(context.req.header(headers.pass) ?? '', context.req.header(headers.page) ?? '');
+  const tokenOf = (context: AppContext) =>
+    signIn.check(context.req.header(headers.token) ?? '', context.req.header(headers.page) ?? '');
 
   app.get(consoleRoutes.hello, async (context) => {
-    const answer: Hello = { signIn: (await facts.takesPasswords()) ? ['password', 'link'] : ['link'] };
-    const pass = await passOf(context);
-    return context.json(pass.ok ? { ...answer, known: known(pass.value) } : answer);
+    const answer: Hello = { signIn: (await facts.acceptsPasswords()) ? ['password', 'link'] : ['link'] };
+    const token = await tokenOf(context);
+    return context.json(token.ok ? { ...answer, known: known(token.value) } : answer);
   });
   app.post(consoleRoutes.signIn, (context) =>
     withJson<SignInRequest>(context, 'signIn', async (request) => {
@@ -51,55 +51,55 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
           from,
           way,
         });
-        return needsPass(context, given.error);
+        return needsSession(context, given.error);
       }
       const { sealed, signedIn } = given.value;
       const { user } = signedIn;
       backend.record('info', 'access.signedIn', `${user} signed in from ${from}, by ${way}`, { user, from, way });
-      context.header(headers.pass, sealed);
+      context.header(headers.token, sealed);
       return context.json(signedIn);
     }),
   );
 
   // All routes after this point require a session.
   app.use('/v1/console/*', async (context, next) => {
-    const pass = await passOf(context);
-    if (!pass.ok) return needsPass(context, pass.error);
-    const { user, isPrivileged } = pass.value;
-    const groups = await currentGroups(pass.value, context.req.path === consoleRoutes.do);
+    const token = await tokenOf(context);
+    if (!token.ok) return needsSession(context, token.error);
+    const { user, isPrivileged } = token.value;
+    const groups = await currentGroups(token.value, context.req.path === consoleRoutes.do);
     if (!groups.ok) {
       backend.record('warn', 'access.refused', groups.error, { user });
       return refuse(context, { ok: false, code: 'permission', message: groups.error });
     }
-    context.set('hasSamePermissions', watchGroups(pass.value, groups.value));
+    context.set('hasSamePermissions', watchGroups(token.value, groups.value));
     context.set('access', new CallerAccess(backend, { user, groups: groups.value, isPrivileged }));
-    context.set('pass', pass.value);
+    context.set('token', token.value);
     await next();
     const isDone = context.req.path === consoleRoutes.do && context.res.ok;
-    const prolonged = isDone ? await signIn.prolonged(pass.value) : undefined;
-    if (prolonged !== undefined) context.header(headers.pass, prolonged);
+    const prolonged = isDone ? await signIn.prolonged(token.value) : undefined;
+    if (prolonged !== undefined) context.header(headers.token, prolonged);
     return undefined;
   });
   app.post(consoleRoutes.signOut, (context) =>
     withJson<SignOutRequest>(context, 'signOut', async ({ everywhere = false }) => {
-      if (context.var.pass === undefined) return needsPass(context, 'not signed in');
-      const { user, id, session = id, until, after } = context.var.pass;
-      await backend.passes.revoke(everywhere ? { user } : { user, session: { id: session, until } }, after);
+      if (context.var.token === undefined) return needsSession(context, 'not signed in');
+      const { user, id, session = id, until, after } = context.var.token;
+      await backend.sessions.revoke(everywhere ? { user } : { user, session: { id: session, until } }, after);
       const from = context.req.header(headers.from) ?? 'nowhere';
       const text = `${user} signed out${everywhere ? ' everywhere,' : ''} from ${from}`;
       backend.record('info', 'access.signedOut', text, { user, from, everywhere });
-      context.header(headers.pass, '');
+      context.header(headers.token, '');
       return context.json({});
     }),
   );
   app.post(consoleRoutes.handover, async (context) => {
-    const { pass } = context.var;
-    return context.json(pass === undefined ? {} : await signIn.handover(pass));
+    const { token } = context.var;
+    return context.json(token === undefined ? {} : await signIn.handover(token));
   });
 
   /** The session token says who the user is. What they may do is looked up for each request. */
   async function currentGroups(
-    { user, isPrivileged }: Pass,
+    { user, isPrivileged }: SessionToken,
     isFresh: boolean,
   ): Promise<Result<readonly string[], string>> {
     if (isPrivileged) return ok([]);
@@ -111,13 +111,13 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
   }
 
   /** For a stream, which cannot wait for a lookup: each call starts one, and answers with the result of the last. */
-  function watchGroups(pass: Pass, groups: readonly string[]): () => boolean {
+  function watchGroups(token: SessionToken, groups: readonly string[]): () => boolean {
     let isSame = true;
     let isAsking = false;
     return () => {
-      if (!isAsking && isSame && !pass.isPrivileged) {
+      if (!isAsking && isSame && !token.isPrivileged) {
         isAsking = true;
-        currentGroups(pass, false).then(
+        currentGroups(token, false).then(
           (now) => {
             isSame = now.ok && now.value.join() === groups.join();
             isAsking = false;
@@ -129,14 +129,14 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
     };
   }
 
-  function known(pass: Pass): KnownHello {
-    const end = signIn.doUntil(pass);
+  function known(token: SessionToken): KnownHello {
+    const end = signIn.doUntil(token);
     const may = facts.may();
     return {
       cluster: backend.cluster,
       node: backend.node.self,
       release: facts.release,
-      user: pass.user,
+      user: token.user,
       may,
       mayDo: end !== undefined && may !== 'look',
       ...(end === undefined ? {} : { doUntil: end }),
@@ -149,9 +149,9 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
 /** The changes that the caller's session allows. */
 export const draftPermissions =
   ({ signIn }: Backend, { may }: ConsoleFacts) =>
-  ({ var: { pass } }: AppContext): DraftPermissions => {
-    if (pass !== undefined && signIn.doUntil(pass) !== undefined) return { may: may() };
-    const why = pass?.mayDo === true ? 'too much time has passed since you signed in' : 'this session is read-only';
+  ({ var: { token } }: AppContext): DraftPermissions => {
+    if (token !== undefined && signIn.doUntil(token) !== undefined) return { may: may() };
+    const why = token?.mayDo === true ? 'too much time has passed since you signed in' : 'this session is read-only';
     const refusal: DraftPermissions['refusal'] = {
       ok: false,
       code: 'signIn',

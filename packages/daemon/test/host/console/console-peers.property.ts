@@ -3,15 +3,15 @@ import { revocationsMax } from '@systole/api';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ConsolePeers, type KnownConsoles } from '../../../src/host/console/console-peers.ts';
-import type { Pass } from '../../../src/http/passes/pass.ts';
-import { compacted, isRevoked, lastEnd } from '../../../src/http/passes/revocations.ts';
+import type { SessionToken } from '../../../src/http/sessions/session-token.ts';
+import { compacted, isRevoked, lastEnd } from '../../../src/http/sessions/revocations.ts';
 
 const names = ['n1', 'n2', 'n3', 'n4'];
 const until = Number.MAX_SAFE_INTEGER;
 
 afterEach(() => void vi.useRealTimers());
 
-const passOf = (id: string, user: string, after: number): Pass => ({
+const tokenOf = (id: string, user: string, after: number): SessionToken => ({
   id,
   user,
   after,
@@ -70,13 +70,13 @@ test('once nodes are connected, all have every revocation and console URL, and s
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
   const law = fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
     const cluster = new Cluster();
-    const passes: Pass[] = [];
-    const ended = new Set<Pass>();
+    const passes: SessionToken[] = [];
+    const ended = new Set<SessionToken>();
     const urls = new Map<string, string | undefined>();
     for (const { act, node, user, waitMs } of steps) {
       const here = cluster.at(node);
       const last = passes.at(-1);
-      const fresh = passOf(`p${passes.length}`, user, lastEnd(here.revocations, user));
+      const fresh = tokenOf(`p${passes.length}`, user, lastEnd(here.revocations, user));
       expect(isRevoked(here.revocations, fresh)).toBe(false);
       if (act === 'signIn') passes.push(fresh);
       if (act === 'signOut' && last !== undefined)
@@ -114,5 +114,5 @@ test('an overflowing list revokes more sessions, never fewer', () => {
   const many = Array.from({ length: revocationsMax + 1 }, (_, at) => ({ at: at + 1, user: `user${at}` }));
   const list = compacted(many, 0);
   expect(list).toHaveLength(1);
-  expect(many.every(({ at, user }) => isRevoked(list, passOf('p', user, at - 1)))).toBe(true);
+  expect(many.every(({ at, user }) => isRevoked(list, tokenOf('p', user, at - 1)))).toBe(true);
 });

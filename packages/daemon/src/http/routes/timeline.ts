@@ -21,7 +21,7 @@ function numberIn(query: Readonly<Record<string, string>>, name: string): number
   return value;
 }
 
-export function storyRoutes(app: App, backend: Backend): void {
+export function timelineRoutes(app: App, backend: Backend): void {
   const timeline = new SharedTimeline(backend);
   const { replica } = backend.node.controller;
 

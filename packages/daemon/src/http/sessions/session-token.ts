@@ -9,7 +9,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 
 /** Times are milliseconds since 1970. */
-export interface Pass {
+export interface SessionToken {
   readonly id: string;
   readonly user: string;
   /** Whether the user is exempt from access control lists. */
@@ -45,15 +45,15 @@ const keyFor = (key: ClusterKey, purpose: string): Uint8Array =>
 const macOf = (key: ClusterKey, text: string): Buffer =>
   createHmac('sha256', keyFor(key, 'pass')).update(text).digest();
 
-export function sealPass(pass: Pass, keys: readonly ClusterKey[]): string {
+export function sealToken(token: SessionToken, keys: readonly ClusterKey[]): string {
   const key = keys.find(({ primary }) => primary) ?? keys[0];
   if (key === undefined) throw new Error('there is no cluster key');
-  const text = `${format}.${key.id}.${Buffer.from(JSON.stringify(pass)).toString('base64url')}`;
+  const text = `${format}.${key.id}.${Buffer.from(JSON.stringify(token)).toString('base64url')}`;
   return `${text}.${macOf(key, text).toString('base64url')}`;
 }
 
 /** Verifies a token. Fails with a message for the user. */
-export function openPass(sealed: string, keys: readonly ClusterKey[], now: number): Result<Pass, string> {
+export function openToken(sealed: string, keys: readonly ClusterKey[], now: number): Result<SessionToken, string> {
   const [, text = '', id = '', payload = '', mac = ''] = /^(p1\.(\d{1,5})\.([\w-]+))\.([\w-]+)$/.exec(sealed) ?? [];
   if (text === '') return fail('the session token is not valid for this cluster');
   const key = keys.find((one) => one.id === Number(id));
@@ -61,21 +61,21 @@ export function openPass(sealed: string, keys: readonly ClusterKey[], now: numbe
   const [given, right] = [Buffer.from(mac, 'base64url'), macOf(key, text)];
   if (given.length !== right.length || !timingSafeEqual(given, right))
     return fail('the session token is not valid for this cluster');
-  const pass = JSON.parse(Buffer.from(payload, 'base64url').toString('utf8')) as Pass;
-  return pass.until > now ? ok(pass) : fail('the session has expired; sign in again');
+  const token = JSON.parse(Buffer.from(payload, 'base64url').toString('utf8')) as SessionToken;
+  return token.until > now ? ok(token) : fail('the session has expired; sign in again');
 }
 
 /**
  * The page token, which accompanies each request in a header that only the console page can set. Web servers that the
  * cluster runs share its host names and therefore receive its cookies; without the page token they cannot use them.
  */
-export const pageMark = ({ id }: Pass, keys: readonly ClusterKey[]): string => {
+export const pageToken = ({ id }: SessionToken, keys: readonly ClusterKey[]): string => {
   const key = keys.find(({ primary }) => primary) ?? keys[0];
   return key === undefined ? '' : createHmac('sha256', keyFor(key, 'page')).update(id).digest('base64url');
 };
 
 /** Until when the session may make changes; undefined if it may not. */
-export function doUntil({ mayDo, provedAt, doneAt }: Pass, now: number): number | undefined {
+export function doUntil({ mayDo, provedAt, doneAt }: SessionToken, now: number): number | undefined {
   const end = Math.min(provedAt + provedMs, doneAt + doneMs);
   return mayDo && end > now ? end : undefined;
 }

@@ -9,10 +9,10 @@ import { StatusStream } from '../request/status-stream.ts';
 /** Maximum number of open streams. More than this indicates a program that leaks connections. */
 const readersMax = 64;
 
-export function nowRoutes(app: App, backend: Backend): void {
+export function liveStatusRoutes(app: App, backend: Backend): void {
   const stream = new StatusStream(backend);
   app.get(consoleRoutes.now, async (context) => {
-    const { access, pass, hasSamePermissions } = context.var;
+    const { access, token, hasSamePermissions } = context.var;
     // Many clients connect at the same time after a failover.
     await backend.status.ready();
     if (stream.readers >= readersMax) {
@@ -21,7 +21,7 @@ export function nowRoutes(app: App, backend: Backend): void {
     }
     return eventStream(
       (send) => stream.join(access, send),
-      () => pass === undefined || (backend.signIn.holds(pass) && hasSamePermissions?.() !== false),
+      () => token === undefined || (backend.signIn.holds(token) && hasSamePermissions?.() !== false),
     );
   });
 }

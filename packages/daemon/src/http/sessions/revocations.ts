@@ -6,7 +6,7 @@
  * later one revokes it.
  */
 import { type Revocation, revocationsMax } from '@systole/api';
-import type { Pass } from './pass.ts';
+import type { SessionToken } from './session-token.ts';
 
 /**
  * A user who exceeds this many unexpired revocations is signed out everywhere, so that one user cannot fill the list.
@@ -21,8 +21,8 @@ const latest = (list: readonly Revocation[]): number => Math.max(0, ...list.map(
 export const lastEnd = (list: readonly Revocation[], name: string): number =>
   latest(list.filter(({ user = name, session }) => user === name && session === undefined));
 
-export const isRevoked = (list: readonly Revocation[], pass: Pass): boolean =>
-  lastEnd(list, pass.user) > (pass.after ?? 0) || list.some(({ session }) => session?.id === (pass.session ?? pass.id));
+export const isRevoked = (list: readonly Revocation[], token: SessionToken): boolean =>
+  lastEnd(list, token.user) > (token.after ?? 0) || list.some(({ session }) => session?.id === (token.session ?? token.id));
 
 /** A new revocation, with a time later than all known ones. */
 export function revocationOf(list: readonly Revocation[], what: Omit<Revocation, 'at'>, now: number): Revocation {

@@ -12,7 +12,7 @@ import type { Certificate } from './certificate.ts';
 /** The unprivileged user of `systole-console`, and its group. */
 export const consoleUser = 'systole-console';
 
-export class ConsoleFolder {
+export class ConsoleDirectory {
   readonly #path: string;
   readonly #group: number | undefined;
 
@@ -22,13 +22,13 @@ export class ConsoleFolder {
   }
 
   /** @throws SystoleError if that user does not exist. */
-  static async open(path: string, isRoot = process.getuid?.() === 0): Promise<ConsoleFolder> {
+  static async open(path: string, isRoot = process.getuid?.() === 0): Promise<ConsoleDirectory> {
     const ids = isRoot ? userIds(consoleUser) : undefined;
     if (isRoot && ids === undefined) {
       const make = `useradd --system --user-group --no-create-home --shell /usr/sbin/nologin ${consoleUser}`;
       throw new SystoleError('failed', `the user ${consoleUser} does not exist; create it with: ${make}`);
     }
-    const directory = new ConsoleFolder(path, ids?.gid);
+    const directory = new ConsoleDirectory(path, ids?.gid);
     await mkdir(path, { recursive: true });
     await directory.#give(path, 0o750);
     // Without systemd, the parent directory is created without access for other users.

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { Links } from '../../../src/http/passes/links.ts';
-import { doUntil, openPass, pageMark, type Pass, sealPass } from '../../../src/http/passes/pass.ts';
+import { Links } from '../../../src/http/sessions/links.ts';
+import { doUntil, openToken, pageToken, type SessionToken, sealToken } from '../../../src/http/sessions/session-token.ts';
 
 const key = (id: number, primary = true) => ({ id, key: new Uint8Array(32).fill(id + 1), primary });
 const hour = 3_600_000;
-const pass: Pass = {
+const token: SessionToken = {
   id: 'a',
   user: 'bob',
   isPrivileged: false,
@@ -15,20 +15,20 @@ const pass: Pass = {
 };
 
 test('a token issued by one node is valid on all nodes until it expires', () => {
-  const sealed = sealPass(pass, [key(0)]);
-  expect(openPass(sealed, [key(0)], hour)).toEqual({ ok: true, value: pass });
-  expect(openPass(sealed, [key(1), key(0, false)], hour)).toMatchObject({ ok: true });
-  expect(openPass(sealed, [key(0)], 100 * hour)).toMatchObject({ ok: false });
-  expect(openPass(sealed, [key(1)], hour)).toEqual({
+  const sealed = sealToken(token, [key(0)]);
+  expect(openToken(sealed, [key(0)], hour)).toEqual({ ok: true, value: token });
+  expect(openToken(sealed, [key(1), key(0, false)], hour)).toMatchObject({ ok: true });
+  expect(openToken(sealed, [key(0)], 100 * hour)).toMatchObject({ ok: false });
+  expect(openToken(sealed, [key(1)], hour)).toEqual({
     ok: false,
     error: expect.stringContaining('key has been rotated') as string,
   });
 });
 
 test('a token with any alteration is rejected', () => {
-  const sealed = sealPass(pass, [key(0), key(1, false)]);
+  const sealed = sealToken(token, [key(0), key(1, false)]);
   const [format, id, payload = '', mac = ''] = sealed.split('.');
-  const forged = Buffer.from(JSON.stringify({ ...pass, isPrivileged: true })).toString('base64url');
+  const forged = Buffer.from(JSON.stringify({ ...token, isPrivileged: true })).toString('base64url');
   const others = [
     '',
     'x',
@@ -40,20 +40,20 @@ test('a token with any alteration is rejected', () => {
     ['p2', id, payload, mac],
   ].map((parts) => (typeof parts === 'string' ? parts : parts.join('.')));
   for (const other of others)
-    expect(openPass(other, [key(0), key(1, false)], hour), other).toMatchObject({ ok: false });
+    expect(openToken(other, [key(0), key(1, false)], hour), other).toMatchObject({ ok: false });
 });
 
 test('a page token is specific to one session and one cluster', () => {
-  const marks = [pageMark(pass, [key(0)]), pageMark({ ...pass, id: 'b' }, [key(0)]), pageMark(pass, [key(1)])];
+  const marks = [pageToken(token, [key(0)]), pageToken({ ...token, id: 'b' }, [key(0)]), pageToken(token, [key(1)])];
   expect(new Set(marks).size).toBe(3);
-  expect(sealPass(pass, [key(0)])).not.toContain(marks[0]);
+  expect(sealToken(token, [key(0)])).not.toContain(marks[0]);
 });
 
 test('changes are allowed for an hour after the last one, and eight hours after the sign-in', () => {
-  expect(doUntil(pass, 0)).toBe(hour);
-  expect(doUntil(pass, hour)).toBeUndefined();
-  expect(doUntil({ ...pass, doneAt: 7.5 * hour }, 7.6 * hour)).toBe(8 * hour);
-  expect(doUntil({ ...pass, mayDo: false }, 0)).toBeUndefined();
+  expect(doUntil(token, 0)).toBe(hour);
+  expect(doUntil(token, hour)).toBeUndefined();
+  expect(doUntil({ ...token, doneAt: 7.5 * hour }, 7.6 * hour)).toBe(8 * hour);
+  expect(doUntil({ ...token, mayDo: false }, 0)).toBeUndefined();
 });
 
 test('a link is single-use, expires after ten minutes, and reports why it is invalid', () => {
