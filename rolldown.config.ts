@@ -2,7 +2,7 @@
  * Bundles the programs into `dist/`, with the agents beside them, for machines without a checkout: Node 24 and this
  * folder are all they need. The folders keep their places relative to each other, so that nothing looks elsewhere there.
  */
-import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { defineConfig, type Plugin } from 'rolldown';
 import { shellBuilds } from './packages/cli/start/build.ts';
@@ -49,24 +49,18 @@ const programs = {
   'systole-remote': runModule('packages/daemon/src/remote.js'),
 };
 
-/**
- * For Node as the daemon. Messaging's thread must not wait for threads that are not real-time ones (linux/src/native/realtime.ts).
- * Threads that begin with a snapshot take 5 MB more each. `gc`: linux/src/system/free-memory.ts.
- *
- * By default V8 sizes each thread's heap by the machine's memory: a young generation of 128 MB, and an old one that may grow
- * fourfold between collections. The two limits keep a DC with 1000 resources within the 256 MB that its unit reserves.
- */
-const daemonOptions =
-  '--single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15';
+/** The daemon's environment and Node.js options, which the first line of its source launcher defines. */
+const [, daemonEnvironment, daemonOptions] =
+  /^#!\/usr\/bin\/env -S (.+) node (.+)$/mu.exec(
+    readFileSync(join(import.meta.dirname, 'packages/daemon/bin/systoled.js'), 'utf8'),
+  ) ?? [];
+if (daemonOptions === undefined) throw new Error('cannot read the options in packages/daemon/bin/systoled.js');
 
 /**
- * Without a trim threshold, glibc retains freed memory of twice the largest block's size: 3 MB after the start. The thread
- * pool has room for every write that a hung state disk can block and for every DNS lookup (packages/daemon/DESIGN.md).
+ * A shebang line portably takes only one argument, so the file starts as a shell script whose second line is a no-op in JavaScript.
+ * `packaging/npm/launch` sources it with the two variables set, to select the bundled Node.js.
  */
-const daemonEnvironment = 'MALLOC_TRIM_THRESHOLD_=131072 UV_THREADPOOL_SIZE=32';
-
-/** The first line takes one option at most. So a shell reads the second, which for Node says nothing. */
-const startDaemon = `#!/bin/sh\n':' //; ${daemonEnvironment} exec node ${daemonOptions} "$0" "$@"`;
+const startDaemon = `#!/bin/sh\n':' //; ${daemonEnvironment} exec "\${systole_node:-node}" ${daemonOptions} "\${systole_script:-$0}" "$@"`;
 
 /** Files that are used as they are. */
 const copied = [

@@ -1,5 +1,15 @@
-#!/usr/bin/env -S UV_THREADPOOL_SIZE=32 node --single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15
-// Starts the daemon from its sources; see ../../cli/bin/launch.js. Why with these options: rolldown.config.ts.
+#!/usr/bin/env -S MALLOC_TRIM_THRESHOLD_=131072 UV_THREADPOOL_SIZE=32 node --single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15
+// Starts the daemon from source; see ../../cli/bin/launch.js. The build copies the settings above into the installed launcher.
+//
+// MALLOC_TRIM_THRESHOLD_  Otherwise glibc retains freed memory of twice the largest block's size: 3 MB after startup.
+// UV_THREADPOOL_SIZE      Enough for every write that a hung state disk can block, plus all DNS lookups (../DESIGN.md).
+// --single-threaded       The real-time messaging thread must not wait for V8's helper threads (linux/src/native/realtime.ts).
+// --no-node-snapshot      A thread that starts from a snapshot uses 5 MB more.
+// --expose-gc             Idle threads return memory (linux/src/system/free-memory.ts).
+// --max-semi-space-size, --heap-growing-percent
+//                         By default V8 sizes each heap by the machine's memory: a young generation of 128 MB, and an old one
+//                         that may grow fourfold between collections. These limits keep a DC with 1000 resources within the
+//                         256 MB that its systemd unit reserves.
 import { launch } from '../../cli/bin/launch.js';
 
 await launch(import.meta.url, '../src/main.ts');

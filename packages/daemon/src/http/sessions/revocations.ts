@@ -22,7 +22,8 @@ export const lastEnd = (list: readonly Revocation[], name: string): number =>
   latest(list.filter(({ user = name, session }) => user === name && session === undefined));
 
 export const isRevoked = (list: readonly Revocation[], token: SessionToken): boolean =>
-  lastEnd(list, token.user) > (token.after ?? 0) || list.some(({ session }) => session?.id === (token.session ?? token.id));
+  lastEnd(list, token.user) > (token.after ?? 0) ||
+  list.some(({ session }) => session?.id === (token.session ?? token.id));
 
 /** A new revocation, with a time later than all known ones. */
 export function revocationOf(list: readonly Revocation[], what: Omit<Revocation, 'at'>, now: number): Revocation {

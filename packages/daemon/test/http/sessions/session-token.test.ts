@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
 import { Links } from '../../../src/http/sessions/links.ts';
-import { doUntil, openToken, pageToken, type SessionToken, sealToken } from '../../../src/http/sessions/session-token.ts';
+import {
+  doUntil,
+  openToken,
+  pageToken,
+  type SessionToken,
+  sealToken,
+} from '../../../src/http/sessions/session-token.ts';
 
 const key = (id: number, primary = true) => ({ id, key: new Uint8Array(32).fill(id + 1), primary });
 const hour = 3_600_000;
