@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { brotliCompressSync } from 'node:zlib';
+import { brotliCompressSync, constants } from 'node:zlib';
 
 export interface PageFile {
   readonly type: string;
@@ -12,6 +12,9 @@ export interface PageFile {
   /** Whether the file name contains a content hash. */
   readonly isImmutable: boolean;
 }
+
+/** The highest quality saves only a few kilobytes more, and would delay the start of the process by about a second. */
+const compression = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -40,7 +43,7 @@ export function readPageFiles(folder = builtPage()): ReadonlyMap<string, PageFil
       const file: PageFile = {
         type: types[extname(name)] ?? 'application/octet-stream',
         body,
-        ...(extname(name) === '.woff2' ? {} : { packed: Uint8Array.from(brotliCompressSync(body)) }),
+        ...(extname(name) === '.woff2' ? {} : { packed: Uint8Array.from(brotliCompressSync(body, compression)) }),
         isImmutable: /-[\w-]{8}\.\w+$/.test(name),
       };
       return [name === 'index.html' ? '/' : `/${name}`, file] as const;

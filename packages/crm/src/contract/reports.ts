@@ -76,7 +76,8 @@ export function ranTwice({
 
 export function nodeFenced({ target, action, devices, executor }: Fenced): Report {
   const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
-  const text = `${target} was fenced (${action})${by}${executor === undefined ? '' : ` from ${executor}`}`;
+  const what = action === 'on' ? 'powered on or unfenced' : `fenced (${action})`;
+  const text = `${target} was ${what}${by}${executor === undefined ? '' : ` from ${executor}`}`;
   return report('warn', 'node.fenced', text, { node: target, action, devices });
 }
 
