@@ -55,8 +55,14 @@ async function startConsole(lab: Lab, node: string): Promise<void> {
   ) as ConsoleAccess;
   const path = `${process.env['LAB_PROGRAMS'] ?? ''}:${process.env['PATH'] ?? ''}`;
   const output: string[] = [];
-  lab.machine(node).start(['sh', '-c', `exec ${start}`], (line) => void output.push(line), { ...process.env, PATH: path });
-  await lab.until(`the console of ${node} is listening`, () => output.some((line) => line.includes('listening on')), waitMs);
+  lab
+    .machine(node)
+    .start(['sh', '-c', `exec ${start}`], (line) => void output.push(line), { ...process.env, PATH: path });
+  await lab.until(
+    `the console of ${node} is listening`,
+    () => output.some((line) => line.includes('listening on')),
+    waitMs,
+  );
 }
 
 describe.skipIf(areMissing || notHere !== undefined).for(ways)(

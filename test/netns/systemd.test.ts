@@ -51,6 +51,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
       },
       'a unit that is not there: probe, start, stop': '7 0, 5 7, 0 0',
       'a unit whose program is not there: start': '1 0',
+      'a unit that logs why it fails: output': expect.stringContaining('unknown directive, password=******') as string,
       'a socket: probe, start, monitor, stop': '7 0, 0 0, 0 0, 0 0',
       'a unit on its way is waited for': { probe: '0 0', start: '0 0' },
       'one that stays on its way has failed': {

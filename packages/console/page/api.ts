@@ -17,6 +17,8 @@ const attemptsMax = 10;
 /** The page token is kept in local storage, which, unlike cookies, is separate for each port. */
 const pageTokenKey = 'systole-page';
 
+export const hasPageToken = (): boolean => localStorage.getItem(pageTokenKey) !== null;
+
 export const clearPageToken = (): void => localStorage.removeItem(pageTokenKey);
 
 /** Calls `listener` when another tab of this browser signs in. Returns a function that unsubscribes. */

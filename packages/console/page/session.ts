@@ -8,7 +8,7 @@ import {
   type StatusRows,
   type StreamMessages,
 } from '@systole/api/console';
-import { ApiError, clearPageToken, handover, hello, send, signIn, signOut } from './api.ts';
+import { ApiError, clearPageToken, handover, hasPageToken, hello, send, signIn, signOut } from './api.ts';
 import { ServerEventReader } from './server-events.ts';
 import { onLongHidden, untilVisible } from './visibility.ts';
 
@@ -108,6 +108,7 @@ export class Session {
     for (let attempt = 0; ; attempt += 1) {
       const startedAt = Date.now();
       await this.#stream().catch((error: unknown) => this.#onError(error));
+      this.#attempt.controller.abort();
       if (this.#state.phase === 'signIn') return;
       if (this.#visible.signal.aborted) {
         await untilVisible();
@@ -125,6 +126,9 @@ export class Session {
   async #stream(): Promise<void> {
     this.#attempt = { at: Date.now(), controller: new AbortController() };
     const signal = AbortSignal.any([this.#visible.signal, this.#attempt.controller.signal]);
+    // Both requests are sent together to save a round trip. Without a session the stream would only be refused.
+    const early = hasPageToken() ? send(consoleRoutes.now, undefined, signal) : undefined;
+    early?.catch(() => undefined); // handled below, unless `hello` fails too
     const { signIn: signInMethods, known } = await hello(signal);
     this.#update({ signInMethods });
     if (known === undefined) {
@@ -139,7 +143,7 @@ export class Session {
     }
     this.#update({ hello: known });
     void this.#refreshHandover();
-    const response = await send(consoleRoutes.now, undefined, signal);
+    const response = await (early ?? send(consoleRoutes.now, undefined, signal));
     const reader = new ServerEventReader();
     const body = response.body as ReadableStream<Uint8Array<ArrayBuffer>>;
     for await (const text of body.pipeThrough(new TextDecoderStream())) {

@@ -65,7 +65,7 @@ describe('the resource list', () => {
 
 describe('problems', () => {
   test('all findings of one failed resource are one problem, with each remedy once', () => {
-    const problems = problemsOf(nginxFailure(0), classify([resource('nginx', ['n2'])]));
+    const problems = problemsOf(nginxFailure(0), classify([resource('nginx', ['n2'])]), true);
     expect(problems).toMatchObject([{ impact: { isUp: true, text: 'nginx is running on n2' }, remedies: [{}] }]);
   });
 
@@ -74,14 +74,18 @@ describe('problems', () => {
     resource('nginx', ['n1'], { failed: true }),
     resource('nginx', ['n2'], { flags: ['unclean'] }),
   ])('a service is not reported as up in the state %j', (row) =>
-    expect(problemsOf(nginxFailure(0), classify([row]))[0]?.impact?.isUp).toBe(false),
+    expect(problemsOf(nginxFailure(0), classify([row]), true)[0]?.impact?.isUp).toBe(false),
   );
+
+  test('a node without quorum makes no claim about whether a service is up', () => {
+    expect(problemsOf(nginxFailure(0), classify([resource('nginx', [])]), false)[0]?.impact).toBeUndefined();
+  });
 
   test('a lost node and its fencing are one problem that names the affected services', () => {
     const findings = ['node.unclean', 'fencing.failed', 'link.down'].map((code) =>
       finding(code, 'error', code, { about: { node: 'n1' } }),
     );
-    const problems = problemsOf(findings, classify([resource('db', ['n1'], { flags: ['unclean'] })]));
+    const problems = problemsOf(findings, classify([resource('db', ['n1'], { flags: ['unclean'] })]), true);
     expect(problems.map((one) => [one.findings.length, one.impact?.text])).toEqual([
       [2, 'Not running normally: db'],
       [1, undefined],

@@ -5,7 +5,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { MetricsAccess } from '@systole/api';
-import type { OperationEnded } from '@systole/lrm';
+import { failureOutputOf, type OperationEnded } from '@systole/lrm';
 import { parseAgentName } from '@systole/ra';
 import { run, tryRun, until } from '../../lab/command.ts';
 import { Executor, ownPlaces } from '../../support/executor.ts';
@@ -34,6 +34,12 @@ ExecStop=/bin/sleep %i
 `,
   'part.service': '[Unit]\nPartOf=lab@6.service\n[Service]\nExecStart=/bin/sleep infinity\n',
   'broken.service': '[Service]\nType=exec\nExecStart=/nowhere/to/be/found\n',
+  'misconfigured.service': `[Unit]
+DefaultDependencies=no
+[Service]
+Type=oneshot
+ExecStart=/bin/sh -c 'echo "unknown directive, password=hunter2"; journalctl --sync; exit 1'
+`,
   'both.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'lab.socket': '[Socket]\nListenStream=/run/lab.socket\nAccept=yes\n',
 };
@@ -55,33 +61,40 @@ async function unitCases(): Promise<void> {
     operation: string,
     more: { readonly timeoutMs?: number; readonly resource?: string } = {},
   ) =>
-    new Promise<{ readonly result: string; readonly reason: string; readonly ms: number }>((resolve) => {
-      count += 1;
-      const operationId = `op ${count}`;
-      const { timeoutMs = 20_000, resource = agent.replace(/[:@]/g, '_') } = more;
-      const stop = executor.listen((effect) => {
-        if (effect.type !== 'operationEnded' || effect.operationId !== operationId) return;
-        stop();
-        const { record }: OperationEnded = effect;
-        const ms = record.execMs ?? 0;
-        resolve({ result: `${record.exitCode} ${record.status}`, reason: record.exitReason ?? '', ms });
-      });
-      const parsed = parseAgentName(agent);
-      if (!parsed.ok) throw new Error(parsed.error);
-      executor.give({
-        type: 'execute',
-        operationId,
-        resource,
-        agent: parsed.value,
-        operation,
-        intervalMs: 0,
-        timeoutMs,
-        parameters: {},
-        meta: {},
-        transitionKey: '1:1:0:test',
-        expectedExitCode: 0,
-      });
-    });
+    new Promise<{ readonly result: string; readonly reason: string; readonly ms: number; readonly output?: string }>(
+      (resolve) => {
+        count += 1;
+        const operationId = `op ${count}`;
+        const { timeoutMs = 20_000, resource = agent.replace(/[:@]/g, '_') } = more;
+        const stop = executor.listen((effect) => {
+          if (effect.type !== 'operationEnded' || effect.operationId !== operationId) return;
+          stop();
+          const { record }: OperationEnded = effect;
+          const ms = record.execMs ?? 0;
+          resolve({
+            result: `${record.exitCode} ${record.status}`,
+            reason: record.exitReason ?? '',
+            ms,
+            ...failureOutputOf(effect),
+          });
+        });
+        const parsed = parseAgentName(agent);
+        if (!parsed.ok) throw new Error(parsed.error);
+        executor.give({
+          type: 'execute',
+          operationId,
+          resource,
+          agent: parsed.value,
+          operation,
+          intervalMs: 0,
+          timeoutMs,
+          parameters: {},
+          meta: {},
+          transitionKey: '1:1:0:test',
+          expectedExitCode: 0,
+        });
+      },
+    );
   const results = async (agent: string, ...operations: readonly string[]): Promise<string> => {
     const all: string[] = [];
     for (const operation of operations) all.push((await operate(agent, operation)).result);
@@ -153,6 +166,8 @@ async function unitCases(): Promise<void> {
   });
   found('a unit that is not there: probe, start, stop', await results('systemd:none', 'monitor', 'start', 'stop'));
   found('a unit whose program is not there: start', (await operate('systemd:broken', 'start')).result);
+  await run(['systemctl', 'start', 'systemd-journald.service']);
+  found('a unit that logs why it fails: output', (await operate('systemd:misconfigured', 'start')).output);
   found(
     'a socket: probe, start, monitor, stop',
     await results('systemd:lab.socket', 'monitor', 'start', 'monitor', 'stop'),

@@ -58,6 +58,9 @@ function SimilarProblems({ problems, subject }: Required<Props>): JSX.Element {
   );
 }
 
+/** Drops the clause of a cause that says where the service runs now, which the title of the card already does. */
+const withoutLocation = (cause: string): string => cause.replace(/(?:^|; )it is (?:now )?running [^;]*$/, '');
+
 function ProblemCard({ problem, subject }: { readonly problem: Problem; readonly subject: string }): JSX.Element {
   const { now } = useCluster();
   const { key, level, impact, findings, remedies } = problem;
@@ -95,18 +98,21 @@ function ProblemCard({ problem, subject }: { readonly problem: Problem; readonly
             <Message text={first.cause} />
           </p>
         )}
-        {others.map(({ text, cause }) => (
-          <p key={text}>
-            <Message text={text} />
-            {cause !== undefined && <span class="muted">: {cause}</span>}
-          </p>
-        ))}
+        {others.map(({ text, cause = '' }) => {
+          const reason = leadsWithImpact ? withoutLocation(cause) : cause;
+          return (
+            <p key={text}>
+              <Message text={text} />
+              {reason !== '' && <span class="muted">: {reason}</span>}
+            </p>
+          );
+        })}
         {withOutput?.output !== undefined && (
           <Output label={`Last output on ${withOutput.about.node ?? 'the node'}`} lines={withOutput.output} />
         )}
         {advice !== undefined && (
           <p class="muted">
-            <Message text={advice} />
+            <Message text={advice} isInstruction />
           </p>
         )}
         <div class="actions">

@@ -31,12 +31,18 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
   );
 }
 
+interface MessageProps {
+  readonly text: string;
+  /** The text starts with a verb, even if a resource has the same name. */
+  readonly isInstruction?: boolean;
+}
+
 /** The daemon sends lower-case fragments. This capitalizes one, unless it starts with a name, and sets its commands as code. */
-export function Message({ text }: { readonly text: string }): JSX.Element {
+export function Message({ text, isInstruction = false }: MessageProps): JSX.Element {
   const names = useContext(ClusterContext)?.names;
   const capitalized = (part: string): string =>
     part.replace(/^[a-z]+(?=[ ,:;] ?[^\d]|$)/, (word) =>
-      names?.has(word) === true ? word : `${word.charAt(0).toUpperCase()}${word.slice(1)}`,
+      !isInstruction && names?.has(word) === true ? word : `${word.charAt(0).toUpperCase()}${word.slice(1)}`,
     );
   return (
     <>

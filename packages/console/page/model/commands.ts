@@ -9,7 +9,7 @@ export interface Segment {
 const programs = 'systole|systemctl|journalctl|timedatectl|chronyc|passwd|usermod';
 /** A command follows a colon or "run", and ends with its clause. Quoted arguments may contain anything. */
 const command = new RegExp(
-  `\`([^\`]+)\`|(?<=^|[:;] |\\b[Rr]un |\\bwith )((?:${programs}) (?:'[^']*'|(?![;,.](?: |$)| \\(| (?:on|to|for|and|or|there|shows|says|first) ).)+)`,
+  `\`([^\`]+)\`|(?<=^|[:;] |\\b[Rr]un |\\b(?:with|check) )((?:${programs}) (?:'[^']*'|(?![;,.](?: |$)| \\(| (?:on|to|for|and|or|there|shows|says|first) ).)+)`,
   'g',
 );
 

@@ -19,8 +19,12 @@ export interface Problem {
 const resourceFailures: ReadonlySet<string> = new Set(['resource.failed', 'resource.failures', 'resource.nowhere']);
 const nodeFailures: ReadonlySet<string> = new Set(['node.offline', 'node.unclean', 'node.fencing', 'node.grace']);
 
-/** `findings` must be sorted by severity, as the daemon sends them. */
-export function problemsOf(findings: readonly Trouble[], instances: readonly Instance[]): readonly Problem[] {
+/** `findings` must be sorted by severity, as the daemon sends them. Without quorum this node does not know what runs elsewhere. */
+export function problemsOf(
+  findings: readonly Trouble[],
+  instances: readonly Instance[],
+  isQuorate: boolean,
+): readonly Problem[] {
   const failedNodes = new Set(findings.filter(({ code }) => nodeFailures.has(code)).map(({ about }) => about.node));
   const keyOf = ({ code, about: { resource, node }, text }: Trouble): string => {
     if (resource !== undefined && resourceFailures.has(code)) return `resource ${resource}`;
@@ -32,11 +36,13 @@ export function problemsOf(findings: readonly Trouble[], instances: readonly Ins
     const own = group as [Trouble, ...Trouble[]];
     const [{ level, code, about }] = own;
     const { resource = '' } = about;
-    const impact = key.startsWith('resource ')
-      ? resourceImpact(resource, byName.get(resource) ?? [])
-      : key.startsWith('node ')
-        ? nodeImpact(instances)
-        : undefined;
+    const impact = !isQuorate
+      ? undefined
+      : key.startsWith('resource ')
+        ? resourceImpact(resource, byName.get(resource) ?? [])
+        : key.startsWith('node ')
+          ? nodeImpact(instances)
+          : undefined;
     return {
       key,
       kind: `${level} ${code} ${impact?.isUp}`,

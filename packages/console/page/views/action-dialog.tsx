@@ -83,6 +83,9 @@ export function ActionDialog({ flow, signInMethods, open, close }: Props): JSX.E
         )}
         {stage.at === 'working' && <Progress plan={stage.plan} />}
         {stage.at === 'finished' && <Finished plan={stage.plan} outcome={stage.outcome} />}
+        {stage.at === 'finished' && 'action' in proposal.draft && proposal.draft.action === 'on' && (
+          <p>{proposal.draft.node} joins the cluster when it has booted. This can take a few minutes.</p>
+        )}
         {isStale && (stage.at === 'working' || stage.at === 'submitted') && (
           <ErrorMessage text={`lost connection to ${node}; close this dialog to continue on another node`} />
         )}

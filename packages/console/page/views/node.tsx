@@ -39,7 +39,7 @@ function KnownNode({ row }: { readonly row: NodeRow }): JSX.Element {
       <PageHeader title={name} badge={<Badge tone={tone}>{label}</Badge>} description={role}>
         <Actions row={row} />
       </PageHeader>
-      <Problems problems={problemsOf(findings, instances)} subject={name} />
+      <Problems problems={problemsOf(findings, instances, status.quorate)} subject={name} />
       <div class="columns">
         <div class="stack">
           <Card title="Resources on this node" aside={<span class="muted">{countOf(here.length, 'resource')}</span>}>

@@ -23,7 +23,7 @@ const chipsMax = 9;
 
 export function Overview(): JSX.Element {
   const { status, instances } = useCluster();
-  const problems = problemsOf(status.troubles, instances);
+  const problems = problemsOf(status.troubles, instances, status.quorate);
   const isStale = useContext(StaleContext);
   const readsHistory = status.isPartial !== true;
   return (
@@ -55,6 +55,7 @@ function Health({ problems }: { readonly problems: readonly Problem[] }): JSX.El
   const open = problems.filter(({ level }) => level !== 'note');
   const expected = instances.filter(({ state }) => state !== 'inactive');
   if (useContext(StaleContext)) return <Badge tone="neutral">Status unknown</Badge>;
+  if (!status.quorate) return <Badge tone="error">No quorum</Badge>;
   if (expected.length > 0 && !expected.some(isUp)) return <Badge tone="error">No services are running</Badge>;
   if (open.length > 0) {
     const isSevere = open.some(({ level, impact }) => (impact === undefined ? level === 'error' : !impact.isUp));

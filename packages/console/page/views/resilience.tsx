@@ -49,6 +49,7 @@ export function Resilience(): JSX.Element {
           </StatusLine>
         </div>
       )}
+      {losses.length > 0 && <p class="legend">Predicted result of losing one component:</p>}
       <div class="chips">
         {sorted.slice(0, chipsMax).map((loss) => (
           <span key={`${loss.kind} ${loss.name}`} class={`chip ${toneOf(loss)}`}>

@@ -24,6 +24,7 @@ export function Resource({ name }: { readonly name: string }): JSX.Element {
   const problems = problemsOf(
     status.troubles.filter(({ about }) => names.has(about.resource ?? '')),
     all,
+    status.quorate,
   );
   const { within, agent } = worst?.row ?? {};
   const family = within === undefined ? instances : instancesNamed(all, within);

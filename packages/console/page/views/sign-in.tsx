@@ -23,7 +23,7 @@ export const SignIn = ({ methods, problem, onDone }: Props): JSX.Element => (
 );
 
 export const Connecting = ({ problem }: Pick<Props, 'problem'>): JSX.Element => (
-  <main class="entrance">
+  <main class="entrance connecting">
     <h1>
       <Logo />
     </h1>
