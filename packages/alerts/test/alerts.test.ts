@@ -55,7 +55,7 @@ const attribute = (name: string, value: string | null = '1'): NotifiableEvent =>
   at,
 });
 
-/** Alerts of the node n1, with a clock and programs that end when they are told. */
+/** The alert subsystem of node n1, with a manual clock and processes that exit on request. */
 class AlertTest {
   now = 1000;
   isDc = false;
@@ -117,8 +117,8 @@ class AlertTest {
   }
 }
 
-describe('an alert agent is told', () => {
-  test('of a node in variables of Pacemaker’s contract', () => {
+describe('an alert agent receives', () => {
+  test("node events in Pacemaker's variables", () => {
     const trial = new AlertTest(
       alert('ops', {
         parameters: pairs('p', { debug: 'true', PATH: '/tmp', CRM_alert_kind: 'none', LD_PRELOAD: 'x', 'a-b': '1' }),
@@ -145,7 +145,7 @@ describe('an alert agent is told', () => {
     });
   });
 
-  test('of an operation on its own node, with codes and words', () => {
+  test('operations of its own node, with exit codes and descriptions', () => {
     const trial = new AlertTest(alert('ops'));
     trial.happens(ended('n2'), ended('n1'), ended('n1', { status: 2, exitCode: 1, execMs: 20_000 }));
     trial.end(0);
@@ -166,7 +166,7 @@ describe('an alert agent is told', () => {
     ]);
   });
 
-  test('of a fencing, whether it was done or not', () => {
+  test('fencing results, both successful and failed', () => {
     const trial = new AlertTest(alert('ops'));
     const fencing = {
       id: 'f1',
@@ -198,7 +198,7 @@ describe('an alert agent is told', () => {
     ]);
   });
 
-  test('neither of probes that find what they expect, nor of a member that joins again without having been away', () => {
+  test('nothing for probes with the expected result, or for a member that rejoins without having left', () => {
     const trial = new AlertTest(alert('ops'));
     trial.happens(ended('n1', { intervalMs: 0 }, 7));
     const joined: NotifiableEvent = { kind: 'node', id: '6.1.0', node: 'n2', state: 'member', at };
@@ -211,7 +211,7 @@ describe('an alert agent is told', () => {
 });
 
 describe('an alert', () => {
-  test('tells all its recipients but those that are switched off', () => {
+  test('notifies all its recipients except disabled ones', () => {
     const off = pairs('m', { enabled: 'false' });
     const trial = new AlertTest(
       alert('a', { recipients: [to('one'), to('two', { enabled: 'no' }), to('three')] }),
@@ -221,7 +221,7 @@ describe('an alert', () => {
     expect(trial.recipients).toEqual(['one', 'three']);
   });
 
-  test('tells only what it selects, and attributes only where they are selected', () => {
+  test('sends only the selected events, and attribute changes only if selected explicitly', () => {
     const select = { nodes: false, fencing: false, resources: false };
     const trial = new AlertTest(
       alert('all'),
@@ -239,7 +239,7 @@ describe('an alert', () => {
     };
     expect(programs(lost)).toEqual(['all', 'empty']);
     expect(programs(ended('n1'))).toEqual(['all', 'empty', 'resources']);
-    expect(programs(attribute('standby'))).toEqual([]); // the DC tells of them
+    expect(programs(attribute('standby'))).toEqual([]); // the DC reports them
     trial.isDc = true;
     expect(programs(attribute('standby'))).toEqual(['standby', 'attributes']);
     expect(programs(attribute('pingd', null))).toEqual(['attributes']);
@@ -251,7 +251,7 @@ describe('an alert', () => {
 });
 
 describe('a recipient', () => {
-  test('is told one thing after the other', () => {
+  test('is notified sequentially', () => {
     const trial = new AlertTest(alert('a'));
     trial.happens(ended('n1'), ended('n1'), ended('n1'));
     expect(trial.started).toHaveLength(1);
@@ -260,7 +260,7 @@ describe('a recipient', () => {
     expect(trial.started.map(({ environment }) => environment['CRM_alert_node_sequence'])).toEqual(['1', '2']);
   });
 
-  test('that does not answer holds up neither others nor, for longer than a second, what comes next', () => {
+  test('that hangs does not delay other recipients, and delays its own next notification by at most a second', () => {
     const trial = new AlertTest(alert('a', { recipients: [to('dead'), to('well')] }));
     for (let count = 0; count < 10; count++) trial.happens(ended('n1'));
     for (let index = 0; index < trial.started.length; index++) if (trial.recipients[index] === 'well') trial.end(index);
@@ -272,7 +272,7 @@ describe('a recipient', () => {
     expect(trial.recipients.filter((one) => one === 'dead')).toHaveLength(4);
   });
 
-  test('that fails is told of in the log, with what it has missed', () => {
+  test('that fails is logged together with the event that it missed', () => {
     const trial = new AlertTest(alert('a', { recipients: [to('x')] }));
     trial.happens(lost, ended('n1'), ended('n1'));
     trial.end(0, { type: 'exited', code: 75 }, 'first\nno route to host\n');
@@ -286,7 +286,7 @@ describe('a recipient', () => {
     ]);
   });
 
-  test('that can never be told costs a bounded queue, and the log says how much was dropped', () => {
+  test('that always fails has a bounded queue, and the number of dropped events is logged', () => {
     const trial = new AlertTest(alert('a'));
     for (let count = 0; count < 1000; count++) trial.happens(ended('n1'));
     expect(trial.alerts.queueUsage[0]).toMatchObject({ count: 500, max: 500 });
@@ -298,7 +298,7 @@ describe('a recipient', () => {
     ]);
   });
 
-  test('is told what waits when the node stops', () => {
+  test('receives the queued notifications when the node stops', () => {
     const trial = new AlertTest(alert('a'));
     for (let count = 0; count < 60; count++) trial.happens(ended('n1'));
     trial.give({ type: 'stopping' });
@@ -308,10 +308,10 @@ describe('a recipient', () => {
   });
 });
 
-describe('a test', () => {
+describe('a test notification', () => {
   const select = { nodes: false, fencing: true, resources: false };
 
-  test('tells all recipients, whatever they select, and answers when the last is done', () => {
+  test('goes to all recipients regardless of their selection, and is answered when the last has finished', () => {
     const trial = new AlertTest(
       alert('agent', { select, recipients: [to('one'), to('two', { enabled: 'no' })] }),
       alert('chat', { path: 'systole:webhook', recipients: [to('https://chat.example.com/secret')] }),
@@ -336,7 +336,7 @@ describe('a test', () => {
     ]);
   });
 
-  test('of an alert that is not there is refused, and one of nobody is done at once', () => {
+  test('is rejected for an unknown alert, and completes immediately without recipients', () => {
     const trial = new AlertTest(alert('a', { meta: pairs('m', { enabled: 'false' }) }));
     trial.give({ type: 'test', requestId: 'r', alert: 'b' });
     trial.give({ type: 'test', requestId: 'r', alert: 'a' });

@@ -1,4 +1,7 @@
-/** Who sends a message to people, when, and what it says: several members that see the same, in the same order. */
+/**
+ * Which member sends a built-in notification, when, and with what content. All members see the same events in the same
+ * order.
+ */
 import { type Alert, emptyCib, type OperationRecord } from '@systole/cib';
 import type { AlertEvent } from '@systole/crm';
 import { epoch, instant } from '@systole/kernel';
@@ -38,7 +41,7 @@ class Members {
   readonly sent: Sent[] = [];
   readonly reports: string[] = [];
   readonly leaving = new Set<string>();
-  /** A receiver that does not answer, for those members. */
+  /** The members from which the receiver is unreachable. */
   readonly dead = new Set<string>();
   /** What the sender prints on standard output when it fails. */
   refusalOutput = '';
@@ -50,7 +53,7 @@ class Members {
     this.view(names);
   }
 
-  /** Those who are not in it any more are lost, or have left; those who come have just started. */
+  /** Installs a view. Missing members were lost or have left; new members have just started. */
   view(names: readonly string[], cause: 'left' | 'lost' = 'lost'): void {
     const before = this.#here;
     const gone = before.filter(({ name }) => !names.includes(name));
@@ -71,7 +74,7 @@ class Members {
     }
   }
 
-  /** Without leaving a trace: what it was about to say is not said. */
+  /** Removes a member and discards its unsent messages. */
   crash(name: string): void {
     this.view(this.#here.filter((one) => one.name !== name).map((one) => one.name));
   }
@@ -145,7 +148,7 @@ class Members {
         for (const one of this.#here) this.#give(one, effect);
         break;
       case 'answer':
-        break; // nobody has asked
+        break; // no request is pending
       case 'report':
         this.reports.push(`${member.name} ${effect.event}: ${effect.text}`);
         break;
@@ -167,8 +170,8 @@ class Members {
   }
 }
 
-describe('a message to people', () => {
-  test('comes once, from one member, and tells all of a failover', () => {
+describe('a notification', () => {
+  test('is sent once, by one member, and covers a whole failover', () => {
     const members = new Members('n1', 'n2', 'n3');
     members.crash('n1');
     members.wait(2000);
@@ -185,7 +188,7 @@ describe('a message to people', () => {
     });
   });
 
-  test('tells of a failure why, and what to do', () => {
+  test('of a failure gives the cause and the remedy', () => {
     const members = new Members('n1');
     members.ended('web', 'n1', { operation: 'monitor', intervalMs: 10_000, exitCode: 7 });
     members.ended('web', 'n1', { operation: 'monitor', intervalMs: 10_000, exitCode: 7 });
@@ -202,7 +205,7 @@ describe('a message to people', () => {
     ]);
   });
 
-  test('of a storm has twenty lines, and a count', () => {
+  test('of an event storm is limited to twenty lines and a count', () => {
     const members = new Members('n1');
     for (let index = 0; index < 600; index++) members.ended(`r${index}`, 'n1', { operation: 'stop', exitCode: 1 });
     members.wait(5000);
@@ -215,8 +218,8 @@ describe('a message to people', () => {
   });
 });
 
-describe('where the member that tells is gone', () => {
-  test('the next one tells what it had not told, and nothing twice', () => {
+describe('when the sending member is gone', () => {
+  test('the next member sends the remaining events, without duplicates', () => {
     const members = new Members('n1', 'n2', 'n3');
     members.ended('web', 'n3');
     members.wait(5000);
@@ -227,7 +230,7 @@ describe('where the member that tells is gone', () => {
     expect(members.texts).toEqual(['n1: started on n3: web', 'n2: started on n3: db\nn1 is lost']);
   });
 
-  test('and comes back at once, it does not count as having seen anything', () => {
+  test('and returns immediately, it is not treated as having seen earlier events', () => {
     const members = new Members('n1', 'n2');
     members.ended('web', 'n2');
     members.crash('n1');
@@ -236,7 +239,7 @@ describe('where the member that tells is gone', () => {
     expect(members.texts).toEqual(['n2: started on n2: web\nn1 is lost']);
   });
 
-  test('after it has left in order, its last message was not cut off', () => {
+  test('after a graceful shutdown, its last notification was not interrupted', () => {
     const members = new Members('n1', 'n2');
     members.ended('web', 'n2');
     members.leaving.add('n1');
@@ -248,7 +251,7 @@ describe('where the member that tells is gone', () => {
     expect(members.texts).toEqual(['n2: started on n2: web\nn1 has left']);
   });
 
-  test('and was the last, it tells before it stops', () => {
+  test('and was the last member, it sends before it stops', () => {
     const members = new Members('n1');
     members.ended('web', 'n1', { operation: 'stop' });
     members.leaving.add('n1');
@@ -256,7 +259,7 @@ describe('where the member that tells is gone', () => {
     expect(members.texts).toEqual(['n1: stopped on n1: web']);
   });
 
-  test('each part of a cluster that is cut in two tells of the other', () => {
+  test('each partition of a split cluster reports the loss of the other', () => {
     const [one, other] = [new Members('n1', 'n2'), new Members('n1', 'n2')];
     one.view(['n1']);
     other.view(['n2']);
@@ -266,8 +269,8 @@ describe('where the member that tells is gone', () => {
   });
 });
 
-describe('a receiver that does not answer', () => {
-  test('is asked again, ever more seldom, and is told all that has gathered', () => {
+describe('a receiver that does not respond', () => {
+  test('is retried with backoff and then receives all accumulated events', () => {
     const members = new Members('n1', 'n2');
     members.dead.add('n1');
     members.ended('web', 'n1');
@@ -282,7 +285,7 @@ describe('a receiver that does not answer', () => {
     ]);
   });
 
-  test('is not asked again before its Retry-After', () => {
+  test('is not retried before its Retry-After', () => {
     const members = new Members('n1');
     members.dead.add('n1');
     members.refusalOutput = 'retry-after-ms=60000\n';
@@ -295,7 +298,7 @@ describe('a receiver that does not answer', () => {
     expect(members.texts).toEqual(['n1: started on n1: web']);
   });
 
-  test('for an hour is given up, event by event, and the log has them', () => {
+  test('for an hour has its events dropped one by one, and they are logged', () => {
     const members = new Members('n1', 'n2');
     members.dead.add('n1').add('n2');
     members.ended('web', 'n1');
@@ -309,7 +312,7 @@ describe('a receiver that does not answer', () => {
   });
 });
 
-test('members of an earlier release do not tell what was told long ago', () => {
+test('members of an earlier release do not resend old notifications', () => {
   const members = new Members('n1', 'n2');
   members.isShared = false;
   members.ended('web', 'n1');

@@ -1,22 +1,22 @@
-/** Nodes with a lock manager each, an agreed order among them, and kernels that do as they are told. */
+/** A test cluster: a lock manager per node, totally ordered delivery, and simulated kernels. */
 import { LockManager } from '../src/lock-manager.ts';
 import type { FileLockNote, LocksEffect, LocksInput, LockspaceRecord } from '../src/contract.ts';
 
 type Start = Extract<LocksEffect, { type: 'startLocks' }>;
 
 interface Kernel {
-  /** Lockspaces that it has, with whom it shares them; undefined: it waits for the first start. */
+  /** The kernel's lockspaces. `members` is undefined until the first start. */
   readonly spaces: Map<string, { members?: readonly string[]; isStopped: boolean }>;
   saved: Readonly<Record<string, LockspaceRecord>>;
   notes: FileLockNote[];
   lastStart: Start | undefined;
   /** The kernel leaves a lockspace only after its file system is detached, so no program can open a file there. */
   readonly unmounting: Set<string>;
-  /** Programs that hold a lock on the one file of a lockspace, or wait for it. */
+  /** The state of the program that holds or waits for the lock on each lockspace's single file. */
   readonly programs: Map<string, 'asks' | 'cancels' | 'granted while it cancels' | 'holds' | 'gives back'>;
 }
 
-/** Nodes that hear each other, and the messages under way among them. */
+/** A partition: its members and the messages in flight between them. */
 interface Part {
   members: readonly string[];
   readonly queue: { readonly from: string; readonly message: unknown }[];
@@ -31,7 +31,7 @@ interface Node {
   isOn: boolean;
 }
 
-/** The names of those who take part from a start on. */
+/** The members of a lockspace after a start. */
 export const sharersOf = ({ members }: Start): readonly string[] => members.map(({ node }) => node).toSorted();
 
 const noKernel = (): Kernel => ({
@@ -48,9 +48,9 @@ export class Cluster {
   #parts: readonly Part[] = [];
   readonly resets: string[] = [];
   #questions = 0;
-  /** Kernels that have been told to stop, and have not yet. */
+  /** Stop requests that the kernels have not completed yet. */
   #stopping: { readonly node: Node; readonly boots: number; readonly space: string; readonly change: number }[] = [];
-  /** Told of every start, before it counts. */
+  /** Called for every start, before it takes effect. */
   readonly #onStart: (node: string, start: Start) => void;
 
   constructor(names: readonly string[], onStart: (node: string, start: Start) => void = () => undefined) {
@@ -76,7 +76,7 @@ export class Cluster {
     return this.#node(name).isOn;
   }
 
-  // ---- what happens --------------------------------------------------------------------------------------------------
+  // ---- events ----
 
   mount(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
@@ -87,15 +87,14 @@ export class Cluster {
 
   unmount(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
-    // What is in use cannot be unmounted.
+    // A file system that is in use cannot be unmounted.
     if (!isOn || kernel.spaces.get(space)?.members === undefined || kernel.programs.has(space)) return;
     kernel.unmounting.add(space);
     this.#give(name, { type: 'wanted', space, want: 'leave' });
   }
 
   /**
-   * The views change while messages are under way: those who go on together still get the same number of them, and others
-   * another.
+   * Changes the views while messages are in flight. Members of the same new partition receive the same number of them.
    */
   splitAfter(counts: readonly number[], ...parts: readonly (readonly string[])[]): void {
     for (const { members, queue } of this.#parts) {
@@ -108,7 +107,7 @@ export class Cluster {
     this.split(...parts);
   }
 
-  /** The one program on this machine locks the one file of a lockspace for itself; it waits until it can. */
+  /** The machine's program requests an exclusive lock on the lockspace's file, and waits for it. */
   lockFile(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
     if (!isOn || kernel.spaces.get(space)?.members === undefined || kernel.programs.has(space)) return;
@@ -147,19 +146,19 @@ export class Cluster {
     });
   }
 
-  /** Machines with a program that holds the lock, or waits. */
+  /** Machines whose program holds or waits for the lock. */
   programs(space: string): readonly string[] {
     return [...this.#nodes.values()].flatMap(({ name, kernel }) => (kernel.programs.has(space) ? [name] : []));
   }
 
-  /** Machines whose program holds the lock, or had not been told yet that it is given back. */
+  /** Machines whose program currently holds the lock. */
   holders(space: string): readonly string[] {
     return [...this.#nodes.values()].flatMap(({ name, kernel }) =>
       kernel.programs.get(space) === 'holds' ? [name] : [],
     );
   }
 
-  /** Nodes that are on form these views; those that are named nowhere hear nobody. */
+  /** Forms these views from the nodes that are powered on. Unlisted nodes are isolated. */
   split(...parts: readonly (readonly string[])[]): void {
     this.#parts = parts
       .map((members) => ({ members: members.filter((name) => this.#node(name).isOn), queue: [] }))
@@ -186,7 +185,7 @@ export class Cluster {
     this.#give(name, { type: 'facts', hasQuorum, unproven });
   }
 
-  /** Its power is cut; then the others are told. */
+  /** Powers the node off and then notifies the others. */
   fence(name: string): void {
     this.powerOff(name);
     this.sayFenced(name);
@@ -199,7 +198,7 @@ export class Cluster {
     for (const part of this.#parts) part.members = part.members.filter((member) => member !== name);
   }
 
-  /** A fence device says so, whether it is true or not; only where there is quorum. */
+  /** Reports the node as fenced, whether or not it is off, to the partitions with quorum. */
   sayFenced(name: string): void {
     const { incarnation } = this.#node(name);
     this.#clean.add(name);
@@ -220,7 +219,7 @@ export class Cluster {
     node.manager = new LockManager({ self: name, boot: `${name} boot ${node.boots}`, address: () => name });
   }
 
-  /** The daemon begins anew; the machine, and what is mounted, go on. */
+  /** Restarts the daemon. The machine and its mounts are unaffected. */
   restart(name: string): void {
     const node = this.#node(name);
     if (!node.isOn) return;
@@ -242,9 +241,9 @@ export class Cluster {
     kernel.unmounting.clear();
   }
 
-  // ---- how it goes on ------------------------------------------------------------------------------------------------
+  // ---- delivery ----
 
-  /** Delivers messages until none is under way, or so many in each part. */
+  /** Delivers messages until none is in flight, or up to `most` in each partition. */
   settle(most = 10_000): void {
     for (let count = 0; count < most; count += 1) {
       const hasMessages = this.#parts.some(({ queue }) => queue.length > 0);
@@ -335,7 +334,7 @@ export class Cluster {
     }
   }
 
-  // ---- what is seen --------------------------------------------------------------------------------------------------
+  // ---- observations ----
 
   status(name: string): LockManager['status'] {
     return this.#node(name).manager.status;
@@ -345,7 +344,7 @@ export class Cluster {
     return this.#node(name).kernel.lastStart;
   }
 
-  /** Kernels that have a lockspace, and with whom they share it. */
+  /** The lockspace's members according to each kernel that has it. */
   running(space: string): Readonly<Record<string, readonly string[]>> {
     return Object.fromEntries(
       [...this.#nodes.values()].flatMap(({ name, kernel }) => {
@@ -359,7 +358,7 @@ export class Cluster {
     return this.#node(name).kernel.spaces.get(space)?.isStopped ?? true;
   }
 
-  /** Mounts that have not come to their end. */
+  /** Nodes whose mount has not completed. */
   waiting(space: string): readonly string[] {
     return [...this.#nodes.values()]
       .filter(({ kernel }) => kernel.spaces.has(space) && kernel.spaces.get(space)?.members === undefined)

@@ -1,6 +1,6 @@
 /**
- * Whatever happens to the nodes: no kernel shares locks with others while a machine that is not among them may still write; and
- * when all are back, whoever has mounted goes on.
+ * Under any sequence of faults, no kernel starts a lockspace while a machine outside its membership may still write.
+ * Once all nodes are back, every mount makes progress.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -50,7 +50,7 @@ function happen(cluster: Cluster, one: Happening): void {
       cluster[one.what](one.node, one.space);
       break;
     case 'fence':
-      // Only who is away is fenced, by those who have quorum.
+      // Only an absent node is fenced, by a partition with quorum.
       if (!cluster.parts.some((part) => part.includes(one.node) && part.length * 2 > cluster.names.length))
         cluster.fence(one.node);
       break;
@@ -75,7 +75,7 @@ function happen(cluster: Cluster, one: Happening): void {
   }
 }
 
-test('locks are never shared past a machine that may still write, and all go on in the end', () => {
+test('a lockspace never excludes a machine that may still write, and all mounts eventually make progress', () => {
   const runs = fc
     .integer({ min: 2, max: 4 })
     .chain((size) => fc.tuple(fc.constant(size), fc.array(happening(size), { maxLength: 40 })));
@@ -88,7 +88,7 @@ test('locks are never shared past a machine that may still write, and all go on 
           expect(shared, `${node} starts ${space} while ${other} has it`).toEqual(sharersOf(start));
         }
       });
-      // Every other run begins with what most are about.
+      // Every other run starts with all nodes mounted, which is the most relevant state.
       if (happenings.length % 2 === 0) for (const name of cluster.names) cluster.mount(name, 'fs');
       cluster.settle();
       for (const one of happenings) happen(cluster, one);
@@ -97,7 +97,7 @@ test('locks are never shared past a machine that may still write, and all go on 
       cluster.settle();
       expect(cluster.resets).toEqual([]);
       for (const space of spaces) {
-        // One program after the other has its turn, and gives it back.
+        // Each program in turn gets the lock and releases it.
         for (const _ of cluster.names)
           for (const node of cluster.holders(space)) {
             cluster.unlockFile(node, space);

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Cluster } from './cluster.ts';
 
 describe('a lockspace', () => {
-  test('is shared by all who have mounted, once all have stopped', () => {
+  test('is shared by all nodes that have mounted, once all have stopped locking', () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']);
     cluster.mount('n1', 'fs');
     cluster.mount('n2', 'fs');
@@ -10,7 +10,7 @@ describe('a lockspace', () => {
     expect(cluster.running('fs')).toEqual({ n1: ['n1', 'n2'], n2: ['n1', 'n2'] });
   });
 
-  test('goes on while a member is lost, and without it once that is proven to be off', () => {
+  test('keeps running while a member is lost, and drops it once it is fenced', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -27,7 +27,7 @@ describe('a lockspace', () => {
     expect(cluster.status('n1')).toEqual([{ name: 'fs', members: ['n1'] }]);
   });
 
-  test('is as it was when the lost member comes back', () => {
+  test('is unchanged when the lost member returns', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -39,7 +39,7 @@ describe('a lockspace', () => {
     expect(cluster.lastStart('n1')).toBe(before);
   });
 
-  test('tells the kernels of an unmount as of no death', () => {
+  test('reports an unmount to the kernels as a clean departure', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -49,7 +49,7 @@ describe('a lockspace', () => {
     expect(cluster.lastStart('n1')).toMatchObject({ died: {} });
   });
 
-  test('can be left without quorum, and not be joined', () => {
+  test('can be left but not joined without quorum', () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -70,7 +70,7 @@ describe('a lockspace', () => {
     expect(cluster.running('other')).toEqual({ n1: ['n1'] });
   });
 
-  test('is not begun while somebody who may have it is away', () => {
+  test('is not created while a node that may have it is absent', () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']);
     cluster.split(['n1', 'n2'], ['n3']);
     cluster.mount('n1', 'fs');
@@ -97,7 +97,7 @@ describe('a lockspace', () => {
     expect(cluster.running('fs')).toEqual({ n3: ['n3'] });
   });
 
-  test('is found again by a daemon that was restarted', () => {
+  test('is recovered by a restarted daemon', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -109,7 +109,7 @@ describe('a lockspace', () => {
     expect(cluster.running('fs')).toEqual({ n2: ['n2'] });
   });
 
-  test('is not taken from who has left and come back, by one who only knows of the first', () => {
+  test('keeps a node that left and rejoined, even if a peer knows only of its departure', () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -125,7 +125,7 @@ describe('a lockspace', () => {
     expect(cluster.resets).toEqual([]);
   });
 
-  test('has locks on parts of files that one program has at a time, also after a restart, and none of the dead', () => {
+  test('grants byte-range locks to one program at a time, also across a restart, and releases those of dead nodes', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -160,7 +160,7 @@ describe('a lockspace', () => {
     expect(cluster.holders('fs')).toEqual(programs.slice(1));
   });
 
-  test('gives no lock on a file while somebody is away who might give it to another', () => {
+  test('grants no file lock while an absent member could grant a conflicting one', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
@@ -173,7 +173,7 @@ describe('a lockspace', () => {
     expect(cluster.holders('fs')).toEqual(['n1']);
   });
 
-  test('resets a node that was taken for dead and still has it', () => {
+  test('resets a node that was declared dead but still has it', () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();

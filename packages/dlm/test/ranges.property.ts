@@ -1,4 +1,4 @@
-/** Locks on parts of a file, beside a model that knows each byte. */
+/** Compares byte-range locks with a model that tracks each byte. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { close, conflict, type FileRanges, lock, noRanges, unlock } from '../src/ranges.ts';
@@ -22,7 +22,7 @@ const request: fc.Arbitrary<Request> = fc.record({
   isExclusive: fc.boolean(),
 });
 
-/** For each owner and byte: `x`, `s` or nothing. */
+/** For each owner and byte: `x` (exclusive), `s` (shared) or empty. */
 type Model = Map<string, string[]>;
 
 const modelOf = ({ held }: FileRanges): Model =>
@@ -37,7 +37,7 @@ const modelOf = ({ held }: FileRanges): Model =>
     ]),
   );
 
-test('are those of a model in which each byte has its own', () => {
+test('byte-range locks match a per-byte model', () => {
   fc.assert(
     fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
       let file = noRanges;
@@ -70,7 +70,7 @@ test('are those of a model in which each byte has its own', () => {
   );
 });
 
-test('are given to those who wait as soon as nothing is in the way, and never to two at once', () => {
+test('waiters are granted as soon as nothing conflicts, and held locks never conflict', () => {
   fc.assert(
     fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
       let file = noRanges;

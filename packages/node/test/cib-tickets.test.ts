@@ -1,4 +1,4 @@
-/** What the DC of a site reads of its tickets in the CIB, and how it writes what the voters decide. */
+/** How a site's DC reads its tickets from the CIB and writes the voters' decisions to it. */
 import { importCib, isTicketHeld, ticketExpiry } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import type { TicketLease } from '@systole/quorum';
@@ -25,7 +25,7 @@ const option = (name: string, value: string): string => `<nvpair id="o-${name}" 
 
 const loan: TicketLease = { ticket: 'T', site: 'south', term: 7, lengthMs: 60_000, afterMs: 30_000, state: 'lent' };
 
-test('what a DC writes is what the next one reads', () => {
+test('the next DC reads what the previous one wrote', () => {
   const { tickets } = cibWith('').status;
   const change = { isGranted: true, isStandby: false, term: 7, expiresAt: (at + 60) * 1000, loan, note: 'x' } as const;
   const after = withTicketChange(tickets, 'T', change, at);
@@ -62,20 +62,20 @@ test('what a DC writes is what the next one reads', () => {
   expect(ticketExpiry(given[0] ?? { id: '' })).toBeUndefined();
 });
 
-test('tickets of booth are left to it, and those that only a constraint names are there', () => {
+test("booth's tickets are left alone, and tickets named only by a constraint are included", () => {
   const cib = cibWith('<ticket_state id="B" granted="true" owner="1"/>', option('ticket-auto', 'T U'));
   expect(
     siteTickets(cib, false, () => readClusterState(cib, 0)).map(({ id, isAutomatic }) => [id, isAutomatic]),
   ).toEqual([['T', true]]);
 });
 
-test('while anything is being done, what needs a ticket that is to go counts as in use', () => {
+test('while a transition runs, a ticket that is being revoked counts as in use by its dependents', () => {
   const cib = cibWith('<ticket_state id="T" granted="true" systole-order="move south"/>');
   const inUse = (isBusy: boolean) => siteTickets(cib, isBusy, () => readClusterState(cib, 0)).map((one) => one.isInUse);
   expect([inUse(true), inUse(false)]).toEqual([[true], [false]]);
 });
 
-test('times have bounds', () => {
+test('lease times are bounded', () => {
   const times = (lease: string, after: string) =>
     ticketTimes(cibWith('', option('ticket-lease', lease) + option('ticket-acquire-after', after)));
   expect(ticketTimes(cibWith(''))).toEqual({ lengthMs: 60_000, afterMs: 60_000 });
@@ -84,7 +84,7 @@ test('times have bounds', () => {
   expect(times('soon', 'later')).toEqual({ lengthMs: 60_000, afterMs: 60_000 });
 });
 
-test('a pin is stored beside the loan, and does not outlive its term', () => {
+test('a pin is stored with the lease, and does not outlive its term', () => {
   const loanAfter = (edit: (other: Readonly<Record<string, string>>) => Readonly<Record<string, string>>) => {
     const tickets = withTicketChange([], 'T', { loan: { ...loan, pin: 12 } }, at).map((ticket) => ({
       ...ticket,
@@ -114,7 +114,7 @@ test.for([
   ['its stop has failed', true, { history: record('stop', 2, 1) }],
   ['its loss policy is freeze', true, { policy: 'freeze' }],
   ['expiry is switched off', true, { ticket: 'systole-guard="off"' }],
-] as const)('where %s, the ticket of a running resource needs a pin: %s', ([, needsPin, given]) => {
+] as const)('if %s, the ticket of a running resource needs a pin: %s', ([, needsPin, given]) => {
   const {
     options = '',
     node = '',

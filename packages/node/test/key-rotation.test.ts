@@ -12,8 +12,8 @@ function three(): VirtualNodes {
   return nodes;
 }
 
-describe('whole nodes that change their key', () => {
-  test('go on in their view, while attributes are set on each of them', () => {
+describe('nodes that rotate their key', () => {
+  test('stay in their view while attributes are set on each of them', () => {
     const nodes = three();
     const before = names.map((name) => viewOf(nodes, name));
     expect(nodes.ask('n2', { type: 'rotateKey', without: [] })).toEqual({ ok: true, value: { to: 1 } });
@@ -29,21 +29,24 @@ describe('whole nodes that change their key', () => {
     expect(nodes.reports.filter((line) => line.includes('key.changed'))).toHaveLength(3);
   });
 
-  test.for([5, 10, 15, 20, 25, 30, 40, 50, 60, 80])('come to the new key though one crashes %i ms later', (ms) => {
-    for (const victim of names) {
-      const nodes = three();
-      expect(nodes.ask('n1', { type: 'rotateKey', without: [] }).ok).toBe(true);
-      nodes.run(ms);
-      nodes.crash(victim);
-      nodes.run(800);
-      nodes.start(victim);
-      nodes.run(4000);
-      expect(names.map((name) => idsOf(nodes, name))).toEqual([[1], [1], [1]]);
-      expect(names.map((name) => nodes.node(name).controller.state.members.length)).toEqual([3, 3, 3]);
-    }
-  });
+  test.for([5, 10, 15, 20, 25, 30, 40, 50, 60, 80])(
+    'converge on the new key although one crashes after %i ms',
+    (ms) => {
+      for (const victim of names) {
+        const nodes = three();
+        expect(nodes.ask('n1', { type: 'rotateKey', without: [] }).ok).toBe(true);
+        nodes.run(ms);
+        nodes.crash(victim);
+        nodes.run(800);
+        nodes.start(victim);
+        nodes.run(4000);
+        expect(names.map((name) => idsOf(nodes, name))).toEqual([[1], [1], [1]]);
+        expect(names.map((name) => nodes.node(name).controller.state.members.length)).toEqual([3, 3, 3]);
+      }
+    },
+  );
 
-  test('say what to do when one was left out', () => {
+  test('give a remedy if one missed the rotation', () => {
     const nodes = three();
     nodes.crash('n3');
     nodes.run(1000);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
 
-describe('a node that is told to stop', () => {
-  test('leaves once the DC, here itself, says that nothing runs on it', () => {
+describe('a node that is asked to stop', () => {
+  test('leaves once the DC, in this case itself, confirms that nothing runs on it', () => {
     const one = new OneNode();
     one.give({ type: 'shutDown', reason: 'SIGTERM' });
     one.run(2000);

@@ -1,4 +1,4 @@
-/** What nodes do whose disks have lost what was on them, and what a person can do. */
+/** How nodes behave after losing their stored state, and how an operator can recover. */
 import { emptyCib } from '@systole/cib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { VirtualNodes } from './virtual-nodes.ts';
@@ -6,14 +6,14 @@ import { VirtualNodes } from './virtual-nodes.ts';
 let nodes: VirtualNodes;
 const names = ['n1', 'n2', 'n3'];
 
-/** Writes a tag into the configuration through a node. */
+/** Adds a tag to the configuration through a node. */
 const change = (name: string, tag: string) => {
   const base = nodes.node(name).cib.version;
   const value = { id: tag, members: [] };
   const edits = [{ type: 'insert', path: ['configuration', 'tags'], value }] as never;
   return nodes.ask(name, { type: 'change', change: { base, edits }, user: 'root' });
 };
-/** The oldest first. */
+/** The tags on a node, oldest first. */
 const tagsOn = (name: string): readonly string[] =>
   nodes
     .node(name)
@@ -30,7 +30,7 @@ beforeEach(() => {
 });
 
 describe('two of three nodes that have lost their disks', () => {
-  test('wait for the third and say so, and have its configuration when it comes', () => {
+  test('wait for the third, report that, and adopt its configuration when it joins', () => {
     for (const name of ['n1', 'n2']) nodes.startWithout(name);
     nodes.run(5000);
     expect(change('n1', 'new')).toMatchObject({ ok: false, code: 'noQuorum' });
@@ -45,7 +45,7 @@ describe('two of three nodes that have lost their disks', () => {
     expect(change('n1', 'new').ok).toBe(true);
   });
 
-  test('remember again once they have it on disk: then two are enough', () => {
+  test('count again once they have saved the configuration, so two nodes suffice', () => {
     for (const name of ['n1', 'n2']) nodes.startWithout(name);
     nodes.start('n3');
     nodes.run(3000);
@@ -61,7 +61,7 @@ describe('two of three nodes that have lost their disks', () => {
     expect(change('n2', 'newer').ok).toBe(true);
   });
 
-  test('go on without it when a person says so, all of them, and it gives way when it returns', () => {
+  test('all continue without the third if an operator says so, and it adopts their configuration when it returns', () => {
     for (const name of ['n1', 'n2']) nodes.startWithout(name);
     nodes.run(3000);
     expect(nodes.ask('n2', { type: 'quorumForce' }).ok).toBe(true);
@@ -74,7 +74,7 @@ describe('two of three nodes that have lost their disks', () => {
   });
 });
 
-test('one node of three that has lost its disk, and one that was away, wait for the one with the last change', () => {
+test('a node that lost its disk and a node that was down wait for the one with the last change', () => {
   const { cib, membership } = nodes.machine('n2').disk;
   if (cib === undefined || membership === undefined) throw new Error('n2 has saved nothing');
   for (const name of ['n1', 'n3']) nodes.start(name);
@@ -91,7 +91,7 @@ test('one node of three that has lost its disk, and one that was away, wait for 
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n2']);
 });
 
-test('a node whose whole disk is an older one again is known for it by what the others remember', () => {
+test("a node whose disk was restored from an old snapshot is detected by its peers' records", () => {
   const old = structuredClone(nodes.machine('n1').disk);
   for (const name of ['n1', 'n2']) nodes.start(name);
   nodes.run(3000);
@@ -110,12 +110,12 @@ test('a node whose whole disk is an older one again is known for it by what the 
   nodes.run(3000);
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n2']);
 
-  nodes.crash('n3'); // n1 has all of it again: two are enough
+  nodes.crash('n3'); // n1 is up to date again, so two nodes suffice
   nodes.run(3000);
   expect(change('n1', 'new').ok).toBe(true);
 });
 
-test('all nodes that have lost their disks go on with the record before, if a person says so', () => {
+test('if all nodes have lost their records, an operator can continue with the previous record', () => {
   const { cib } = nodes.machine('n2').disk;
   nodes.startWithout('n1');
   nodes.startWithout('n2', cib);
@@ -128,7 +128,7 @@ test('all nodes that have lost their disks go on with the record before, if a pe
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last']);
 });
 
-test('what is certainly lost is told when all are here and the newest is gone', () => {
+test('definite data loss is reported when all nodes are present and none has the newest CIB', () => {
   const { cib } = nodes.machine('n1').disk;
   if (cib === undefined) throw new Error('n1 has saved nothing');
   for (const name of names) nodes.machine(name).disk.cib = { ...cib, replica: { cib: emptyCib, records: [] } };

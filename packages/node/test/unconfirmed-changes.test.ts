@@ -40,7 +40,7 @@ test('a change is acknowledged only when it is durable; after the end of its vie
   expect(answers).toEqual(['r3 ok', 'r5 timedOut']);
 });
 
-test('an answer that comes after the news of its view is settled immediately', () => {
+test("an answer that arrives after its view's outcome is settled immediately", () => {
   const { changes, answers, hold } = held();
   changes.durable({ view: 7, sequence: 4 });
   changes.viewEnded(7);

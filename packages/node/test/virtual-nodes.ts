@@ -1,4 +1,7 @@
-/** Several whole nodes on a virtual network, with disks that outlive them: the code that ships, in virtual time. */
+/**
+ * Several complete nodes on a virtual network, with disks that survive restarts. Runs the production code in virtual
+ * time.
+ */
 import type { Answer } from '@systole/crm';
 import { epoch, instant, type Instant, seededRandom } from '@systole/kernel';
 import { cryptoSeal, type KeyRing, protocolRange, type StateRecord, timingProfiles } from '@systole/messaging';
@@ -18,7 +21,7 @@ interface Machine {
   node: ClusterNode | undefined;
   run: number;
   disk: { membership?: StateRecord; cib?: CibRecord; keys?: KeyRing };
-  /** What its disk had is gone; of the CIB an older record may be left. */
+  /** The disk was wiped, except perhaps for an older CIB record. */
   hasLost?: boolean;
 }
 
@@ -37,7 +40,7 @@ export class VirtualNodes {
   readonly #answers = new Map<string, Answer>();
   #requests = 0;
 
-  /** The protocols that a node speaks; those of this release unless given. */
+  /** The protocol versions of each node. Defaults to those of this release. */
   readonly speaks: Map<string, typeof protocolRange | { readonly min: number; readonly max: number }>;
 
   constructor(
@@ -110,7 +113,7 @@ export class VirtualNodes {
     machine.run += 1;
   }
 
-  /** Loses what it had on its disk, but for an older record of the CIB, and starts again. */
+  /** Wipes the node's disk, except for an older CIB record, and restarts it. */
   startWithout(name: string, previous?: CibRecord): void {
     const machine = this.machine(name);
     this.crash(name);
@@ -127,7 +130,7 @@ export class VirtualNodes {
     return () => this.#answers.get(requestId);
   }
 
-  /** Asks, and lets time pass until there is an answer. */
+  /** Sends a request and advances time until it is answered. */
   ask(name: string, request: NodeRequest): Answer {
     const answered = this.send(name, request);
     for (let waited = 0; answered() === undefined && waited < 6000; waited += 5) this.run(5);
@@ -154,7 +157,7 @@ export class VirtualNodes {
     for (const effect of machine.node?.step(input, this.#instant()) ?? []) this.#carryOut(machine, effect);
   }
 
-  /** Answers come back with the next round, as from a disk or another thread. */
+  /** Delivers the input in the next round, as a disk or another thread would. */
   #later(to: Machine, input: NodeInput): void {
     this.#inbox.push({ to, run: to.run, input });
   }
@@ -177,7 +180,7 @@ export class VirtualNodes {
         break;
       case 'saveMembership':
         machine.disk.membership = effect.record;
-        // What follows may be carried out: the record is on disk at once.
+        // The save completes synchronously, so the following effects may run.
         this.#give(machine, { type: 'saved', token: effect.token, isOk: true });
         break;
       case 'saveCib':

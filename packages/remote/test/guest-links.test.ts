@@ -1,4 +1,4 @@
-/** The link to a machine that runs here: who waits for it, and when it counts as lost. */
+/** The link to a guest that runs on this member: how long it is waited for, and when it counts as lost. */
 import { emptyCib } from '@systole/cib';
 import { instant } from '@systole/kernel';
 import type { AskConnection } from '@systole/lrm';
@@ -48,13 +48,13 @@ function host(hasQuorum = true) {
     links,
     give,
     refused,
-    /** What the local resource manager was told since it was asked last. */
+    /** The results passed to the local resource manager since the last call. */
     told: () => told.splice(0),
     connect: () => {
       give({ type: 'remoteOpened', link });
       give({ type: 'remoteReceived', link, message: welcome });
     },
-    /** Each dial is refused meanwhile. */
+    /** Refuses every connection attempt for this long. */
     refuse: (forMs: number) => {
       for (const end = now + forMs; now < end; now += 250) {
         give({ type: 'lookAround' });
@@ -64,7 +64,7 @@ function host(hasQuorum = true) {
   };
 }
 
-test('a guest that boots is waited for until its start has timed out, and then that has failed', () => {
+test('a booting guest is waited for until its start times out, and then the start fails', () => {
   const booting = host();
   booting.give(start('start'));
   booting.refuse(50_000);
@@ -80,7 +80,7 @@ test('a guest that boots is waited for until its start has timed out, and then t
   ]);
 });
 
-test('a link that is down for 10 s has its monitor find that; a shorter one is made anew unnoticed', () => {
+test('a link that is down for 10 s fails the monitor; after a shorter outage it reconnects silently', () => {
   const { give, connect, refuse, told, links } = host();
   give(start('start'));
   connect();
@@ -96,7 +96,7 @@ test('a link that is down for 10 s has its monitor find that; a shorter one is m
   expect(told()).toMatchObject([{ result: { exitCode: 1, exitReason: 'connection refused' } }]);
 });
 
-test('a host without quorum keeps its guests, since no other member is a way to them', () => {
+test('a host without quorum keeps its guest links, since no other member can take them over', () => {
   const { give, connect, links } = host(false);
   give(start('start'));
   connect();
@@ -106,7 +106,7 @@ test('a host without quorum keeps its guests, since no other member is a way to 
   expect(links.held).toEqual([]);
 });
 
-test('orders for a guest that has failed are not waited for; one that may have begun stays pending', () => {
+test('commands for a failed guest are not waited for, but one that may have started stays pending', () => {
   const { give, connect, refuse, refused } = host();
   const order = (operationId: string): void =>
     give({ type: 'relay', node: 'g1', term: '1.5', order: { type: 'forget', operationId, resource: 'web' } });
@@ -126,7 +126,7 @@ test('orders for a guest that has failed are not waited for; one that may have b
   expect(refused[1]).not.toHaveProperty('resource');
 });
 
-test('the container of a replica is monitored as soon as its link ends', () => {
+test("a replica's container is monitored as soon as its link closes", () => {
   const { give, connect, refuse, told } = host();
   give({ ...start('start'), isReplica: true });
   connect();
@@ -135,7 +135,7 @@ test('the container of a replica is monitored as soon as its link ends', () => {
   expect(told()).toMatchObject([{ type: 'hint', resource: 'vm', isUrgent: true }]);
 });
 
-test('an executor that speaks only a later protocol is refused, with what to do', () => {
+test('an executor that supports only a later protocol is rejected, with a remedy', () => {
   expect(checkFromRemote({ ...welcome, protocol: 3 })).toMatchObject({
     error: 'it uses protocol 3, but this cluster supports only 1: upgrade the members first',
   });

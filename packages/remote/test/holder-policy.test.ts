@@ -7,15 +7,15 @@ const hello = (by: string, term: string, previous?: string) =>
   ({ type: 'hello', protocol: 1, node: 'r1', by, term, ...(previous === undefined ? {} : { previous }) }) as const;
 const at = (ms: number) => instant(100_000 + ms);
 
-test('terms are places in an order, not texts', () => {
+test('terms are compared numerically, not as strings', () => {
   expect(['10.2', '9.30', '9.4'].toSorted(compareTerms)).toEqual(['9.4', '9.30', '10.2']);
 });
 
-test('a node that has obeyed nobody takes whoever comes first', () => {
+test('a node without a previous holder accepts the first member', () => {
   expect(new HolderPolicy(undefined).judge(hello('n1', '1.1'), at(0))).toBe('new');
 });
 
-test('a higher term takes the node over from a holder that is heard only if it knows that one', () => {
+test("a higher term displaces a live holder only if it names that holder's term", () => {
   const obedience = new HolderPolicy(undefined);
   obedience.obey({ by: 'n1', term: '4.10' }, at(0));
 
@@ -25,7 +25,7 @@ test('a higher term takes the node over from a holder that is heard only if it k
   expect(obedience.judge(hello('n2', '5.1'), at(5000))).toBe('new');
 });
 
-test('an older term is refused, however long nobody was heard', () => {
+test('an older term is rejected, however long the holder has been silent', () => {
   const obedience = new HolderPolicy({ by: 'n1', term: '4.10' });
 
   expect(obedience.judge(hello('n2', '4.9', '4.10'), at(1_000_000))).toBe('refused');

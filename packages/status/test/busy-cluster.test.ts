@@ -1,4 +1,4 @@
-/** Much changes, and many ask: what the status then costs, and what nobody is told. */
+/** The cost and freshness of the status under frequent changes and requests. */
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { instant } from '@systole/kernel';
@@ -7,13 +7,13 @@ import { SharedStatus } from '../src/shared-status.ts';
 import { largeCib, withCib } from '../../daemon/test/http/large-cluster.ts';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
 
-/** What reading the CIB is taken to cost. */
+/** The simulated cost of evaluating the CIB. */
 const costMs = 100;
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** A node that has this CIB, and a clock that only reading it moves. */
+/** A node with this CIB, and a clock that advances only when the CIB is evaluated. */
 function busy() {
   const one = new OneNode();
   const state = { cib: largeCib(12, 2), clock: 1_900_000_000_000 };
@@ -22,7 +22,7 @@ function busy() {
   return { state, status: new SharedStatus(sources, one.events) };
 }
 
-/** The same, and this service is gone from everywhere. */
+/** Returns the CIB with this service's history removed from all nodes. */
 const without = ({ status, ...rest }: Cib, id: string): Cib => ({
   ...rest,
   status: {
@@ -34,7 +34,7 @@ const without = ({ status, ...rest }: Cib, id: string): Cib => ({
 const isThere = ({ resources }: Pick<StatusReport, 'resources'>, id: string): boolean =>
   resources.some((row) => row.id === id && row.nodes.length > 0);
 
-test('who asks meanwhile waits, is given one status with the others, and never what was before his question', async () => {
+test('concurrent requests wait and share one status, which is never older than the request', async () => {
   const { state, status } = busy();
   expect(isThere(await status.current(), 'service-0')).toBe(true);
   state.cib = without(state.cib, 'service-0');
@@ -52,7 +52,7 @@ test('who asks meanwhile waits, is given one status with the others, and never w
   );
 });
 
-test('a load balancer is told at once what is so now', async () => {
+test("a load balancer's health check gets the current state immediately", async () => {
   const { state, status } = busy();
   await status.current();
   expect(isThere(await status.placesOf('service-0'), 'service-0')).toBe(true);

@@ -4,7 +4,7 @@ import { OneNode } from '../../daemon/test/http/one-node.ts';
 
 const full = 'the disk under /state is full';
 
-test('a change that no disk can keep is refused at once, and the status says why', async () => {
+test('a change that no disk can store is rejected immediately, and the status says why', async () => {
   const client = new OneNode().client('tester');
   const change = async () => {
     const { version } = await client.cib();
@@ -25,7 +25,7 @@ test('a change that no disk can keep is refused at once, and the status says why
   expect((await client.status()).changesRefused).toBeUndefined();
 });
 
-test('what a quorum of disks can keep is kept, whoever asks', () => {
+test('a change that a quorum of disks can store is accepted on any node', () => {
   const { node } = new OneNode();
   const cib = (...failing: readonly string[]) => ({
     ...node.cib,
@@ -42,11 +42,11 @@ test('what a quorum of disks can keep is kept, whoever asks', () => {
   const isMajority = (nodes: readonly string[]): boolean => nodes.length >= 2;
   expect(whyNotStorable(cib('a'), ['a', 'b', 'c'], isMajority)).toBeUndefined();
   expect(whyNotStorable(cib('a', 'b'), ['a', 'b', 'c'], isMajority)).toContain(`a: ${full}; b: ${full}`);
-  // What is not there can keep nothing either.
+  // An absent node cannot store anything either.
   expect(whyNotStorable(cib('a'), ['a', 'b'], isMajority)).toContain('a:');
 });
 
-test('a quorum is counted by the votes in force', () => {
+test('the quorum is counted with the current votes', () => {
   const one = new OneNode();
   const isQuorum = quorumOn(one.node, { quorum: { voters: [{ node: 1, votes: 1 }] } } as never, () => 3000 as never);
   expect(isQuorum(['n1'])).toBe(true);

@@ -45,7 +45,7 @@ test.for([
   expect(wanted.ok && placeOf(report, name, ['www', 'web'], wanted.value).status).toBe(status);
 });
 
-test('a resource that runs nowhere is known all the same, and an unknown role is said', () => {
+test('a stopped resource is still recognized, and an unknown role is reported', () => {
   const [started] = [readWantedRole(undefined)];
   expect(started.ok && placeOf(report, 'clone', ['clone'], started.value)).toEqual({
     status: 503,

@@ -8,8 +8,8 @@ function problems(content: string): readonly string[] {
   return read.ok ? [] : read.error;
 }
 
-describe('the file of a node', () => {
-  test('needs a cluster and a link; all else has a default', () => {
+describe('the configuration file', () => {
+  test('requires a cluster name and a link; everything else has a default', () => {
     const read = readConfiguration(least, '/etc/systole/systole.yaml');
     expect(read).toMatchObject({
       ok: true,
@@ -24,7 +24,7 @@ describe('the file of a node', () => {
     });
   });
 
-  test('has Corosync in place of links, and patience for its rings', () => {
+  test('can use Corosync instead of links, with timeouts that allow for its ring changes', () => {
     const over = least.replace(/links:[^]*/, 'messaging: corosync\n');
     expect(readConfiguration(over, 'x')).toMatchObject({
       ok: true,
@@ -47,12 +47,12 @@ describe('the file of a node', () => {
     expect(readConfiguration(content, 'x.json')).toMatchObject({ ok: true, value: { links: [{ mode: 'unicast' }] } });
   });
 
-  test('names paths relative to itself', () => {
+  test('resolves paths relative to its own directory', () => {
     const read = readConfiguration(`${least}state: data\nkey: ../key\n`, '/srv/cluster/n1/systole.yaml');
     expect(read).toMatchObject({ ok: true, value: { state: '/srv/cluster/n1/data', key: '/srv/cluster/key' } });
   });
 
-  test('is refused with the line and the setting that nobody knows', () => {
+  test('is rejected for an unknown setting, with its name and line', () => {
     expect(problems(`${least}tokens: 1000\n`)).toEqual([
       expect.stringMatching(
         /^\/etc\/systole\/systole\.yaml:6: the file has no setting "tokens"; valid settings are cluster, /,
@@ -63,13 +63,13 @@ describe('the file of a node', () => {
     );
   });
 
-  test('is refused where a link leads nowhere', () => {
+  test('is rejected if a link has no destination', () => {
     expect(problems('cluster: demo\nnode: n1\nlinks:\n  - address: 10.0.0.1\n')).toEqual([
       '/etc/systole/systole.yaml:4: links.0 needs a multicast group or peers',
     ]);
   });
 
-  test('is refused where YAML is not', () => {
+  test('is rejected if it is not valid YAML', () => {
     expect(problems('cluster: [demo\n')[0]).toMatch(/systole\.yaml:\d/);
   });
 
@@ -78,13 +78,13 @@ describe('the file of a node', () => {
     ['lan', 350],
     ['custom', 350],
     ['wan', 1500],
-  ] as const)('has the profile %s', ([profile, suspectMs]) => {
+  ] as const)('supports the timing profile %s', ([profile, suspectMs]) => {
     expect(readConfiguration(`${least}timing: { profile: ${profile} }\n`, 'x')).toMatchObject({
       value: { timing: { suspectMs } },
     });
   });
 
-  test('takes custom timing, and refuses one that accuses at the first loss', () => {
+  test('accepts custom timing, unless a single lost heartbeat would make a node suspect', () => {
     const custom = readConfiguration(
       `${least}timing: { profile: custom, heartbeat: 100, suspect: 1s, suspect_max: 3s }\n`,
       'x',
@@ -99,7 +99,7 @@ describe('the file of a node', () => {
   });
 });
 
-describe('a mistake in the file of a node', () => {
+describe('an error in the configuration file', () => {
   test.for([
     ['timing: { profile: LAN }', 'timing.profile must be lan, wan, fast, or custom, not "LAN"; did you mean lan?'],
     ['timing: { suspect: 0.5s }', 'fractions are not supported; write 500ms'],

@@ -10,12 +10,12 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const settings = 'cluster: demo\nnode: n1\nlinks: [{ address: 10.0.0.1, multicast: 239.255.1.1 }]\n';
 const read = (name: string) => readConfiguration(`${settings}environment_file: ${name}\n`, join(directory, 'n1.yaml'));
 
-test('the environment file is found beside the settings file', () => {
+test('the environment file is found next to the settings file', () => {
   writeFileSync(join(directory, 'good'), 'https_proxy=http://proxy:3128\n');
   expect(read('good')).toMatchObject({ ok: true, value: { environment: { https_proxy: 'http://proxy:3128' } } });
 });
 
-test('an invalid line is named by its number and never quoted', () => {
+test('an invalid line is identified by its number and never quoted', () => {
   writeFileSync(join(directory, 'bad'), 'A=1\nAWS_SECRET hunter2\n');
   const result = read('bad');
   expect(result).toEqual({ ok: false, error: [expect.stringContaining(`${join(directory, 'bad')}:2`)] });

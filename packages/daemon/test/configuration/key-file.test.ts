@@ -16,7 +16,7 @@ const write = (content: string): Promise<void> => writeFile(path, content, { mod
 const hex = (digit: string): string => digit.repeat(64);
 
 describe('the key file', () => {
-  test('seals with the first key and accepts all', async () => {
+  test('encrypts with the first key and accepts all keys', async () => {
     await write(`# of spring\n2:${hex('a')}\n1:${hex('b')}\n`);
     const keys = await readKeys(path);
     expect(keys.map(({ id, primary, key }) => [id, primary, key.length])).toEqual([
@@ -25,7 +25,7 @@ describe('the key file', () => {
     ]);
   });
 
-  test('that others may read is refused', async () => {
+  test('is rejected if other users can read it', async () => {
     await write(hex('a'));
     await chmod(path, 0o640);
     await expect(readKeys(path)).rejects.toThrow(/chmod 600/);
@@ -35,16 +35,16 @@ describe('the key file', () => {
     ['', /contains no key/],
     ['abc', /not 64 hexadecimal digits/],
     [`${hex('a')}\n${hex('b')}`, /same id/],
-  ] as const)('with %j is refused', async ([content, message]) => {
+  ] as const)('is rejected if it contains %j', async ([content, message]) => {
     await write(content);
     await expect(readKeys(path)).rejects.toThrow(message);
   });
 
-  test('that is missing says how to make one', async () => {
+  test('is reported as missing, with instructions for creating it', async () => {
     await expect(readKeys(path)).rejects.toThrow(/systole key generate/);
   });
 
-  test('keeps a ring and the rotation that is under way, for its owner only', async () => {
+  test('stores the key ring and a rotation in progress, readable only by its owner', async () => {
     const key = (id: number, primary: boolean) => ({ id, primary, key: new Uint8Array(32).fill(id) });
     const rotation = { to: 2, print: '0a1b2c3d', number: 41, without: ['n3', 'n4'] };
     await write(hex('a'));
@@ -63,12 +63,12 @@ describe('the key file', () => {
     expect((await readKeyRing(path)).rotation).toBeUndefined();
   });
 
-  test('whose rotation is to a key that it does not hold is taken without it', async () => {
+  test('is loaded without its rotation if that refers to a missing key', async () => {
     await write(`#systole rotation to=9 print=0a1b2c3d number=1 without=\n1:${hex('a')}\n`);
     expect((await readKeyRing(path)).rotation).toBeUndefined();
   });
 
-  test('that cannot be written stays as it was', async () => {
+  test('is left unchanged if writing fails', async () => {
     const missing = join(directory, 'gone', 'key');
     await expect(writeKeyRing(missing, { keys: [] })).rejects.toThrow(/ENOENT/);
   });

@@ -6,14 +6,14 @@ test.for([
   ['5418', { port: 5418 }],
   ['10.0.0.1:5418', { host: '10.0.0.1', port: 5418 }],
   ['[fd00::1]:5418', { host: 'fd00::1', port: 5418 }],
-] as const)('%s is where a port is opened', ([text, address]) => {
+] as const)('%s is a valid listen address', ([text, address]) => {
   const read = readListenAddress(text);
   expect(read).toEqual({ ok: true, value: address });
   expect(read.ok && listenAddressText(read.value)).toBe(text);
 });
 
 test.for(['', '0', '65536', ':5418', 'n1:5418', '10.0.0.1', 'fd00::1:5418', '[10.0.0.1]:5418'])(
-  '%o is refused with what it must be',
+  '%o is rejected with the expected format',
   (text) => {
     expect(readListenAddress(text)).toEqual({ ok: false, error: expect.stringContaining('10.0.0.1:5418') as string });
   },
@@ -25,7 +25,7 @@ const file = (more: object) =>
     '/etc/systole/systole.yaml',
   );
 
-test('nothing listens unless the node’s file says so', () => {
+test('no port is opened unless the configuration file enables it', () => {
   const read = file({});
   expect(read.ok && read.value.console).toEqual({ names: [], may: 'operate' });
   const open = file({ metrics: { listen: 5418 }, console: { certificate: 'c.pem', key: 'k.pem' } });
@@ -37,7 +37,7 @@ test('nothing listens unless the node’s file says so', () => {
   });
 });
 
-test('a port that cannot be, and a certificate without its key, are said with the field', () => {
+test('an invalid port and a certificate without a key are reported with the field name', () => {
   const read = file({ metrics: { listen: 'n1:5418' }, console: { certificate: 'c.pem' } });
   expect(read.ok ? [] : read.error).toEqual([
     expect.stringContaining('console.certificate and console.key'),

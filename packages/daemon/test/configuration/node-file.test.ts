@@ -29,8 +29,8 @@ const after = (from: string, ...changes: Parameters<typeof changed>[2][]): Retur
   return result;
 };
 
-describe('the node’s file, changed while the daemon runs', () => {
-  test('has no links to change where Corosync is in their place, and loses a node all the same', () => {
+describe('a live change of the configuration file', () => {
+  test('cannot change links if Corosync is the transport, but can remove a node', () => {
     const over = 'cluster: demo\nnode: n1\nnodes: [n1, n2]\nmessaging: corosync\n';
     expect(after(over, add)).toMatchObject({ ok: false, error: expect.stringContaining('corosync.conf') });
     expect(after(over, { type: 'setValue', name: 'timing.suspect', value: '20s' })).toMatchObject({
@@ -40,7 +40,7 @@ describe('the node’s file, changed while the daemon runs', () => {
     expect(after(over, { type: 'removeNode', name: 'n2' })).toMatchObject({ ok: true });
   });
 
-  test('gains a link to the others, and keeps its comments', () => {
+  test('adds a link and preserves comments', () => {
     const result = after(text, add);
     if (!result.ok) throw new Error(result.error);
     expect(result.value.text).toContain('# the first node');
@@ -54,13 +54,13 @@ describe('the node’s file, changed while the daemon runs', () => {
     expect(preparedLinks(result.value.configuration).sockets[1]).toMatchObject({ address: '10.1.0.1', port: 5406 });
   });
 
-  test('keeps the numbers of its links when one before them goes', () => {
+  test('preserves link numbers when an earlier link is removed', () => {
     const result = after(text, add, { type: 'removeLink', link: 0 });
     if (!result.ok) throw new Error(result.error);
     expect(result.value.configuration.links.map(({ id }) => id)).toEqual([1]);
   });
 
-  test('forgets a node that is gone for good, its address and its votes; its own file it keeps', () => {
+  test("removes a deleted node with its address and votes, except from that node's own file", () => {
     const three = text
       .replace('[n1, n2]', '[n1, n2, n3]')
       .replace('multicast: 239.255.77.1', 'peers: [10.0.0.2, 10.0.0.3]')
@@ -77,7 +77,7 @@ describe('the node’s file, changed while the daemon runs', () => {
     expect(after(three, { type: 'removeNode', name: 'n1' }).ok).toBe(false);
   });
 
-  test('of a changed link keeps what was not said', () => {
+  test('preserves the unspecified fields of a changed link', () => {
     const result = after(text, add, { ...add, isNew: false, addresses: { n2: '10.1.0.9' }, options: { mtu: 9000 } });
     if (!result.ok) throw new Error(result.error);
     expect(result.value.configuration.links[1]).toMatchObject({
@@ -88,7 +88,7 @@ describe('the node’s file, changed while the daemon runs', () => {
     });
   });
 
-  test('stays JSON where it is JSON', () => {
+  test('keeps a JSON file in JSON', () => {
     const json = JSON.stringify({
       cluster: 'demo',
       node: 'n1',
@@ -102,7 +102,7 @@ describe('the node’s file, changed while the daemon runs', () => {
     });
   });
 
-  test('is as before where the same is asked for again', () => {
+  test('is idempotent', () => {
     const [once, twice] = [after(text, add), after(text, add, add)];
     expect(once.ok && twice.ok && once.value.text === twice.value.text).toBe(true);
   });
@@ -115,12 +115,12 @@ describe('the node’s file, changed while the daemon runs', () => {
     [{ ...add, options: { port: 99_999 } }, /port/],
     [{ type: 'setValue', name: 'key', value: '/tmp/other' }, /cannot be changed/],
     [{ type: 'setValue', name: 'timing.suspect', value: '20ms' }, /suspect/],
-  ] as const)('refuses %j', ([change, message]) => {
+  ] as const)('rejects %j', ([change, message]) => {
     const result = after(text, change);
     expect(result.ok ? '' : result.error).toMatch(message);
   });
 
-  test('says the cluster’s new name, and remembers the one that the others know it by', () => {
+  test('sets the new cluster name and records the name that peers still use', () => {
     const renamed = after(text, { type: 'rename', name: 'harbour' }, { type: 'rename', name: 'port' });
     if (!renamed.ok) throw new Error(renamed.error);
     expect(renamed.value.configuration).toMatchObject({ cluster: 'port', wireName: 'demo' });
@@ -128,7 +128,7 @@ describe('the node’s file, changed while the daemon runs', () => {
     expect(back.ok && back.value.text).not.toContain('wire_name');
   });
 
-  test('sets a value, and takes it back', async () => {
+  test('sets and unsets a value', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'systole-file-'));
     try {
       const path = join(directory, 'systole.yaml');

@@ -25,7 +25,7 @@ function check(more: string, { key = 'key', state = 'none' } = {}): Promise<read
 describe('systoled --check', () => {
   const twoNode = 'quorum: { two_node: true }';
 
-  test('refuses quorum options that a start refuses, and writes nothing', async () => {
+  test('rejects quorum options that startup would reject, and writes nothing', async () => {
     await expect(check(`nodes: [n1, n2]\n${twoNode}`)).resolves.toEqual([]);
     await expect(check(`nodes: [n1, n2, n3]\n${twoNode}`)).rejects.toThrow('two_node needs exactly two nodes');
     expect(existsSync(join(directory, 'none'))).toBe(false);
@@ -39,7 +39,7 @@ describe('systoled --check', () => {
     await expect(check(`nodes: [n1, n2]\n${twoNode}`, { state: 'state' })).rejects.toThrow('there are 3');
   });
 
-  test('refuses a malformed key, and warns about a missing one', async () => {
+  test('rejects a malformed key, and warns about a missing one', async () => {
     await expect(check('', { key: 'short-key' })).rejects.toThrow('64 hexadecimal digits');
     await expect(check('', { key: 'no-key' })).resolves.toEqual([
       expect.stringContaining('cannot start without its key'),
@@ -47,7 +47,7 @@ describe('systoled --check', () => {
   });
 });
 
-test("a mistake in an arbiter's file is reported with its line and cause", () => {
+test("an error in an arbiter's configuration file is reported with its line and cause", () => {
   const path = join(directory, 'arbiter.yaml');
   writeFileSync(path, 'port: 5416\nclusters:\n  - name: c\n    kye: k\n');
   expect(readArbiterFile(path)).toEqual({

@@ -19,8 +19,8 @@ const service = join(directory, 'service');
 const pidFile = join(directory, 'pid');
 
 beforeAll(() => {
-  // The service becomes a daemon as they all do, in a session of its own and orphaned, and ends a child every 50 ms. The
-  // agent leaves a job of its own in the background.
+  // The service daemonizes as usual (new session, orphaned), and one of its children exits every 50 ms. The agent also
+  // leaves a background job of its own.
   writeFileSync(service, `#!/bin/sh\necho $$ >${pidFile}\nwhile :; do sleep 0.05; done\n`, { mode: 0o755 });
   const start = `(sleep 0.3; true) >/dev/null 2>&1 &\nsetsid -f ${service} >/dev/null 2>&1\n`;
   const wait = `while [ ! -s ${pidFile} ]; do sleep 0.01; done\n`;
@@ -41,7 +41,7 @@ const start: StartProcess = {
 };
 const wanted: WatchResource = { type: 'watchResource', resource: 'web', mark: 4321, program: agent, values: [] };
 
-/** Starts the service as the daemon does; answers with its process id. */
+/** Starts the service as the daemon would, and returns its PID. */
 async function startService(mark: number): Promise<number> {
   rmSync(pidFile, { force: true });
   const ended = await new Promise<ProcessEnded>((resolve) => new ProcessRunner(resolve).start({ ...start, mark }));
@@ -49,13 +49,13 @@ async function startService(mark: number): Promise<number> {
   return Number(readFileSync(pidFile, 'utf8'));
 }
 
-// The kernel shows the marks of others to whoever has CAP_SYS_NICE.
-describe.skipIf(process.getuid?.() !== 0)('the end of a service', () => {
-  // Marks of their own: a child that outlives its service has the mark still.
+// Reading the marks of other processes requires CAP_SYS_NICE.
+describe.skipIf(process.getuid?.() !== 0)('the exit of a service', () => {
+  // Each case has its own mark, because a child that outlives its service still carries it.
   test.each([
     ['by the kernel', 4322, kernelEvents],
     ['without the package that calls it', 4323, () => Promise.resolve({ calls: undefined })],
-  ])('is noticed %s, and neither that of its children nor of what the agent does besides', async (_, mark, open) => {
+  ])("is detected %s, while exits of its children and of the agent's other jobs are ignored", async (_, mark, open) => {
     const { calls: events } = await open();
     const told: string[] = [];
     const watch = new ResourceWatch({
@@ -79,7 +79,7 @@ describe.skipIf(process.getuid?.() !== 0)('the end of a service', () => {
   });
 });
 
-/** In a process that may not see the marks of others, with a process table of its own. */
+/** Runs in a separate PID namespace, without permission to read other processes' marks. */
 const withoutSight = `
   const from = (file) => import(${JSON.stringify(join(import.meta.dirname, '../../src/host/'))} + file);
   const { ProcessRunner } = await from('processes/process-runner.ts');
@@ -91,11 +91,11 @@ const withoutSight = `
   console.log(JSON.stringify(found.map(({ name }) => name)));
 `;
 
-test.skipIf(process.getuid?.() !== 0)('a service is found by its birth where its mark cannot be seen', async () => {
+test.skipIf(process.getuid?.() !== 0)('a service is found as a new orphan if its mark cannot be read', async () => {
   rmSync(pidFile, { force: true });
   const blind = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice'];
   const node = [process.execPath, '--input-type=module', '-e', withoutSight, JSON.stringify(start)];
-  // The shell stays, as the first process: orphans are its children.
+  // The shell remains as PID 1 and adopts the orphans.
   const table = [
     'unshare',
     '--pid',
@@ -110,7 +110,7 @@ test.skipIf(process.getuid?.() !== 0)('a service is found by its birth where its
   expect(JSON.parse(await run([...table, ...blind, ...node]))).toEqual(['service']);
 });
 
-describe('what the parameters of a resource name', () => {
+describe('watch targets in resource parameters', () => {
   const present = (kind: WatchTarget['kind'], ...names: readonly string[]): readonly WatchTarget[] =>
     names.map((name) => ({ kind, name, loss: `${name} is gone` }));
   const here = [
@@ -125,7 +125,7 @@ describe('what the parameters of a resource name', () => {
     [['/dev/sdb1', '/srv/data/', 'ext4'], ['/srv/data']],
     [['/'], ['/']],
     [['/srv/data/file', 'http://10.0.0.5/', ''], []],
-  ])('%j is %j', (values, names) => {
+  ])('%j yields %j', (values, names) => {
     expect(matchingTargets(values, here).map(({ name }) => name)).toEqual(names);
   });
 });

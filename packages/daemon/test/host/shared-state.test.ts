@@ -9,17 +9,17 @@ function looked(restMs: number, word = 1) {
     holdsQuorum(shared, [BigInt(1000 + laterMs), BigInt(50_000 + laterMs + sleptMs)]);
 }
 
-describe("messaging's word on quorum", () => {
-  test.for([50, 200, 500])('counts between two heartbeats %d ms apart, and not when the next is late', (restMs) => {
+describe("messaging's shared quorum state", () => {
+  test.for([50, 200, 500])('is valid between two heartbeats %d ms apart, but not once the next is late', (restMs) => {
     const holds = looked(restMs);
     expect([0, restMs, restMs + 149, restMs + 150].map((ms) => holds(ms))).toEqual([true, true, true, false]);
   });
 
-  test('does not count after the machine has slept', () => {
+  test('is invalid after the machine was suspended', () => {
     expect(looked(50)(1, 5000)).toBe(false);
   });
 
-  test('is no where messaging has said no', () => {
+  test('is false if messaging reports no quorum', () => {
     expect(looked(50, 0)(0)).toBe(false);
   });
 });

@@ -15,7 +15,7 @@ const program = (name: string, text: string): void => {
   writeFileSync(join(directory, 'bin', name), `#!/bin/sh\n${text}\n`);
   chmodSync(join(directory, 'bin', name), 0o755);
 };
-/** What systemctl was told, questions aside. */
+/** The systemctl commands that were run, excluding queries. */
 const told = (): readonly string[] => {
   const file = join(directory, 'told');
   const lines = existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : [];
@@ -65,7 +65,7 @@ afterEach(() => {
 
 const save = { type: 'save', run: 'first', wasInMaintenance: false } as const;
 
-test('a machine tells how its units are, keeps the CIB, and does not wait for units that start or stop', async () => {
+test('a machine reports its units, saves the CIB, and does not wait for units to start or stop', async () => {
   const facts = await takeover.carryOut([save, { type: 'unit', unit: 'pacemaker', to: 'stopped' }]);
   expect(facts).toMatchObject({
     isOpen: true,
@@ -79,7 +79,7 @@ test('a machine tells how its units are, keeps the CIB, and does not wait for un
   expect((await takeover.carryOut([{ type: 'close' }])).saved).toBeUndefined();
 });
 
-test('one manager starts at boot, and the other is kept from starting; units that run follow', async () => {
+test('one cluster manager is enabled at boot and the other is blocked; running units are switched too', async () => {
   const unit = join(directory, 'run', 'web.service.d');
   writeFileSync(join(unit, '50-systole.conf'), '[Unit]\nBefore=systoled.service systole-remote.service\n');
   writeFileSync(join(directory, 'state', 'takeover', 'beside'), '');
@@ -144,7 +144,7 @@ test('a failed redirection does not fail the switch, but Pacemaker is not handed
 });
 
 test.for([{ type: 'close' }, { type: 'unit', unit: 'pacemaker', to: 'running' }] as const)(
-  'from the save until $type, Pacemaker does not start at a boot, and sbd ends with it',
+  'from the save until $type, Pacemaker does not start at boot, and sbd stops with it',
   async (act) => {
     const dropIn = join(directory, 'lasting', 'pacemaker.service.d', '50-systole-switch.conf');
     await takeover.carryOut([save]);
@@ -154,14 +154,14 @@ test.for([{ type: 'close' }, { type: 'unit', unit: 'pacemaker', to: 'running' }]
   },
 );
 
-test('a machine tells that it has booted since the CIB was kept', async () => {
+test('a machine reports that it has rebooted since the CIB was saved', async () => {
   const { saved, hasRebooted } = await takeover.carryOut([save]);
   expect(hasRebooted).toBe(false);
   writeFileSync(join(directory, 'state', 'takeover', 'saved.json'), JSON.stringify({ ...saved, bootId: 'earlier' }));
   expect(await takeover.carryOut([])).toMatchObject({ hasRebooted: true });
 });
 
-test('what fails is told, and ends what was asked; without a takeover nothing is done', async () => {
+test('a failure is reported and aborts the request; nothing is done without a takeover in progress', async () => {
   program('cibadmin', 'echo "no connection" >&2; exit 1');
   const failed = await takeover.carryOut([save, { type: 'unit', unit: 'pacemaker', to: 'stopped' }]);
   expect(failed.problem).toBe('save: no connection');
@@ -174,7 +174,7 @@ test('what fails is told, and ends what was asked; without a takeover nothing is
   expect(told()).toEqual([]);
 });
 
-test('a machine without systemd has no units, and says so when one is to stop', async () => {
+test('a machine without systemd has no units, and reports that when asked to stop one', async () => {
   process.env['PATH'] = join(directory, 'nothing');
   const facts = await takeover.carryOut([{ type: 'unit', unit: 'pacemaker', to: 'stopped' }]);
   expect(facts.units).toEqual({ corosync: 'stopped', 'corosync-qdevice': 'stopped', pacemaker: 'stopped' });

@@ -30,14 +30,14 @@ const texts = (event: string): readonly string[] =>
   one.events.from(0).flatMap((each) => (each.event === event ? [each.text] : []));
 
 describe('the audit trail', () => {
-  test('has the caller of a change, and not its secret', async () => {
+  test('records the caller of a change, but not its secret', async () => {
     expect(await call('crm_attribute -N n1 -n db_password -v Zebra', { user: 'bob' })).toBe('x 0');
     const [last] = (await one.client('root').configurations()).slice(-1);
     expect(last).toMatchObject({ user: 'bob', command: 'crm_attribute db_password=****** on n1' });
     expect(JSON.stringify(one.events.from(0))).not.toContain('Zebra');
   });
 
-  test('has the caller of a fencing, whatever name they give', async () => {
+  test('records the real caller of a fencing request, whatever name they give', async () => {
     const requests: unknown[] = [];
     Object.assign(one.backend, {
       request: (request: unknown) => {
@@ -49,12 +49,12 @@ describe('the audit trail', () => {
     expect(requests).toEqual([{ type: 'fence', target: 'n1', action: 'reboot', user: 'bob' }]);
   });
 
-  test('has who set an attribute that empties a node', async () => {
+  test('records who set an attribute that drains a node', async () => {
     await call('attrd_updater -n standby -U on', { user: 'bob' });
     expect(texts('access.used')).toEqual(['bob: set attributes of n1: standby']);
   });
 
-  test('has what a remote node was refused', async () => {
+  test('records rejected requests from a remote node', async () => {
     expect(await answerRemote(one.backend, 'r1', bodyOf('attrd_updater -N n1 -n terminate -U true'))).toMatch(/x 4\n$/);
     expect(texts('access.refused')).toEqual([
       expect.stringContaining('r1 may not write the attribute terminate of n1'),
@@ -62,7 +62,7 @@ describe('the audit trail', () => {
   });
 });
 
-test('the daemon does not work on the file of an unprivileged caller', async () => {
+test('the daemon does not open files for an unprivileged caller', async () => {
   expect(await call('crm_simulate --cib-text <cib/>', { user: 'bob' })).toContain('does not work on files');
 });
 
@@ -83,7 +83,7 @@ describe('an agent that reads its own definition', () => {
     },
   });
 
-  /** In this cluster a stop never ends. */
+  /** In this cluster a stop never completes. */
   async function configure(...resources: readonly Resource[]): Promise<void> {
     const root = one.client('root');
     const options = [{ id: 'o', pairs: [{ id: 'o-f', name: 'stonith-enabled', value: 'false' }] }];
@@ -96,21 +96,21 @@ describe('an agent that reads its own definition', () => {
 
   beforeEach(() => configure(clone({ interleave: 'true' })));
 
-  test('is shown the one that it was started with after a deletion; others are not', async () => {
+  test('sees the one that it was started with after a deletion, unlike other callers', async () => {
     await configure();
     expect(await read('interleave')).toBe('o true\nx 0');
     expect(await call('crm_resource --resource db --locate --quiet', { instance: 'db:0' })).toBe('o n1\nx 0');
     expect(await read('interleave', '')).toContain("'interleave' not found");
   });
 
-  test('is shown a change while it runs, and the old definition while it stops', async () => {
+  test('sees a change while it runs, and the old definition while it stops', async () => {
     await configure(clone({ interleave: 'false' }));
     expect(await read('interleave')).toBe('o false\nx 0');
     await configure(clone({ interleave: 'false', 'target-role': 'Stopped' }));
     expect(await read('interleave')).toBe('o true\nx 0');
   });
 
-  test('is shown the target-role that stops it', async () => {
+  test('sees the target-role that stops it', async () => {
     await configure(clone({ interleave: 'true', 'target-role': 'Stopped' }));
     expect(await read('target-role')).toBe('o Stopped\nx 0');
   });

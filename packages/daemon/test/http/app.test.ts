@@ -19,8 +19,8 @@ const option = (name: string, value: string) => ({
   value: { id: `set-${name}`, pairs: [{ id: `set-${name}-1`, name, value }] },
 });
 
-describe('the interface', () => {
-  test('says how the cluster is', async () => {
+describe('the API', () => {
+  test('reports the cluster status', async () => {
     expect(await client.status()).toMatchObject({
       format: 'systole-status/1',
       cluster: 'test',
@@ -32,7 +32,7 @@ describe('the interface', () => {
     });
   });
 
-  test('has machines do their part of a takeover for root alone, and only what the list of acts has', async () => {
+  test('runs takeover steps only for root, and only known steps', async () => {
     const act = { type: 'unit', unit: 'pacemaker', to: 'stopped' } as const;
     expect(await client.takeover({ orders: [{ node: 'n1', act }] })).toMatchObject({
       parts: [{ takeover: { isOpen: false, problem: expect.stringContaining('takeover begin') as string } }],
@@ -44,12 +44,12 @@ describe('the interface', () => {
     await expect(client.takeover({ orders: [] })).rejects.toMatchObject({ code: 'permission' });
   });
 
-  test('says why this node could not be opened to monitoring', async () => {
+  test('reports why the metrics port could not be enabled', async () => {
     const refused = { code: 'refused', message: 'port 5418 is taken' };
     await expect(client.enableMetrics({})).rejects.toMatchObject(refused);
   });
 
-  test('takes resources only in maintenance while Pacemaker still manages the services', async () => {
+  test('accepts resources only in maintenance mode while Pacemaker still manages the services', async () => {
     one.isBesidePacemaker = true;
     const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
     const empty = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
@@ -63,7 +63,7 @@ describe('the interface', () => {
     await expect(client.replace({ ...configuration, options: [] })).rejects.toMatchObject(refused);
   });
 
-  test('tells agents that nothing is left to be done, since there is quorum', async () => {
+  test('shows agents an empty transition, since the cluster has quorum', async () => {
     const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
     const web = {
       kind: 'primitive',
@@ -83,11 +83,11 @@ describe('the interface', () => {
     const words = ['crm_simulate', '', '-Ls'];
     const body = words.map((word) => `${word.length}:${word},`).join('');
     const said = await (await one.app.request(routes.agentCommand, { method: 'POST', body })).text();
-    // Without quorum it would have to stop.
+    // Without quorum the resource would have to stop.
     expect(said).toMatch(/\no Transition Summary:\nx 0\n$/u);
   });
 
-  test('tells what all members remember, and packs a report', async () => {
+  test('returns the events of all members, and creates a support report', async () => {
     const { parts, missing } = await client.gather('events');
     expect(missing).toEqual([]);
     expect(parts.map(({ node }) => node)).toEqual(['n1']);
@@ -98,7 +98,7 @@ describe('the interface', () => {
     await expect(client.gather('bogus' as 'files')).rejects.toThrow('what must be events, files, inputs');
   });
 
-  test('tells which inputs of decisions are kept, and one of them whole, or why it cannot', async () => {
+  test('lists the saved policy engine inputs, and returns one or the reason why it cannot', async () => {
     const parent = mkdtempSync(join(tmpdir(), 'systole-app-'));
     try {
       one.inputs = join(parent, 'policy-inputs');
@@ -127,7 +127,7 @@ describe('the interface', () => {
     }
   });
 
-  test('makes a change, and knows who made it', async () => {
+  test('applies a change and records its author', async () => {
     const { version } = await client.cib();
     const change = { base: version, edits: [option('cluster-name', 'x')] };
     expect(await client.change(change, { command: 'property cluster-name=x' })).toMatchObject({
@@ -141,7 +141,7 @@ describe('the interface', () => {
     });
   });
 
-  test('refuses a change that meets another state, with the difference', async () => {
+  test('rejects a conflicting change, with the difference', async () => {
     const { version } = await client.cib();
     const change = { base: version, edits: [option('cluster-name', 'x')] };
     await client.change(change);
@@ -151,26 +151,26 @@ describe('the interface', () => {
     });
   });
 
-  test('refuses a change of a configuration that is no longer of that epoch', async () => {
+  test('rejects a change based on an outdated configuration epoch', async () => {
     const { version } = await client.cib();
     const change = { base: version, edits: [option('cluster-name', 'x')] };
     await expect(client.change(change, { ifEpoch: version.epoch + 5 })).rejects.toMatchObject({ code: 'conflict' });
   });
 
-  test('refuses a configuration that refers to what is not there', async () => {
+  test('rejects a configuration with a dangling reference', async () => {
     const { configuration } = await client.cib();
     const constraints = [{ kind: 'location' as const, id: 'l', resource: 'nothing', node: 'n1', score: 5, rules: [] }];
     await expect(client.replace({ ...configuration, constraints })).rejects.toMatchObject({ code: 'invalid' });
   });
 
-  test('takes back a change', async () => {
+  test('undoes a change', async () => {
     const { version } = await client.cib();
     await client.change({ base: version, edits: [option('cluster-name', 'x')] });
     await client.undo(version.epoch);
     expect((await client.cib()).configuration.options).toEqual([]);
   });
 
-  test('sets attributes of members, and of nobody else', async () => {
+  test('sets attributes only for members', async () => {
     await client.setAttributes({ node: 'n1', values: { pingd: '100' } });
     const [state] = (await client.cib()).status.nodes;
     expect(state?.transientAttributes[0]?.pairs).toMatchObject([{ name: 'pingd', value: '100' }]);
@@ -179,31 +179,31 @@ describe('the interface', () => {
     });
   });
 
-  test('returns from waiting when the cluster is idle, and not before', async () => {
+  test('completes a wait when the cluster is idle, and not before', async () => {
     expect(await client.waitUntilIdle(1000)).toBe(true);
   });
 
-  test('tells what has happened', async () => {
+  test('returns past events', async () => {
     const events = await client.events();
     expect(events.map(({ event }) => event)).toContain('dc.elected');
     const last = events.at(-1)?.number ?? 0;
     expect(await client.events(last + 1)).toEqual([]);
   });
 
-  test('hands over the request to leave', async () => {
+  test('passes on a shutdown request', async () => {
     await client.shutDown();
     expect(one.isShutDown).toBe(true);
   });
 });
 
-describe('a request that makes no sense', () => {
+describe('an invalid request', () => {
   test.for([
     ['is no JSON', routes.change, '{ half', 400],
     ['lacks a field', routes.change, {}, 400],
     ['has a field too many', routes.fence, { target: 'n1', hard: true }, 400],
     ['asks for an action that does not exist', routes.fence, { target: 'n1', action: 'explode' }, 400],
     ['goes nowhere', '/v1/nowhere', {}, 404],
-  ] as const)('because it %s is answered with what is wrong', async ([, path, body, status]) => {
+  ] as const)('that %s is rejected with an explanation', async ([, path, body, status]) => {
     const answer = await one.post(path, body);
     expect(answer.status).toBe(status);
     expect(answer.body['error']).toMatchObject({ code: expect.any(String), message: expect.stringMatching(/.{5}/) });

@@ -54,7 +54,7 @@ function cluster(isLeading = true) {
   return { state, metrics, happen, value };
 }
 
-test('the node that leads tells how the cluster is', async () => {
+test("the DC reports the cluster's metrics", async () => {
   const { value } = cluster();
   expect(await value('node_online{node="n2",cluster="shop"}')).toBe(0);
   expect(await value('resource_running{resource="www",cluster="shop"}')).toBe(1);
@@ -65,20 +65,20 @@ test('the node that leads tells how the cluster is', async () => {
   expect(await value('trouble{code="node.offline",level="error",resource="",node="n2",cluster="shop"}')).toBe(1);
 });
 
-test('a clone that runs nowhere has no row in the status, and is told all the same', async () => {
+test('a clone without running instances is reported, although it has no status row', async () => {
   const { value } = cluster();
   expect(await value('resource_running{resource="spread",cluster="shop"}')).toBe(0);
   expect(await value('resource_wanted{resource="spread",cluster="shop"}')).toBe(1);
 });
 
-test('all others keep silent about the cluster, and what was said before goes', async () => {
+test('other nodes report no cluster metrics, and drop earlier values', async () => {
   const { state, metrics } = cluster();
   expect(await metrics()).toContain('resource="www"');
   state.isLeading = false;
   expect(await metrics()).not.toContain('resource="www"');
 });
 
-test('a recovery lasts from the last sign of the lost node until nothing is left to do', async () => {
+test("recovery time is measured from the lost node's last heartbeat until the cluster is idle", async () => {
   const { happen, value } = cluster();
   happen('node.lost', 10_000, { node: 'n2', silentMs: 400 });
   happen('node.lost', 10_500, { node: 'n3', silentMs: 100 });
@@ -88,7 +88,7 @@ test('a recovery lasts from the last sign of the lost node until nothing is left
   expect(await value('recovery_seconds_count{cluster="shop"}')).toBe(1);
 });
 
-test('fencing is counted by the node that leads, from nothing on', async () => {
+test('the DC counts fencing operations, starting from zero', async () => {
   const { state, happen, value } = cluster();
   const fenced = 'fencing_total{outcome="ok",cluster="shop"}';
   expect(await value(fenced)).toBe(0);

@@ -1,10 +1,10 @@
-/** A cluster at its largest, with a service on each node, all running: what its status costs. */
+/** A cluster of the maximum size with all services running, for measuring the cost of the status. */
 import { type Cib, emptyCib, type NodeState, type OperationRecord } from '@systole/cib';
 import type { ClusterNode } from '../../../node/src/index.ts';
 
 const lists = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
 const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
-/** Of a monitor that found nothing. */
+/** The exit code of a probe that found nothing. */
 const notRunning = 7;
 
 const last = (id: string, operation: string, exitCode: number, callId: number): OperationRecord => ({
@@ -51,7 +51,7 @@ export function largeCib(resources: number, nodes: number): Cib {
   };
 }
 
-/** The same node with the CIB that it is given, whatever it has itself. */
+/** Wraps a node so that it reports the given CIB instead of its own. */
 export const withCib = (node: ClusterNode, cib: () => Cib): ClusterNode =>
   new Proxy(node, {
     get: (target, name): unknown => {

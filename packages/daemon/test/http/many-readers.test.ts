@@ -1,4 +1,4 @@
-/** The largest cluster, and as many pages as may be open: what they can do to the daemon. */
+/** The load on the daemon from the maximum number of console pages, on the largest cluster. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,14 +19,14 @@ import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { largeCib, withCib } from './large-cluster.ts';
 import { OneNode } from './one-node.ts';
 
-/** `MEASURE=1` says what it costs, with the largest cluster. */
+/** `MEASURE=1` uses the largest cluster and prints the cost. */
 const isMeasured = process.env['MEASURE'] !== undefined;
 const [resources, nodes] = isMeasured ? [1000, 32] : [200, 8];
 const pages = 64;
 const changes = isMeasured ? 500 : 20;
 const pauseMs = 20;
 
-/** Half of the pages are those of a user whom a role lets read one service. */
+/** Half of the pages belong to a user whose role can read one service. */
 const withOwner: Pick<Configuration, 'options' | 'acls'> = {
   options: [{ id: 'options', pairs: [{ id: 'acl', name: 'enable-acl', value: 'true' }] }],
   acls: {
@@ -36,7 +36,7 @@ const withOwner: Pick<Configuration, 'options' | 'acls'> = {
   },
 };
 
-test('64 pages, one of which never reads, do not keep each other from the last state', async () => {
+test('64 pages all receive the latest state, although one never reads', async () => {
   const one = new OneNode();
   const large = largeCib(resources, nodes);
   const state = { cib: { ...large, configuration: { ...large.configuration, ...withOwner } } };

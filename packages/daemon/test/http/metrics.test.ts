@@ -18,7 +18,7 @@ async function exposition(): Promise<string> {
   }).metrics();
 }
 
-test('a deprecated metric is served beside its replacement unless it is switched off', async () => {
+test('a deprecated metric is served alongside its replacement unless that is disabled', async () => {
   const text = await exposition();
   const valueOf = (name: string): number => Number(new RegExp(`^${name}\\{peer="n2"\\} (.+)$`, 'm').exec(text)?.[1]);
   expect(valueOf('systole_peer_silence_limit_milliseconds')).toBeGreaterThan(0);

@@ -1,4 +1,7 @@
-/** Follows the cluster as so many pages would, one of which never reads; says what each knows when it is asked. */
+/**
+ * Follows the status stream like `count` console pages, one of which never reads. On request, reports the last CIB
+ * version that each has seen.
+ */
 import { request } from 'node:http';
 import process from 'node:process';
 

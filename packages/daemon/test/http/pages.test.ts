@@ -1,4 +1,4 @@
-/** What pages are told, and what they can have done: on a cluster of one node, with real decisions. */
+/** The console's queries and actions, on a one-node cluster that makes real decisions. */
 import {
   type AgentForm,
   applyRows,
@@ -33,7 +33,7 @@ class Page {
     this.restart();
   }
 
-  /** The same cluster, and a daemon that remembers nothing of what it was asked. */
+  /** Simulates a daemon restart: the cluster is the same, but earlier requests are forgotten. */
   restart(): void {
     const user = this.#user;
     this.app = new Hono();
@@ -57,7 +57,7 @@ class Page {
     return { status: response.status, body: (await response.json()) as T };
   }
 
-  /** Plans and does it. */
+  /** Plans a draft and applies it. */
   async does(draft: object): Promise<{ readonly status: number; readonly body: object }> {
     const { body: plan } = await this.post<Plan>(consoleRoutes.plan, draft);
     expect(plan).toMatchObject({ shown: expect.any(String) });
@@ -71,7 +71,7 @@ const web = { lines: ['configure primitive web ocf:systole:dummy params passwd=g
 const unfenced = { lines: ['configure property fencing-enabled=false'] };
 
 describe('a draft', () => {
-  test('is shown with its difference and what the cluster would do, then done as it was shown', async () => {
+  test('is previewed with its diff and its effects, and then applied as previewed', async () => {
     const page = new Page();
     await page.does(unfenced);
     const { body: plan } = await page.post<Plan>(consoleRoutes.plan, web);
@@ -83,13 +83,13 @@ describe('a draft', () => {
     expect(JSON.stringify(plan)).not.toContain('geheim');
     const once = await page.post(consoleRoutes.do, { draft: web, shown: plan.shown });
     expect(once).toMatchObject({ status: 200, body: { version: expect.any(String) } });
-    // The second tap is the same action.
+    // A second click repeats the same request.
     expect(await page.post(consoleRoutes.do, { draft: web, shown: plan.shown })).toEqual(once);
     const { changes } = await page.get<{ readonly changes: readonly object[] }>(consoleRoutes.changes);
     expect(changes.at(-1)).toMatchObject({ user: 'bob', command: expect.stringContaining('configure primitive web') });
   });
 
-  test('does nothing where it would do something else than was shown, and shows that', async () => {
+  test('is not applied if its effects differ from the preview, and returns the new preview', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -109,7 +109,7 @@ describe('a draft', () => {
     [{ lines: [] }, 400, /request/],
     [{ lines: ['node standby n1'], more: 1 }, 400, /request/],
     [{ undo: 99 }, 404, /does not exist yet/],
-  ] as const)('%j is refused with what is wrong', async ([draft, status, message]) => {
+  ] as const)('%j is rejected with an explanation', async ([draft, status, message]) => {
     const page = new Page();
     const before = page.one.node.cib.configuration;
     const answer = await page.post(consoleRoutes.plan, draft);
@@ -117,7 +117,7 @@ describe('a draft', () => {
     expect(page.one.node.cib.configuration).toBe(before);
   });
 
-  test('may operate, and not configure, unless this node allows more', async () => {
+  test('may operate but not configure, unless this node allows more', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -139,7 +139,7 @@ describe('a draft', () => {
     expect(await page.does({ lines: ['resource stop web'] })).toMatchObject({ status: 422 });
   });
 
-  test('that restarts stays the same while time goes on, and says what ends it', async () => {
+  test('that restarts a resource keeps its preview over time, and says how to complete the restart', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -157,7 +157,7 @@ describe('a draft', () => {
     expect(page.one.node.cib.configuration.resources).toEqual(before);
   });
 
-  test('whose answer was lost is not done twice, also by a daemon that has begun again', async () => {
+  test('whose response was lost is not applied twice, even after a daemon restart', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -177,7 +177,7 @@ describe('a draft', () => {
     });
   });
 
-  test('with hidden secrets keeps the values that are there', async () => {
+  test('with masked secrets preserves the stored values', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -188,7 +188,7 @@ describe('a draft', () => {
     expect(JSON.stringify(items)).not.toContain('geheim');
   });
 
-  test('never writes the stars that hide a secret', async () => {
+  test('never stores the asterisks that mask a secret', async () => {
     const page = new Page();
     const define = (params: string) => ({ lines: [`configure primitive db ocf:systole:dummy params ${params}`] });
     await page.does(define('passwd=postgres state=/run/postgres/a'));
@@ -204,7 +204,7 @@ describe('a draft', () => {
     expect(body.command).toBe('systole resource param db set passwd ******');
   });
 
-  test('is measured against what the agent says of itself, which also makes its form', async () => {
+  test("is validated against the agent's metadata, which also defines its form", async () => {
     const page = new Page();
     const lines = ['configure primitive address ocf:systole:vip'];
     const { findings } = (await page.post<Plan>(consoleRoutes.plan, { lines })).body;
@@ -215,7 +215,7 @@ describe('a draft', () => {
       expect(await page.get(`${consoleRoutes.agents}?name=${name}`)).toMatchObject({ error: { code: 'notFound' } });
   });
 
-  test('that harms wants the name', async () => {
+  test('that is destructive requires typing the name', async () => {
     const page = new Page();
     const { body } = await page.post<Plan>(consoleRoutes.plan, { act: 'fence', node: 'n1', action: 'reboot' });
     expect(body).toMatchObject({ asks: 'name', name: 'n1', command: 'systole node fence n1 reboot' });
@@ -223,7 +223,7 @@ describe('a draft', () => {
 });
 
 describe('a page', () => {
-  test('is told why, with what would take the obstacle away', async () => {
+  test('receives an explanation with remedies', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -234,7 +234,7 @@ describe('a page', () => {
     expect((await page.app.request(`${consoleRoutes.why}?about=wbe`)).status).toBe(404);
   });
 
-  test('is told what happened, newest last, with what is earlier', async () => {
+  test('receives the timeline, newest last, and can load earlier events', async () => {
     const page = new Page();
     await page.does(unfenced);
     const all = await page.get<Timeline>(consoleRoutes.timeline);
@@ -246,7 +246,7 @@ describe('a page', () => {
       expect((await page.app.request(path)).status, path).toBe(200);
   });
 
-  test('is told the same availability as a shell', async () => {
+  test('receives the same availability figures as the shell', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -273,7 +273,7 @@ describe('a page', () => {
     expect(resources).toEqual(measure({ events, resources: status.resources, now: page.one.backend.wall() }));
   });
 
-  test('that asks what others are asking is given the same answer', async () => {
+  test('shares the response with concurrent identical queries', async () => {
     const page = new Page();
     const asked = vi.spyOn(page.one.backend.answers, 'askHistory');
     const paths = [consoleRoutes.availability, consoleRoutes.failovers, consoleRoutes.availability];
@@ -282,7 +282,7 @@ describe('a page', () => {
     expect(asked).toHaveBeenCalledTimes(2);
   });
 
-  test('is told what a change made different, without secrets', async () => {
+  test('receives the diff of a change, without secrets', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
@@ -295,7 +295,7 @@ describe('a page', () => {
     expect((await page.app.request(consoleRoutes.difference)).status).toBe(400);
   });
 
-  test('that stays open has after each change what a new one is given', async () => {
+  test('that stays open has the same state as a new page after each change', async () => {
     const page = new Page();
     await page.does(unfenced);
     const [old, fresh] = [new Reader(page), new Reader(page)];
@@ -311,7 +311,7 @@ describe('a page', () => {
   });
 });
 
-/** As the page reads the stream. */
+/** Parses the stream as the page does. */
 class Reader {
   readonly #page: Page;
   #reader: ReadableStreamDefaultReader<Uint8Array> | undefined;

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 
 const source = join(import.meta.dirname, '../../src/native/event-loop.ts');
 
-/** A thread with an event loop of its own that runs `code` in a timer's callback. */
+/** Starts a thread with its own event loop that runs `code` in a timer callback. */
 const inThread = (code: string): Worker =>
   new Worker(
     `const { parentPort } = require('node:worker_threads');
@@ -22,7 +22,7 @@ async function nextWord(worker: Worker): Promise<unknown> {
   return word;
 }
 
-test('the wait ends by itself, or with a message of another thread', async () => {
+test('the wait ends on its timeout or on a message from another thread', async () => {
   // V8 posts tasks of its own after loading modules. They end a wait too, so the event loop runs until they are done.
   const worker = inThread(`
     const waitWhenIdle = () => {
@@ -37,13 +37,13 @@ test('the wait ends by itself, or with a message of another thread', async () =>
   await worker.terminate();
 });
 
-test('a thread that waits can be ended', async () => {
+test('a waiting thread can be terminated', async () => {
   const worker = inThread("parentPort.postMessage('waiting'); loop.staysIdle(600_000);");
   await nextWord(worker);
   expect(await worker.terminate()).toBe(1);
 });
 
-test('another timer is known of, unless it does not keep the thread alive', async () => {
+test('other timers are detected, unless they are unreferenced', async () => {
   const worker = inThread(`
     const other = setTimeout(() => undefined, 600_000);
     const withOther = loop.hasNoOtherTimer();

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 
 const realtime = join(import.meta.dirname, '../../src/native/realtime.ts');
 
-/** Run in a process of its own: this one's rank is not to change. Only root may take a better one. */
+/** Runs in a separate process, to leave this one's priority unchanged. Only root may raise its priority. */
 const daemon = `
   import { execFileSync } from 'node:child_process';
   import os from 'node:os';
@@ -16,7 +16,7 @@ const daemon = `
   console.log(JSON.stringify({ isAgreed, before, after: nicenessOfChild(), own: os.getPriority() }));
 `;
 
-test.skipIf(process.getuid?.() !== 0)('agents do not inherit the better rank of the daemon', () => {
+test.skipIf(process.getuid?.() !== 0)("agents do not inherit the daemon's raised priority", () => {
   const said = execFileSync(process.execPath, ['--input-type=module', '-e', daemon], { encoding: 'utf8' });
   expect(JSON.parse(said)).toEqual({ isAgreed: true, before: '-5', after: '0', own: -5 });
 });

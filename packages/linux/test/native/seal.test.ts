@@ -13,14 +13,14 @@ async function installedSeal(): Promise<Seal> {
   return calls;
 }
 
-describe('the quick seal', () => {
-  test('is in use where koffi is installed', async () => {
+describe('the native cipher', () => {
+  test('is used if koffi is installed', async () => {
     const { seal, problem } = await quickestSeal();
     expect(seal).not.toBe(cryptoSeal);
     expect(problem).toBeUndefined();
   });
 
-  test('gives way to Node’s own where koffi is missing, and says why', async () => {
+  test("falls back to Node.js's cipher without koffi, and reports why", async () => {
     const load = (): never => {
       throw new Error('no library');
     };
@@ -31,9 +31,9 @@ describe('the quick seal', () => {
     expect(problem).toContain('no library');
   });
 
-  test.for([0, 1, 16, 1400, 60_000])('makes the same bytes of %i as Node does, and opens them', async (length) => {
+  test.for([0, 1, 16, 1400, 60_000])('encrypts %i bytes exactly as Node.js does, and decrypts them', async (length) => {
     const native = await installedSeal();
-    // Two sessions by turns, and counters beyond 32 bits.
+    // Two alternating sessions, and counters beyond 32 bits.
     for (const [low, counter] of [
       [1, 1],
       [2, 1],
@@ -49,7 +49,7 @@ describe('the quick seal', () => {
     }
   });
 
-  test('opens nothing that was changed, cut short or sealed for another number or session', async () => {
+  test('rejects data that was modified, truncated, or encrypted for another counter or session', async () => {
     const native = await installedSeal();
     const sealed = datagram(100);
     const [one, other] = [native.cipher(...session(1)), native.cipher(...session(2))];

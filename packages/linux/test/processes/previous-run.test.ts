@@ -14,7 +14,7 @@ afterEach(() => rm(run, { recursive: true }));
 
 const saved = { resource: 'web:0', agent: { class: 'ocf', type: 'x' }, records: [], recurring: [], callId: 3 };
 
-test('the folder of a run lets others through to the socket, and not to what services are told', async () => {
+test('the run directory gives other users access to the socket, but not to service parameters', async () => {
   const made = join(run, 'systole');
   const before = process.umask(0o022);
   void new PreviousRun(made);
@@ -24,8 +24,8 @@ test('the folder of a run lets others through to the socket, and not to what ser
   expect(await modeOf(join(made, 'resources'))).toBe(0o700);
 });
 
-describe('what a daemon leaves to its next run', () => {
-  test('are the records of its resources', () => {
+describe('state from the previous daemon', () => {
+  test('includes the records of its resources', () => {
     const before = new PreviousRun(run);
     before.saveResource('web:0', saved);
     before.saveResource('a/b', { ...saved, resource: 'a/b' });
@@ -34,7 +34,7 @@ describe('what a daemon leaves to its next run', () => {
     expect(new PreviousRun(run).read()).toEqual({ resources: [saved], survivors: [], problems: [] });
   });
 
-  test('are agents that still run, and not those that have ended', async () => {
+  test('includes agents that are still running, but not those that have exited', async () => {
     const running = spawn('sleep', ['60'], { detached: true });
     const ended = spawn('true', { detached: true });
     const before = new PreviousRun(run);
@@ -52,7 +52,7 @@ describe('what a daemon leaves to its next run', () => {
     expect(result).toMatchObject({ id: 'lrm/1', outcome: { type: 'signalled', signal: 'SIGKILL' } });
   });
 
-  test('are agents that still run in the run after the next', async () => {
+  test('includes agents that are still running after two restarts', async () => {
     const agent = spawn('sleep', ['60'], { detached: true });
     new PreviousRun(run).processStarted('stonith/1', agent.pid ?? 0);
     expect(new PreviousRun(run).read().survivors).toEqual(['stonith/1']);
@@ -67,7 +67,7 @@ describe('what a daemon leaves to its next run', () => {
     expect(new PreviousRun(run).read().survivors).toEqual([]);
   });
 
-  test('that cannot be read are reported and forgotten', async () => {
+  test('is reported and discarded if it is unreadable', async () => {
     expect(new PreviousRun(run).read().problems).toEqual([]);
     await writeFile(join(run, 'resources', 'web.json'), '{ half');
     const { resources, problems } = new PreviousRun(run).read();

@@ -20,7 +20,7 @@ const shell = (script: string, more: Partial<StartProcess> = {}): StartProcess =
   ...more,
 });
 
-/** A process that has ended may wait for its burial; it has no command line any more. */
+/** A process that has exited may remain as a zombie, which has no command line. */
 function exists(pid: number): boolean {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== '';
@@ -31,17 +31,17 @@ function exists(pid: number): boolean {
 
 const { calls: launchNatively, problem } = await nativeLaunch();
 
-/** Both ways of starting a program keep the same promises; koffi is among what the tests install. */
+/** Both launchers must behave identically. koffi is a development dependency, so both are available. */
 const ways: readonly (readonly [string, Launch | undefined])[] = [
   ['by fork', launchByFork],
   ['natively', launchNatively],
 ];
 
-test('both ways are here', () => {
+test('both launchers are available', () => {
   expect(problem).toBeUndefined();
 });
 
-test('a program started natively may open as many files as others, and more if it asks', async () => {
+test('a natively started program has the usual open file limit, and can raise it', async () => {
   const { stdout } = await new Promise<ProcessEnded>((resolve) =>
     new ProcessRunner(resolve, undefined, launchNatively).start(shell('sleep 0.05; ulimit -Sn; ulimit -Hn')),
   );
@@ -53,7 +53,7 @@ test('a program started natively may open as many files as others, and more if i
 const spare = 'echo -500 >/proc/self/oom_score_adj';
 const maySpare = spawnSync('sh', ['-c', spare]).status === 0;
 
-test.skipIf(!maySpare)('agents of a daemon that the kernel spares are not spared', () => {
+test.skipIf(!maySpare)("agents do not inherit the daemon's protection from the OOM killer", () => {
   const runner = import.meta.resolve('../../src/processes/process-runner.ts');
   const effect = JSON.stringify(shell('sleep 0.05; cat /proc/self/oom_score_adj'));
   const program = `const { ProcessRunner } = await import('${runner}');
@@ -78,9 +78,9 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     expect(ended.durationMs).toBeLessThan(4000);
   });
 
-  test('keeps what a process said, however busy it is itself when that process ends', async () => {
+  test("captures a process's output even if the runner is busy when it exits", async () => {
     if (launch === undefined) throw new Error(problem);
-    // Another process holds the pipe open, and the end is known before anybody has looked at the pipe.
+    // Another process holds the pipe open, and the exit is seen before the pipe is first read.
     const script = 'sleep 5 & echo $! >&2; echo why >&2; exit 1';
     const deaf: Launch = (program, ended) => {
       const launched = launch(program, () => undefined);
@@ -98,12 +98,12 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     process.kill(Number.parseInt(ended.stderr, 10));
   });
 
-  test('gives an agent only the environment it was told, and /dev/null to read', async () => {
+  test('gives an agent only the specified environment, and /dev/null as standard input', async () => {
     const ended = await run(shell('cat; env | cut -d= -f1 | sort | tr "\\n" " "', { environment: { OCF_ROOT: '/x' } }));
     expect(ended.stdout.trim()).toBe('LC_ALL OCF_ROOT PATH PWD');
   });
 
-  test('makes it the leader of a session of its own, with every signal as it is by default', async () => {
+  test('makes the agent a session leader with default signal dispositions', async () => {
     const script = 'cut -d" " -f1,5,6 /proc/$$/stat; grep -E "^Sig(Blk|Ign)" /proc/self/status';
     const ended = await run(shell(script));
     const [ids = '', blocked, ignored] = ended.stdout.split('\n');
@@ -111,16 +111,16 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     expect([blocked, ignored]).toEqual(['SigBlk:\t0000000000000000', 'SigIgn:\t0000000000000000']);
   });
 
-  test('leaves no file of its own open in the agent, and none of the agent in itself', async () => {
+  test('leaks no file descriptors in either direction', async () => {
     const before = readdirSync('/proc/self/fd').length;
     const list = 'ls /proc/$$/fd';
     const ended = await run(shell(list, { stdin: 'told' }));
-    // Whoever started the tests may have left them more than three.
+    // The test process may have inherited more than three.
     expect(ended.stdout).toBe(spawnSync('/bin/sh', ['-c', list], { encoding: 'utf8' }).stdout);
     await expect.poll(() => readdirSync('/proc/self/fd').length).toBeLessThanOrEqual(before);
   });
 
-  test('runs a script that names no interpreter, and finds a program on the PATH', async () => {
+  test('runs a script without a shebang line, and searches the PATH', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'script-'));
     writeFileSync(join(directory, 'plain'), 'echo plain\n', { mode: 0o755 });
     expect((await run(shell('', { argv: [join(directory, 'plain')] }))).stdout).toBe('plain\n');
@@ -129,7 +129,7 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     rmSync(directory, { recursive: true });
   });
 
-  test('tells each of many apart that end at once', async () => {
+  test('distinguishes many processes that exit at the same time', async () => {
     const codes = [...Array(40).keys()];
     const ended = await new Promise<ProcessEnded[]>((resolve) => {
       const all: ProcessEnded[] = [];
@@ -144,17 +144,17 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     expect(told).toEqual(new Map(codes.map((code) => [`agent ${code}`, { type: 'exited', code }])));
   });
 
-  test('hands over standard input', async () => {
+  test('passes standard input', async () => {
     const ended = await run(shell('cat', { stdin: 'action=off\n' }));
     expect(ended.stdout).toBe('action=off\n');
   });
 
-  test('gives an agent all the time that it may take, be it more than the longest timer of the runtime', async () => {
+  test("honours a timeout that exceeds the runtime's longest timer", async () => {
     const ended = await run(shell('sleep 0.2', { timeoutMs: 30 * 24 * 3_600_000 }));
     expect(ended.outcome).toEqual({ type: 'exited', code: 0 });
   });
 
-  test('ends the whole group of an agent that ignores its deadline', async () => {
+  test('kills the whole process group of an agent that exceeds its timeout', async () => {
     const ended = await run(
       shell('trap "" TERM; (trap "" TERM; sleep 30) & echo $!; wait', { timeoutMs: 100, killAfterMs: 50 }),
     );
@@ -162,7 +162,7 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     await expect.poll(() => exists(Number(ended.stdout))).toBe(false);
   });
 
-  test('counts as over when the agent exits, though its service holds the pipes, and leaves the service alone', async () => {
+  test('completes when the agent exits, even if its service holds the pipes, and leaves the service running', async () => {
     const ended = await run(shell('sleep 30 & echo $!'));
     expect(ended.outcome).toEqual({ type: 'exited', code: 0 });
     expect(ended.durationMs).toBeLessThan(3000);
@@ -171,7 +171,7 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     process.kill(pid, 'SIGKILL');
   });
 
-  test('names the signal that ended an agent', async () => {
+  test('reports the signal that killed an agent', async () => {
     const ended = await run(shell('kill -SEGV $$'));
     expect(ended.outcome).toEqual({ type: 'signalled', signal: 'SIGSEGV' });
     const killed = await run(shell('sleep 30'), (runner) =>
@@ -184,12 +184,12 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     ['is not there', ['/nowhere/agent'], 'ENOENT'],
     ['may not be run', [import.meta.filename], 'EACCES'],
     ['has an impossible argument', ['/bin/echo', 'a\0b'], 'ERR_INVALID_ARG_VALUE'],
-  ])('says so when an agent %s', async ([, argv, code]) => {
+  ])('reports an agent that %s', async ([, argv, code]) => {
     const ended = await run(shell('', { argv }));
     expect(ended.outcome).toMatchObject({ type: 'notStarted', code });
   });
 
-  test('keeps the beginning and the end of megabytes of output, and says what is missing', async () => {
+  test('keeps the start and the end of very large output, and reports the truncation', async () => {
     const ended = await run(shell('echo first; head -c 5000000 /dev/zero; echo last', { outputLimitBytes: 1000 }));
     expect(ended.stdout.startsWith('first\n')).toBe(true);
     expect(ended.stdout.endsWith('last\n')).toBe(true);

@@ -18,7 +18,7 @@ const read: ReadSecrets = (resource, names) => ({
   values: Object.fromEntries(names.map((name) => [name, `${resource}'s ${name}`])),
 });
 
-test('a fence agent gets the secret in place of its mark', () => {
+test('a fence agent receives the secret in place of its placeholder', () => {
   expect(withSecrets(fencing, read)).toMatchObject({
     stdin: "action=off\nip=10.0.0.1\npassword=power1's password\n",
   });
@@ -26,7 +26,7 @@ test('a fence agent gets the secret in place of its mark', () => {
   expect(withSecrets(external, read)).toMatchObject({ environment: { passwd: "power1's passwd", hostname: 'n1' } });
 });
 
-test('where the secret is not there the agent is not run, and the reason names the device', () => {
+test('if the secret is missing, the agent is not run and the error names the device', () => {
   expect(withSecrets(fencing, () => ({ type: 'failed', message: 'no such file' }))).toMatchObject({
     type: 'processEnded',
     id: 'stonith/1',
@@ -34,7 +34,7 @@ test('where the secret is not there the agent is not run, and the reason names t
   });
 });
 
-test('what has no secrets is run as it is', () => {
+test('a command without secrets is run unchanged', () => {
   const { secretsOf: _none, ...plain } = fencing;
   expect(withSecrets(plain, read)).toBe(plain);
   const open = { ...fencing, stdin: 'password=open\n' };

@@ -18,8 +18,8 @@ const open = (): SharedMemoryDirectory => {
 };
 const saved = { resource: 'web', agent: { class: 'ocf', type: 'x' }, records: [], recurring: [], callId: 3 };
 
-describe('the second copy of what runs', () => {
-  test.each(['gone', 'damaged'])('stands in for a record that is %s', async (what) => {
+describe('the shared memory copy of resource records', () => {
+  test.each(['gone', 'damaged'])('replaces a record that is %s', async (what) => {
     const memory = open();
     memory.rememberBoot();
     const run = join(directory, 'run');
@@ -35,7 +35,7 @@ describe('the second copy of what runs', () => {
     expect(new PreviousRun(run).read().resources).toEqual([saved]);
   });
 
-  test('is void after a boot, and gone with the last record', async () => {
+  test('is invalid after a reboot, and is removed with the last record', async () => {
     const before = open();
     new PreviousRun(join(directory, 'run'), before.path).saveResource('web', saved);
     await writeFile(join(before.path, 'boot-id'), 'another');
@@ -48,14 +48,14 @@ describe('the second copy of what runs', () => {
     expect(await readdir(directory)).toEqual(['run']);
   });
 
-  test('may be gone before the daemon ends', async () => {
+  test('may disappear while the daemon runs', async () => {
     const memory = open();
     await rm(memory.path, { recursive: true });
     memory.close();
     expect(await readdir(directory)).toEqual([]);
   });
 
-  test('is not kept where another user may have prepared the place', async () => {
+  test('is not written to a directory that another user may have created', async () => {
     const { path } = open();
     await chmod(path, 0o755);
     expect(SharedMemoryDirectory.open('/etc/systole/systole.yaml', directory)).toBeUndefined();

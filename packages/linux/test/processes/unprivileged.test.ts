@@ -14,7 +14,7 @@ const program: StartProcess = {
   outputLimitBytes: 1,
 };
 
-test('programs that need no rights run as the cluster’s user, or as nobody', () => {
+test('unprivileged programs run as the cluster user, or as nobody', () => {
   const wanted = { ...program, isUnprivileged: true } as const;
   expect(unprivileged(program, true, () => undefined)).toBe(program);
   expect(unprivileged(wanted, false, () => undefined)).toBe(wanted);
@@ -23,7 +23,7 @@ test('programs that need no rights run as the cluster’s user, or as nobody', (
   expect(unprivileged(wanted, true, () => undefined).argv).toContain('--reuid=65534');
 });
 
-test('the cluster’s user is known by its whole name', () => {
+test('the cluster user is matched by its full name', () => {
   const users = 'root:x:0:0:root:/root:/bin/sh\nhacluster2:x:7:8::/:/bin/sh\nhacluster:x:103:106::/var:/bin/false\n';
   expect(clusterUserIds(users)).toEqual({ uid: 103, gid: 106 });
   expect(clusterUserIds('root:x:0:0:root:/root:/bin/sh\n')).toBeUndefined();

@@ -12,14 +12,14 @@ describe('an alarm', () => {
     return { alarm: new Alarm(() => times.push(performance.now() - begin)), times };
   };
 
-  test('rings once, after its delay', () => {
+  test('fires once, after its delay', () => {
     const { alarm, times } = rings();
     alarm.set(50);
     vi.advanceTimersByTime(200);
     expect(times).toEqual([50]);
   });
 
-  test('that is set to later does not ring at the earlier time', () => {
+  test('that is postponed does not fire at the earlier time', () => {
     const { alarm, times } = rings();
     alarm.set(50);
     vi.advanceTimersByTime(30);
@@ -28,7 +28,7 @@ describe('an alarm', () => {
     expect(times).toEqual([80]);
   });
 
-  test('that is set to earlier does not wait for the later time', () => {
+  test('that is brought forward does not wait for the later time', () => {
     const { alarm, times } = rings();
     alarm.set(100);
     alarm.set(20);
@@ -36,7 +36,7 @@ describe('an alarm', () => {
     expect(times).toEqual([20]);
   });
 
-  test('can be set again when it has rung, and by its own ring', () => {
+  test('can be set again after it has fired, including from its callback', () => {
     const times: number[] = [];
     const alarm: Alarm = new Alarm(() => {
       times.push(performance.now());
@@ -48,7 +48,7 @@ describe('an alarm', () => {
     expect(times.map((at) => at - begin)).toEqual([10, 20, 30]);
   });
 
-  test('that is cleared is silent until it is set again', () => {
+  test('that is cleared does not fire until it is set again', () => {
     const { alarm, times } = rings();
     alarm.set(50);
     alarm.clear();
@@ -58,7 +58,7 @@ describe('an alarm', () => {
     expect(times).toEqual([150]);
   });
 
-  test('waits longer than a timer of the system can', () => {
+  test('supports delays beyond the limit of a system timer', () => {
     const { alarm, times } = rings();
     alarm.set(3_000_000_000);
     vi.advanceTimersByTime(2_999_999_999);
@@ -68,8 +68,8 @@ describe('an alarm', () => {
   });
 });
 
-describe('the watch for sleep', () => {
-  /** Both clocks by hand; `between` passes on both whenever one is read, as for a thread that loses its processor. */
+describe('suspend detection', () => {
+  /** Two manual clocks. Each read advances both by `between`, as if the thread had been preempted. */
   function clocks() {
     const at = { now: 1000, wall: 1_700_000_000_000, between: 0 };
     const read = (): void => {
@@ -80,7 +80,7 @@ describe('the watch for sleep', () => {
     return { at, watch: new SleepWatch(clock) };
   }
 
-  test('tells how long the monotonic clock stood, once', () => {
+  test('reports once how long the monotonic clock was stopped', () => {
     const { at, watch } = clocks();
     at.now += 50;
     at.wall += 90_050;
@@ -90,13 +90,13 @@ describe('the watch for sleep', () => {
   test.for([
     ['is being adjusted', 30],
     ['was put back', -3_600_000],
-  ] as const)('takes no notice of a wall clock that %s', ([, step]) => {
+  ] as const)('ignores a wall clock that %s', ([, step]) => {
     const { at, watch } = clocks();
     at.wall += step;
     expect([watch.look(), watch.look()]).toEqual([0, 0]);
   });
 
-  test('does not take a thread that waits for its processor for a machine that slept', () => {
+  test('does not mistake a preempted thread for a suspended machine', () => {
     const { at, watch } = clocks();
     const looks = [300, 0, 200, 0, 0].map((between) => {
       at.between = between;

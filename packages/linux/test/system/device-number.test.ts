@@ -2,9 +2,9 @@ import { statSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { deviceNumber } from '../../src/system/device-number.ts';
 
-test('numbers of devices are read as Linux packs them, also beyond 255', () => {
+test("device numbers are decoded in Linux's format, including values above 255", () => {
   expect(deviceNumber(statSync('/dev/null', { bigint: true }).rdev)).toEqual([1, 3]);
-  // major 249, minor 256, and major 4098, minor 70000: glibc's makedev
+  // glibc's makedev(249, 256) and makedev(4098, 70000)
   expect(deviceNumber(0x10_f900n)).toEqual([249, 256]);
   expect(deviceNumber((0x1000n << 32n) | (0x002n << 8n) | (0x11100n << 12n) | 0x70n)).toEqual([4098, 70_000]);
 });

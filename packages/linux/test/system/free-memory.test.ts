@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 
 const module = join(import.meta.dirname, '../../src/system/free-memory.ts');
 
-/** Megabytes that a thread's heap holds before and after, when most of what it made is not needed any more. */
+/** A thread's heap size in megabytes before and after freeing memory, when most of its objects are garbage. */
 function heldBeforeAndAfter(options: readonly string[]): readonly number[] {
   const program = `
     const { freeMemory } = await import(${JSON.stringify(module)});
@@ -20,12 +20,12 @@ function heldBeforeAndAfter(options: readonly string[]): readonly number[] {
   return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' })) as readonly number[];
 }
 
-test('what a start has left is given back', () => {
+test('garbage from startup is returned to the system', () => {
   const [before = 0, after = 0] = heldBeforeAndAfter(['--expose-gc']);
   expect(after).toBeLessThan(before - 8);
 });
 
-test('nothing is done where the runtime was not asked to allow it', () => {
+test('nothing happens without --expose-gc', () => {
   const [before = 0, after = 0] = heldBeforeAndAfter([]);
   expect(after).toBeGreaterThan(before - 1);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { machineIdentity } from '../../src/system/machine-identity.ts';
 
-/** A machine with these files. */
+/** The identity of a machine with these files. */
 const of = (files: Readonly<Record<string, string>>): string | undefined =>
   machineIdentity((path) => {
     const text = files[path];
@@ -11,14 +11,14 @@ const of = (files: Readonly<Record<string, string>>): string | undefined =>
 
 const uuid = '/sys/class/dmi/id/product_uuid';
 
-test('a machine is known by what its firmware says, however that is written', () => {
+test('a machine is identified by its firmware UUID, in any notation', () => {
   const one = of({ [uuid]: 'A0B1-C2\n' });
   expect(one).toMatch(/^[\da-f]{32}$/);
   expect(of({ [uuid]: 'a0b1-c2' })).toBe(one);
   expect(of({ [uuid]: 'a0b1-c3' })).not.toBe(one);
 });
 
-test('a board without that has a serial number, and some say nothing', () => {
+test('without a UUID the serial number is used, and some boards have neither', () => {
   expect(of({ '/sys/firmware/devicetree/base/serial-number': '1000\0' })).toMatch(/^[\da-f]{32}$/);
   expect(of({ [uuid]: '\n' })).toBeUndefined();
   expect(of({})).toBeUndefined();

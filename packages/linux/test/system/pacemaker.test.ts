@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { refuseBesidePacemaker } from '../../src/system/pacemaker.ts';
 
-test('the daemon does not start where Pacemaker runs, and says what to do', () => {
+test('the daemon refuses to start while Pacemaker runs, and gives a remedy', () => {
   expect(() => refuseBesidePacemaker(() => ['systemd', 'pacemakerd', 'corosync'])).toThrow(
     /Pacemaker is running on this machine.*systemctl disable --now pacemaker/,
   );

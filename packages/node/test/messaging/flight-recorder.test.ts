@@ -32,7 +32,7 @@ function setupOf(self: string): MessagingSetup {
   return setup.value;
 }
 
-/** Three engines, each with its recorder, on a network that loses one datagram in ten. */
+/** Three engines, each with a recorder, on a network with 10% loss. */
 class Three {
   now = 1000;
   readonly random = seededRandom(5);
@@ -83,7 +83,7 @@ function incident(): readonly string[] {
     three.give(names[handle % 3] ?? '', { type: 'submit', handle, service: 'agreed', body });
     three.run(30);
   }
-  three.recorders.delete('n3'); // its plug is pulled
+  three.recorders.delete('n3'); // power failure
   three.run(2000);
   return [...(three.recorders.get('n2')?.lines('n3 was lost') ?? [])];
 }
@@ -97,7 +97,7 @@ const run = (lines: Iterable<string>): ReturnType<typeof replay> & { readonly te
 describe('the flight recorder', () => {
   const lines = incident();
 
-  test('holds all that is needed to see the same happen again, step by step', () => {
+  test('records enough to replay every step', () => {
     const { isRun, differsAt, steps, text } = run(lines);
     expect({ isRun, differsAt }).toEqual({ isRun: true, differsAt: undefined });
     expect(steps).toBeGreaterThan(200);
@@ -107,7 +107,7 @@ describe('the flight recorder', () => {
     expect(run(lines).text).toBe(text);
   });
 
-  test('holds no key, and nothing that applications said', () => {
+  test('records no keys and no application payloads', () => {
     const whole = lines.join('\n');
     expect(whole).not.toContain(Buffer.from(key).toString('hex'));
     expect(whole).not.toContain(JSON.stringify([...key]).slice(0, 40));
@@ -115,12 +115,12 @@ describe('the flight recorder', () => {
     expect(whole).not.toContain(secret);
   });
 
-  test('shows where another engine would have done something else', () => {
+  test('shows where a different engine diverges', () => {
     const changed = lines.filter((line, index) => index < 200 || index > 260 || !line.includes('"datagram"'));
     expect(run(changed).differsAt).toBeGreaterThan(190);
   });
 
-  test('that begins later tells what was kept, and says that nothing is run', () => {
+  test('prints a recording that starts late, and says that it was not replayed', () => {
     const [first = '', ...rest] = lines;
     const late = [first.replace('"isWhole":true', '"isWhole":false'), ...rest.slice(100)];
     const { isRun, text } = run(late);
@@ -129,7 +129,7 @@ describe('the flight recorder', () => {
     expect(text).toMatch(/view \d+: n[12], n[12]; n3 lost/);
   });
 
-  test('keeps within its bounds: the last minute, and not more than 32 MiB', () => {
+  test('is bounded to the last minute and 32 MiB', () => {
     const three = new Three();
     const recorder = three.recorders.get('n1') as FlightRecorder;
     const tick = (count: number): void => {
@@ -144,7 +144,7 @@ describe('the flight recorder', () => {
     expect([...recorder.lines('test')].length).toBeLessThan((2 * 1024 * 1024) / 256 + 2);
   });
 
-  test('is told by what is none', () => {
+  test('rejects a file that is not a recording', () => {
     expect(() => run(['{"format":"other"}'])).toThrow(/not a messaging recording/);
   });
 });

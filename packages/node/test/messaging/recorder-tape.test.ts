@@ -16,7 +16,7 @@ const datagram = (length: number, more: object = {}): EngineInput => ({
 const timesOf = (entries: Iterable<Entry>): readonly number[] => [...entries].map(({ at }) => at);
 
 describe("the flight recorder's tape", () => {
-  test('gives back each step as it was, in its order, whether it was kept as bytes or not', () => {
+  test('returns every step unchanged and in order, whether or not it was serialized', () => {
     const report: EngineEffect = { type: 'report', event: 'paused', fields: {} };
     const kinds: readonly (readonly [EngineInput, (Uint8Array | undefined)?, number[]?, EngineEffect[]?])[] = [
       [{ type: 'tick' }],
@@ -53,7 +53,7 @@ describe("the flight recorder's tape", () => {
     );
   });
 
-  test('keeps the last minute, and of what is older no more than fits into 1 MiB', () => {
+  test('keeps the last minute, plus at most 1 MiB of older steps', () => {
     const tape = new RecorderTape();
     const [input, plain] = [datagram(1048), filled(1000)];
     for (let at = 0; at <= 200_000; at += 20) tape.keepStep(instant(at), input, plain, [], []);
@@ -63,7 +63,7 @@ describe("the flight recorder's tape", () => {
     expect(oldest).toBeGreaterThan(138_000);
   });
 
-  test('is read as it was when it was asked, whatever comes and goes meanwhile', () => {
+  test('is read as a snapshot, unaffected by later writes', () => {
     const tape = new RecorderTape();
     for (const at of [1, 2]) tape.keepStep(instant(at), { type: 'tick' }, undefined, [], []);
     const entries = tape.entries();

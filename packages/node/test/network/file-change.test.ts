@@ -17,7 +17,7 @@ const change: NetworkChange = {
   options: {},
 };
 
-/** Three nodes that agree on the order; hosts do what they are asked, unless `problems` says otherwise. */
+/** Three nodes with totally ordered delivery. Their hosts succeed unless `problems` says otherwise. */
 class Three {
   readonly machines = new Map(nodes.map((name) => [name, new FileChanges(name, nodes)]));
   readonly problems = new Map<string, string>();
@@ -64,8 +64,8 @@ class Three {
   }
 }
 
-describe('a change of the network', () => {
-  test('is looked at by all, then done by all', () => {
+describe('a network change', () => {
+  test('is checked by all nodes and then applied by all', () => {
     const three = new Three();
     three.request('n2');
     three.settle();
@@ -73,7 +73,7 @@ describe('a change of the network', () => {
     expect(three.steps).toEqual([...nodes.map((name) => `${name} check`), ...nodes.map((name) => `${name} apply`)]);
   });
 
-  test('that takes out a node does not need it, and is refused while it is a member', () => {
+  test('that removes a node does not need that node, and is rejected while it is a member', () => {
     const without = { type: 'removeNode', name: 'n3' } as const;
     const two = new Three(['n1', 'n2']);
     two.request('n1', without);
@@ -88,7 +88,7 @@ describe('a change of the network', () => {
     expect(three.steps).toEqual([]);
   });
 
-  test('that one node cannot do is done by none', () => {
+  test('that one node rejects is applied by none', () => {
     const three = new Three();
     three.problems.set('n3 check', '10.1.0.3 is no address of this machine');
     three.request('n1');
@@ -103,7 +103,7 @@ describe('a change of the network', () => {
     expect(three.answers.at(-1)).toMatchObject({ ok: true });
   });
 
-  test('that does not work is taken back by all', () => {
+  test('that fails verification is rolled back by all', () => {
     const three = new Three();
     three.problems.set('n2 apply', 'n3 does not respond over link 1');
     three.request('n1');
@@ -112,7 +112,7 @@ describe('a change of the network', () => {
     expect(three.steps.filter((step) => step.endsWith('undo'))).toEqual(nodes.map((name) => `${name} undo`));
   });
 
-  test('ends with its view, whoever proposed it', () => {
+  test('is aborted by a view change, whichever node proposed it', () => {
     const three = new Three();
     three.request('n1');
     three.deliver();
@@ -129,13 +129,13 @@ describe('a change of the network', () => {
     ['without quorum', new Three(), change, false, 'noQuorum'],
     ['while a node is away', new Three(['n1', 'n2']), change, true, 'refused'],
     ['with no address for a node', new Three(), { ...change, addresses: { n1: '10.1.0.1' } }, true, 'refused'],
-  ] as const)('is refused %s', ([, three, wanted, isQuorate, code]) => {
+  ] as const)('is rejected %s', ([, three, wanted, isQuorate, code]) => {
     three.request('n1', wanted, isQuorate);
     expect(three.answers).toMatchObject([{ ok: false, code }]);
     expect(three.deliver()).toBe(false);
   });
 
-  test('is refused while another one is under way', () => {
+  test('is rejected while another is in progress', () => {
     const three = new Three();
     three.request('n1');
     three.deliver();
@@ -144,7 +144,7 @@ describe('a change of the network', () => {
   });
 
   test.for([null, 7, {}, { type: 'commit' }, { type: 'propose', id: 'x' }, { type: 'other', id: 'x' }])(
-    'is not begun by %j',
+    'is not started by %j',
     (message) => {
       expect(readFileMessage(message)).toBeUndefined();
     },

@@ -6,11 +6,11 @@ import { Network } from '../../src/network/network.ts';
 const link = (id: number) => ({ id, mode: 'multicast', priority: 0, mtu: 1500, family: 4 }) as const;
 const settings = { links: [link(0)], linkMode: 'passive', timing: timingProfiles.lan } as const;
 
-/** Of node 2, the only other member, as messaging has told it last. */
+/** Messaging's latest status for node 2, the only other member. */
 const told = (...links: readonly { readonly link: number; readonly up: boolean }[]): EngineStatus =>
   ({ view: { members: [{ node: 1 }, { node: 2 }] }, peers: [{ node: 2, links }] }) as unknown as EngineStatus;
 
-test('a new link is tried until messaging tells that it is up, not taken for good because nothing is known of it', () => {
+test('a new link is accepted only once messaging reports it up, not while its state is unknown', () => {
   const network = new Network('n1', ['n1', 'n2'], settings, (node) => `n${node}`);
   const before = told({ link: 0, up: true });
   const change = { type: 'setLink', link: 1, isNew: true, addresses: {}, options: {} } as const;

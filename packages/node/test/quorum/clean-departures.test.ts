@@ -10,7 +10,7 @@ const cib = (maintenance: string): Cib => {
 };
 const gone = (name: string, cause: 'left' | 'lost') => ({ name, incarnation: 1, cause });
 
-test('nobody counts on the last machine once all others have left during maintenance', () => {
+test("no peer relies on the last node's reset once all others have left during maintenance", () => {
   const cleanDepartures = new CleanDepartures('n3');
   cleanDepartures.viewInstalled(names, [], cib('true'));
   expect(cleanDepartures.isWatchdogReliedOn(cib('true'))).toBe(false);
@@ -23,7 +23,7 @@ test('nobody counts on the last machine once all others have left during mainten
 test.for([
   ['is lost', 'lost', 'true'],
   ['left before maintenance began', 'left', 'false'],
-] as const)('a node that %s counts on it', ([, cause, maintenance]) => {
+] as const)('a node that %s relies on it', ([, cause, maintenance]) => {
   const cleanDepartures = new CleanDepartures('n3');
   cleanDepartures.viewInstalled(names, [], cib(maintenance));
   cleanDepartures.viewInstalled(['n2', 'n3'], [gone('n1', cause)], cib(maintenance));

@@ -19,12 +19,12 @@ const memory: QuorumMemory = {
   forced: false,
 };
 
-describe('the operator and the quorum', () => {
-  test('to proceed ends the waits for absent nodes and changes nothing else', () => {
+describe('quorum commands', () => {
+  test('proceed stops waiting for absent nodes and changes nothing else', () => {
     expect(memoryAfterProceed(memory)).toEqual({ ...memory, waiting: false, goesOnWithout: true });
   });
 
-  test('a forced base is that of the members present, with their votes, in a generation that beats the old one', () => {
+  test('a forced base consists of the present members and their votes, in a higher generation', () => {
     const after = memoryAfterForce(memory, [3, 2]);
 
     expect(after.base).toEqual({
@@ -39,7 +39,7 @@ describe('the operator and the quorum', () => {
     expect(after).toMatchObject({ waiting: false, forced: true, lineage: 40 });
   });
 
-  test('a base change that was under way ends with a forced base: its voters are not those of the new base', () => {
+  test('forcing a base cancels a pending base change, whose voters no longer apply', () => {
     const pending = { revision: 8, view: 41, base: memory.base } as unknown as NonNullable<QuorumMemory['pending']>;
 
     expect(memoryAfterForce({ ...memory, pending }, [1])).not.toHaveProperty('pending');

@@ -52,7 +52,7 @@ class Scene {
     });
   }
 
-  /** Whether a look now feeds. */
+  /** Whether a check now feeds the watchdog. */
   feeds(afterMs = 0): boolean {
     this.nowMs += afterMs;
     const before = this.fed;
@@ -71,7 +71,7 @@ describe('the watchdog is fed', () => {
     expect(one.feeds()).toBe(false);
   });
 
-  test('for one countdown on old news of quorum, and no longer while something runs', () => {
+  test('for one watchdog timeout on stale quorum state, and no longer if services are running', () => {
     const one = scene();
     one.feeds();
     one.isHeld = false;
@@ -81,7 +81,7 @@ describe('the watchdog is fed', () => {
     expect(one.feeds()).toBe(true);
   });
 
-  test('while the node is within reach of messages on its disks', () => {
+  test('while the node can read reset messages from its disks', () => {
     const one = scene({ hasDisks: true });
     one.isHeld = false;
     one.isWatchdogReliedOn = false;
@@ -90,41 +90,41 @@ describe('the watchdog is fed', () => {
     expect(one.feeds()).toBe(false);
   });
 
-  test('out of reach of its disks, if no other partition can have quorum, and only then', () => {
+  test('without access to its disks only if no other partition can have quorum', () => {
     const one = scene({ hasDisks: true });
     one.isReachable = false;
     expect(one.feeds()).toBe(true);
     one.isExclusive = false; // one of two, with two_node
     expect(one.feeds()).toBe(false);
     one.isExclusive = true;
-    one.isHeld = false; // its own word is not enough
+    one.isHeld = false; // the node's own state is not sufficient
     expect(one.feeds()).toBe(false);
   });
 
-  test('out of reach of its disks not while its own partition has it fenced', () => {
+  test('without access to its disks only until its own partition fences it', () => {
     const one = scene({ hasDisks: true });
     one.isBeingFenced = true;
     expect(one.feeds()).toBe(true);
     one.isReachable = false;
     expect(one.feeds()).toBe(false);
-    one.isBeingFenced = false; // that has failed
+    one.isBeingFenced = false; // fencing has failed
     expect(one.feeds()).toBe(true);
   });
 
-  test('never again once the machine is to go down', () => {
+  test('never again once the machine must be reset', () => {
     const one = scene();
     one.feeder.withhold();
     expect(one.feeds()).toBe(false);
   });
 
-  test('although one feeding has failed', () => {
+  test('even after one write has failed', () => {
     const one = scene({ fails: true });
     one.feeds();
     one.feeds();
     expect(one.problems).toHaveLength(2);
   });
 
-  test('until the end, and let go only if the node has left in order', () => {
+  test('until exit, and is disarmed only after a graceful shutdown', () => {
     const one = scene();
     one.feeder.stop(false);
     expect(one.disarmed).toBe(0);
@@ -135,7 +135,7 @@ describe('the watchdog is fed', () => {
 });
 
 describe('without a watchdog', () => {
-  test('a node out of reach of its disks and without quorum resets itself, when a watchdog would have', () => {
+  test('a node without disk access and quorum resets itself when a watchdog would have fired', () => {
     const one = scene({ hasDisks: true, hasWatchdog: false });
     one.isReachable = false;
     one.isHeld = false;
@@ -146,7 +146,7 @@ describe('without a watchdog', () => {
     expect(one.deaths).toHaveLength(1);
   });
 
-  test('a node with a watchdog leaves that to it', () => {
+  test('a node with a watchdog leaves the reset to it', () => {
     const one = scene({ hasDisks: true });
     one.isReachable = false;
     one.isHeld = false;

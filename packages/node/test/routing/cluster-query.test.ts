@@ -8,7 +8,7 @@ import {
 
 const question = { what: 'events', since: 0 } as const;
 
-test('an answer comes when all members have told, each its own part', () => {
+test('the response is sent once every member has replied with its part', () => {
   const asking = new ClusterQueries('n1');
   const other = new ClusterQueries('n2');
   const [query] = asking.ask('r1', question, ['n1', 'n2']).messages;
@@ -36,7 +36,7 @@ test('an answer comes when all members have told, each its own part', () => {
   });
 });
 
-test('who does not tell in time is named', () => {
+test('members that do not reply in time are listed', () => {
   const asking = new ClusterQueries('n1');
   const { timer } = asking.ask('r1', question, ['n1', 'n2', 'n3']);
   asking.collected('n1/1', 'n1', 'one');
@@ -44,14 +44,14 @@ test('who does not tell in time is named', () => {
   expect(asking.expired(timer ?? '')).toEqual({ messages: [] });
 });
 
-test('a node alone asks nobody else', () => {
+test('a single node sends no messages', () => {
   const alone = new ClusterQueries('n1');
   const { messages, collect } = alone.ask('r1', question, []);
   expect(messages).toEqual([]);
   expect(alone.collected(collect?.id ?? '', 'n1', 'one').answer?.answer).toMatchObject({ ok: true });
 });
 
-test('what a member sends is not trusted: strangers, repeats, too much, nonsense', () => {
+test('replies are validated: non-members, duplicates, oversized and malformed replies', () => {
   const asking = new ClusterQueries('n1');
   asking.ask('r1', question, ['n1', 'n2']);
   const told = (body: string) => ({ type: 'told', id: 'n1/1', body });
@@ -65,13 +65,13 @@ test('what a member sends is not trusted: strangers, repeats, too much, nonsense
   expect(asking.delivered('n2', told('x')).answer).toBeUndefined();
 });
 
-test('only so many questions are open at once', () => {
+test('the number of concurrent queries is limited', () => {
   const asking = new ClusterQueries('n1');
   for (let n = 0; n < openQueriesMax; n += 1) expect(asking.ask(`r${n}`, question, ['n2']).answer).toBeUndefined();
   expect(asking.ask('last', question, ['n2']).answer?.answer).toMatchObject({ ok: false, code: 'refused' });
 });
 
-test('a question is understood if it is one that this release knows, and names no place outside the folder', () => {
+test('a query is accepted only if this release knows it and its path stays inside the directory', () => {
   expect(readClusterQuery({ what: 'inputs', since: 5, more: 1 })).toEqual({ what: 'inputs', since: 5 });
   expect(readClusterQuery({ what: 'input', transition: 'tr_V1StGX-_' })).toEqual({
     what: 'input',

@@ -1,4 +1,4 @@
-/** What the fencer is told of its devices, where dates in rules decide on their parameters. */
+/** The devices that the fencer receives when their parameters depend on date rules. */
 import { type Cib, importCib } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';
@@ -18,7 +18,7 @@ function cibWithDevice(): Cib {
   return imported.value.cib;
 }
 
-test('a device under a date rule changes when the date comes, in local time', () => {
+test('a device with a date rule changes at that date, in local time', () => {
   const before = Date.UTC(2026, 6, 1, 15, 50);
   let now = before;
   const addresses: unknown[] = [];

@@ -1,4 +1,4 @@
-/** Members of an earlier release, which do not know remote nodes, beside those of this one. */
+/** Mixes members of this release with members of an earlier one without remote node support. */
 import { diff, type Resource } from '@systole/cib';
 import { protocolRange } from '@systole/messaging';
 import { describe, expect, test } from 'vitest';
@@ -28,20 +28,20 @@ const membersOf = (nodes: VirtualNodes, name: string): readonly string[] =>
     .controller.state.members.map((member) => member.name)
     .toSorted();
 
-describe('a member of a release that does not know remote nodes', () => {
-  test('is one until the cluster has some and all know them; then it is told apart, and let in once it is upgraded', () => {
+describe('a member without remote node support', () => {
+  test('is locked out once the cluster has remote nodes and it has left, and is admitted after its upgrade', () => {
     const nodes = new VirtualNodes(['a', 'b', 'c'], { c: earlier });
     nodes.run(3000);
     configure(nodes, [connection]);
     expect(membersOf(nodes, 'a')).toEqual(['a', 'b', 'c']);
     expect(nodes.machine('a').disk.cib?.format).toBe('systole-cib/1');
 
-    // It stops, to be upgraded: the others know remote nodes.
+    // It stops for its upgrade. All remaining members support remote nodes.
     nodes.crash('c');
     nodes.run(2000);
     expect(['a', 'b'].map((name) => nodes.machine(name).disk.cib?.format)).toEqual(['systole-cib/2', 'systole-cib/2']);
 
-    // It comes back as it was, and is not let in, also after the others have been off.
+    // It returns without the upgrade and is rejected, even after the others have restarted.
     nodes.start('c');
     nodes.run(5000);
     expect(membersOf(nodes, 'a')).toEqual(['a', 'b']);
@@ -62,7 +62,7 @@ describe('a member of a release that does not know remote nodes', () => {
     expect(membersOf(nodes, 'a')).toEqual(['a', 'c']);
   });
 
-  test('is let in again when the cluster has no remote nodes any more', () => {
+  test('is admitted again once the cluster has no remote nodes', () => {
     const nodes = new VirtualNodes(['a', 'b', 'c'], { c: earlier });
     nodes.crash('c');
     nodes.run(3000);
@@ -77,7 +77,7 @@ describe('a member of a release that does not know remote nodes', () => {
   });
 });
 
-test('a release that cannot run a primitive inside a bundle is kept out once it has left, until the bundle is gone', () => {
+test('a release that cannot run a primitive inside a bundle is locked out once it has left, until the bundle is removed', () => {
   const nodes = new VirtualNodes(['a', 'b', 'c'], { c: { min: 1, max: 2 } });
   const primitive = { ...connection, id: 'www', agent: { class: 'ocf', provider: 'heartbeat', type: 'nginx' } };
   const container = { containerType: 'podman', container: { image: 'x' }, ports: [], storage: [] };

@@ -15,7 +15,7 @@ function filled(count: number): Submissions {
 }
 
 describe('submissions', () => {
-  test('a submission is resolved once; handles of others lead to none', () => {
+  test('a submission is resolved once, and unknown handles resolve to nothing', () => {
     const submissions = filled(1);
     const handle = submissions.takeReady()[0]?.input.handle;
 
@@ -24,7 +24,7 @@ describe('submissions', () => {
     expect(submissions.resolve(undefined)).toBeUndefined();
   });
 
-  test('more than messaging accepts are all sent, in order, as earlier ones are delivered', () => {
+  test("messages beyond messaging's limit are all sent, in order, as earlier ones are delivered", () => {
     const submissions = filled(5000);
     const sent = [...submissions.takeReady()];
     expect(sent.length).toBeLessThan(pendingEntries);
@@ -45,7 +45,7 @@ describe('submissions', () => {
     expect(messages(submissions.takeReady())).toEqual(['fence']);
   });
 
-  test('a message that is larger than the window travels alone and keeps its place', () => {
+  test('a message larger than the window is sent alone and keeps its position', () => {
     const submissions = filled(1);
     submissions.add(submission('x'.repeat(ordinaryWindow.bytes)));
     submissions.add(submission(2));
@@ -59,7 +59,7 @@ describe('submissions', () => {
     expect(sizes).toEqual([[false], [true], [false]]);
   });
 
-  test('what meets a full queue is sent again, in order, when that has drained', () => {
+  test('messages rejected by a full queue are resent in order once it has drained', () => {
     const submissions = filled(2);
     for (const submit of submissions.takeReady()) {
       submissions.resolve(submit.input.handle);
@@ -82,7 +82,10 @@ describe('submissions', () => {
     expect(messages(submissions.takeReady())).toEqual(numbers(waitingMax + 1).slice(1));
   });
 
-  test.for(['', '{', 'null', '7', '{"to":"crm"}', '{"to":"nobody","message":1}'])('%j is no envelope', (text) => {
-    expect(readEnvelope(bytes(text))).toBeUndefined();
-  });
+  test.for(['', '{', 'null', '7', '{"to":"crm"}', '{"to":"nobody","message":1}'])(
+    '%j is not a valid envelope',
+    (text) => {
+      expect(readEnvelope(bytes(text))).toBeUndefined();
+    },
+  );
 });

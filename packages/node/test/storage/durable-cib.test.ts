@@ -40,7 +40,7 @@ function setUp(): { durable: DurableCib; effects: NodeEffect[]; records: () => r
 }
 
 describe('the CIB on disk', () => {
-  test('has an entry before it is known to be delivered, and a restart makes it part of the state', () => {
+  test('stores an entry before its delivery, and applies it after a restart', () => {
     const { durable, records } = setUp();
     durable.agreed(5, empty, 5);
     durable.store(entry(7), empty, 5, changeTo('a'));
@@ -51,7 +51,7 @@ describe('the CIB on disk', () => {
     expect(after?.lineage).toBe(5);
   });
 
-  test('takes no entry before the members have agreed on what it builds on', () => {
+  test('stores no entry until the members have agreed on its base state', () => {
     const { durable, effects, records } = setUp();
     durable.store(entry(3), empty, 0, changeTo('a'));
     expect(effects).toEqual([]);
@@ -59,7 +59,7 @@ describe('the CIB on disk', () => {
     expect(records().map(({ entries }) => entries.length)).toEqual([0, 1]);
   });
 
-  test('does not keep what has become part of the state', () => {
+  test('drops entries that have been applied', () => {
     const { durable, records } = setUp();
     durable.agreed(5, empty, 5);
     durable.store(entry(3), empty, 5, changeTo('a'));
@@ -73,7 +73,7 @@ describe('the CIB on disk', () => {
     ).toEqual([4, 5]);
   });
 
-  test('that could not be written is not claimed to be, until a later record holds it', () => {
+  test('is not reported as saved after a failed write, until a later write succeeds', () => {
     const { durable } = setUp();
     durable.agreed(5, empty, 5);
     durable.store(entry(3), empty, 5, changeTo('a'));
@@ -82,7 +82,7 @@ describe('the CIB on disk', () => {
     expect(durable.saved(3, true)).toMatchObject([{ type: 'persisted', sequence: 3, ok: true }]);
   });
 
-  test('keeps nothing of what nodes ran: after a power cut that is void', () => {
+  test('stores no operation history, which is invalid after a power failure', () => {
     const { durable, records } = setUp();
     const node = { id: 'n1', name: 'n1', transientAttributes: [], history: [] };
     const running: ReplicaState = {

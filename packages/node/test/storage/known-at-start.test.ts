@@ -1,4 +1,4 @@
-/** What a node's records say of each other when it starts. */
+/** How a node's records are cross-checked at startup. */
 import { describe, expect, test } from 'vitest';
 import { firstCibRecord, knownAtStart } from '../../src/index.ts';
 import type { FoundRecords } from '../../src/storage/known-at-start.ts';
@@ -11,15 +11,15 @@ const damaged = { type: 'damaged' } as const;
 const all: FoundRecords = { cib, membership, wasMember: true };
 
 describe('a node that starts', () => {
-  test('has forgotten nothing with all its records', () => {
+  test('with all its records has lost nothing', () => {
     expect(knownAtStart(all)).toEqual({ cib: cib.content, membership: membership.content, losses: [] });
   });
 
-  test('for the first time has forgotten nothing', () => {
+  test('for the first time has lost nothing', () => {
     expect(knownAtStart({ cib: missing, membership: missing, wasMember: false })).toEqual({ losses: [] });
   });
 
-  test('again, before it was ever in a quorate view, has forgotten nothing', () => {
+  test('again without ever having been in a quorate view has lost nothing', () => {
     const content = { ...membership.content, quorum: { ...(quorum as object), lineage: 0 } as never };
     const found = { cib: missing, membership: { type: 'present', content }, wasMember: false } as const;
     expect(knownAtStart(found)).toEqual({ membership: content, losses: [] });
@@ -33,21 +33,21 @@ describe('a node that starts', () => {
     ['all is gone but the note beside its file', { cib: missing, membership: missing, wasMember: true }, true],
     ['all is from another machine', { ...all, isFromElsewhere: true }, false],
     ['all is damaged', { cib: damaged, membership: damaged, wasMember: false }, true],
-  ] as const)('says that it has forgotten where %s', ([, found, hasLostCib]) => {
+  ] as const)('reports lost state if %s', ([, found, hasLostCib]) => {
     const known = knownAtStart(found);
     expect(known.membership?.hasForgotten).toBe(true);
     expect(known.hasLostCib ?? false).toBe(hasLostCib);
     expect(known.losses.length).toBeGreaterThan(0);
   });
 
-  test('without its membership record counts its views on from the last one that its CIB knows', () => {
+  test('without its membership record continues view numbers from the last one in its CIB', () => {
     const content = { ...cib.content, entries: [{ view: 9, sequence: 1, message: undefined }] };
     expect(knownAtStart({ ...all, membership: missing }).membership?.highestNumber).toBe(7);
     const withEntry = knownAtStart({ ...all, cib: { type: 'present', content }, membership: damaged });
     expect(withEntry.membership?.highestNumber).toBe(9);
   });
 
-  test('keeps the record before the lost one, as a last resort', () => {
+  test('keeps the previous record as a last resort', () => {
     const found = { ...all, cib: { type: 'damaged', previous: cib.content } } as const;
     expect(knownAtStart(found)).toMatchObject({ cib: cib.content, hasLostCib: true });
   });

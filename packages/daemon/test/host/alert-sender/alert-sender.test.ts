@@ -1,4 +1,4 @@
-/** The program that sends messages to people, as the daemon starts it, to receivers on this machine. */
+/** Runs `alert-sender` as the daemon does, against receivers on this machine. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -19,7 +19,7 @@ const message: AlertMessage = {
   omitted: 0,
 };
 
-/** Answers with what the program printed if it failed, or nothing. */
+/** Returns the program's output if it failed, otherwise an empty string. */
 function send(settings: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv = {}): Promise<string> {
   const child = spawn(process.execPath, [program], { env });
   const lines = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
@@ -30,7 +30,7 @@ function send(settings: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv
   return new Promise((resolve) => child.once('close', (code) => resolve(code === 0 ? '' : `${code}: ${said.trim()}`)));
 }
 
-test('a webhook is given the message, or its text alone, with what identifies the sender', async () => {
+test("a webhook receives the message or only its text, with the sender's identification", async () => {
   await using receiver = await webhookReceiver();
   const hook = { by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/hook?a=b=c` };
   expect(await send({ ...hook, authorization: 'Bearer x=y' })).toBe('');
@@ -45,7 +45,7 @@ test('a webhook is given the message, or its text alone, with what identifies th
   });
 }, 30_000);
 
-test('an answer that is none of success is a failure, a redirect too', async () => {
+test('any unsuccessful response is a failure, including a redirect', async () => {
   let status = 503;
   await using receiver = await webhookReceiver(() => status);
   const hook = { by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/` };
@@ -90,7 +90,7 @@ test("a webhook goes through the site's proxy", async () => {
   expect(proxy.received.map(({ headers }) => headers.host)).toEqual([target]);
 }, 30_000);
 
-test('electronic post has a subject, a sender and all of the text', async () => {
+test('an email has a subject, a sender and the full text', async () => {
   await using receiver = await postReceiver();
   const server = `127.0.0.1:${receiver.port}`;
   expect(await send({ by: 'systole:mail', to: 'ops@example.com', from: 'cluster@example.com', server })).toBe('');
@@ -106,7 +106,7 @@ test('electronic post has a subject, a sender and all of the text', async () => 
 const { areMissing, note } = needs('aiosmtpd');
 
 test.skipIf(areMissing)(
-  `an SMTP server of Debian takes the message whole, also a line that is only a dot${note}`,
+  `Debian's SMTP server accepts the whole message, including a line with a single dot${note}`,
   async () => {
     const server = `127.0.0.1:${await freePort()}`;
     const child = spawn('aiosmtpd', ['--nosetuid', '--listen', server], {

@@ -15,7 +15,7 @@ import {
 import { type Announcement, pauses, readAnnouncement } from '../../../src/host/announcer/announcement-file.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-/** Digits that are shown in groups. */
+/** Removes the spaces between groups of digits. */
 const joined = (text: string): string => text.replaceAll(' ', '');
 const inBytes = (text: string): Uint8Array => addressBytes(text) ?? expect.fail(`${text} is an address`);
 const claim = (address: string, more: Partial<Claim> = {}): Claim => ({
@@ -29,14 +29,14 @@ const claim = (address: string, more: Partial<Claim> = {}): Claim => ({
 const written = (text: string): Announcement => readAnnouncement(text) ?? expect.fail(`${text} can be read`);
 
 describe('an address is announced', () => {
-  test('by ARP as a request and as a reply, each about itself', () => {
+  test('by a gratuitous ARP request and reply', () => {
     expect(announcements(claim('10.0.0.100')).map(hex)).toEqual([
       joined('0001080006040001 020000000001 0a000064 000000000000 0a000064'),
       joined('0001080006040002 020000000001 0a000064 020000000001 0a000064'),
     ]);
   });
 
-  test('by a neighbour advertisement that overrides what is known, and says whether its sender is a router', () => {
+  test('by a neighbour advertisement with the override flag and the correct router flag', () => {
     const target = 'fd770000000000000000000000000100';
     const advertisement = (sum: string, flags: string): string =>
       `6000000000203aff${target}ff0200000000000000000000000000018800${sum}${flags}000000${target}0201020000000001`;
@@ -50,11 +50,11 @@ describe('an address is announced', () => {
     ['10.0.0.100 0 200 0', []],
     ['fd77::100 5 200 0', [0, 1000, 1000]],
     ['fd77::100 1 200 0', [0, 1000]],
-  ] as const)('as often and as quickly as is wanted and allowed: %s', ([wanted, expected]) => {
+  ] as const)('with the requested count and interval, within limits: %s', ([wanted, expected]) => {
     expect([...pauses(written(`daemon eth0 ${wanted} after 17\n`))]).toEqual(expected);
   });
 
-  test('again and again if that is wanted, however long it takes', () => {
+  test('repeatedly and indefinitely if requested', () => {
     const long = pauses(written('daemon eth0 10.0.0.100 1 200 99999999 after 17\n'));
     expect([long.next(), long.next(), long.next(), long.next()].map(({ value }) => value)).toEqual([
       0,
@@ -65,7 +65,7 @@ describe('an address is announced', () => {
   });
 
   test.for(['', 'daemon eth0 10.0.0.100 5', 'daemon eth0 somewhere 5 200 0 after 17\n'])(
-    'only when its agent has written it down whole: %j',
+    'only once its agent has written a complete request: %j',
     (text) => {
       expect(readAnnouncement(text)).toBeUndefined();
     },
@@ -78,12 +78,12 @@ test.for([
   ['1:2:3:4:5:6:7:8', '00010002000300040005000600070008'],
   ['::ffff:10.0.0.1', '00000000000000000000ffff0a000001'],
   ['FE80::1', 'fe800000000000000000000000000001'],
-] as const)('%s has the bytes %s', ([text, expected]) => {
+] as const)('%s is encoded as %s', ([text, expected]) => {
   expect(hex(inBytes(text))).toBe(expected);
 });
 
-describe('another host with the address', () => {
-  test('is asked for in nobody’s name, which changes no neighbour’s mind', () => {
+describe('a duplicate address', () => {
+  test('is probed with an unspecified sender, which leaves neighbour caches unchanged', () => {
     expect(hex(question(claim('10.0.0.100')))).toBe(
       joined('0001080006040001 020000000001 00000000 000000000000 0a000064'),
     );
@@ -91,7 +91,7 @@ describe('another host with the address', () => {
     expect(claimant(question(claim('fd77::100')), inBytes('fd77::100'))).toBeUndefined();
   });
 
-  test.for(['10.0.0.100', 'fd77::100'])('is known by what it says of %s, and of no other', (address) => {
+  test.for(['10.0.0.100', 'fd77::100'])('is detected from packets about %s only', (address) => {
     for (const packet of announcements(claim(address))) {
       expect(claimant(packet, inBytes(address))).toBe('02:00:00:00:00:01');
       expect(claimant(packet, inBytes(address.replace('100', '101')))).toBeUndefined();
@@ -104,7 +104,7 @@ describe('another host with the address', () => {
 
 const network = needs('root', 'ip');
 
-describe.skipIf(network.areMissing)(`the daemon announces for its agents${network.note}`, () => {
+describe.skipIf(network.areMissing)(`the daemon announces addresses for its agents${network.note}`, () => {
   const here = `systole-announcer-${process.pid}`;
   const neighbour = `${here}-2`;
   const run = (namespace: string, ...argv: readonly string[]): string =>
@@ -143,7 +143,7 @@ describe.skipIf(network.areMissing)(`the daemon announces for its agents${networ
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test.for(['10.77.7.100', 'fd77::100'])('%s: a neighbour learns where it is now', async (address) => {
+  test.for(['10.77.7.100', 'fd77::100'])('%s: a neighbour learns the new location', async (address) => {
     const is = run(here, 'cat', '/sys/class/net/eth0/address');
     run(neighbour, 'ip', 'neigh', 'replace', address, 'lladdr', '02:00:00:00:00:99', 'dev', 'eth0', 'nud', 'stale');
     run(here, 'ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : []));
@@ -151,7 +151,7 @@ describe.skipIf(network.areMissing)(`the daemon announces for its agents${networ
     await expect.poll(() => run(neighbour, 'ip', 'neigh', 'show', address), { timeout: 8000 }).toContain(is);
   });
 
-  test.for(['10.77.7.101', 'fd77::101'])('%s, and says that another host has it', async (address) => {
+  test.for(['10.77.7.101', 'fd77::101'])('%s, and reports a duplicate address', async (address) => {
     const other = run(neighbour, 'cat', '/sys/class/net/eth0/address');
     for (const namespace of [here, neighbour]) {
       run(namespace, 'ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : []));
@@ -164,7 +164,7 @@ describe.skipIf(network.areMissing)(`the daemon announces for its agents${networ
     await expect.poll(() => said).toContain(`address.problem ${finding}`);
   });
 
-  test('and says so if it cannot', async () => {
+  test('and reports a failure', async () => {
     run(here, 'ip', 'address', 'add', '10.77.7.102', 'dev', 'eth0');
     writeFileSync(join(directory, 'lost'), 'daemon gone0 10.77.7.102 1 200 0 never 17\n');
     await expect

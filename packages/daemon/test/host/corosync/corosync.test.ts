@@ -8,12 +8,12 @@ const machines = [
 ];
 const file = { node: 'n1', nodes: ['n1', 'n2'], suspectMs: 15_000 };
 
-describe('a node over Corosync', () => {
-  test('takes part where both files say the same', () => {
+describe('a node that uses Corosync', () => {
+  test('joins if both configuration files agree', () => {
     expect(disagreements({ machines, ringStallMs: 8030 }, 1, file)).toEqual({ warnings: [] });
   });
 
-  test('takes no part where Corosync has another name for it, and says both lists', () => {
+  test('does not join if Corosync has a different name for it, and prints both node lists', () => {
     const { refusal } = disagreements({ machines, ringStallMs: 8030 }, 2, file);
 
     expect(refusal).toMatch(
@@ -21,20 +21,20 @@ describe('a node over Corosync', () => {
     );
   });
 
-  test('says whom Corosync does not know', () => {
+  test('reports nodes that Corosync does not know', () => {
     const { refusal, warnings } = disagreements({ machines, ringStallMs: 8030 }, 1, { ...file, nodes: ['n1', 'n3'] });
 
     expect(refusal).toBeUndefined();
     expect(warnings).toEqual([expect.stringMatching(/does not know n3.*corosync.conf has n1, n2/)]);
   });
 
-  test('says which time to set where a ring may stand for longer than a node may be silent', () => {
+  test('recommends a timeout if a ring can stall for longer than the heartbeat timeout', () => {
     const { warnings } = disagreements({ machines, ringStallMs: 20_000 }, 1, file);
 
     expect(warnings).toEqual([expect.stringMatching(/set it to 25s in every node's configuration file/)]);
   });
 
-  test('hears what its process writes, however the pipe cuts it', () => {
+  test('reassembles frames from the relay process however the pipe splits them', () => {
     const news: readonly FromCorosync[] = [
       { type: 'members', members: [{ machine: 1, process: 10 }], left: [] },
       { type: 'message', from: { machine: 2, process: 20 }, bytes: new Uint8Array([1, 2, 3]) },

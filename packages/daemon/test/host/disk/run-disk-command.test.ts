@@ -11,14 +11,14 @@ afterAll(() => {
 });
 
 test(
-  'disks are worked on side by side; one that takes too long, or is none, does not delay the others',
+  'disks are accessed concurrently, so a slow or invalid one does not delay the others',
   { timeout: 60_000 },
   async () => {
     const disks = [newDiskFile(directory, 'good'), newDiskFile(directory, 'slow'), join(directory, 'missing')];
     const [good = '', slow = ''] = disks;
     const made = await runOnDisks(program, disks, (disk) => ({
       type: 'create',
-      // Whoever takes a slot on the slow one waits for a minute, to see whether somebody else has taken it.
+      // Allocating a slot on the slow disk waits for a minute to detect a competing allocation.
       times: { watchdogS: 5, allocateS: disk === slow ? 60 : 0, loopS: 1, msgwaitS: 10 },
       uuid: '77'.repeat(16),
     }));

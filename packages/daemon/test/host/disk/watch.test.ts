@@ -1,4 +1,4 @@
-/** Real threads on disks that are files; death is written into a file. */
+/** Uses real threads and files as disks. A reset is recorded in a file. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -72,8 +72,8 @@ async function watch(disks: readonly string[], options: { hasBooted?: boolean; s
 
 const death = (): string => (existsSync(trigger) ? readFileSync(trigger, 'utf8') : '');
 
-describe('a watcher of a disk', () => {
-  test('takes its slot, and is within reach', async () => {
+describe('a disk watcher', () => {
+  test('allocates its slot and becomes reachable', async () => {
     const disk = newDisk();
     const { watch: one } = await watch([disk]);
     await vi.waitFor(() => expect(one.isReachable()).toBe(true), 20_000);
@@ -85,7 +85,7 @@ describe('a watcher of a disk', () => {
     ['reset', 'b'],
     ['off', 'o'],
     ['crashdump', 'c'],
-  ] as const)('obeys "%s" at once', async ([message, written]) => {
+  ] as const)('obeys "%s" immediately', async ([message, written]) => {
     const disk = newDisk();
     const { heard } = await watch([disk]);
     post(disk, message);
@@ -93,7 +93,7 @@ describe('a watcher of a disk', () => {
     await vi.waitFor(() => expect(heard).toContain(`dying: n1 sent "${message}" on ${disk}`), 20_000);
   });
 
-  test('answers a question by emptying its mailbox, unsigned', async () => {
+  test('answers a test message by clearing its mailbox without a signature', async () => {
     const disk = newDisk();
     await watch([disk]);
     post(disk, 'test');
@@ -101,7 +101,7 @@ describe('a watcher of a disk', () => {
     expect(death()).toBe('');
   });
 
-  test('asks its node to leave when it is told to exit', async () => {
+  test('asks its node to leave when it receives "exit"', async () => {
     const disk = newDisk();
     const { heard } = await watch([disk]);
     post(disk, 'exit');
@@ -109,7 +109,7 @@ describe('a watcher of a disk', () => {
     expect(death()).toBe('');
   });
 
-  test('is out of reach when its only disk is wiped, and within again when that is mended', async () => {
+  test('becomes unreachable when its only disk is wiped, and reachable when that is restored', async () => {
     const disk = newDisk();
     const { watch: one, heard } = await watch([disk]);
     await vi.waitFor(() => expect(one.isReachable()).toBe(true), 20_000);
@@ -120,7 +120,7 @@ describe('a watcher of a disk', () => {
     await vi.waitFor(() => expect(one.isReachable()).toBe(true), 20_000);
   });
 
-  test('goes on with two of three disks, and with one of two', async () => {
+  test('continues with two of three disks, and with one of two', async () => {
     const three = await watch([newDisk(), newDisk(), join(directory, 'none')]);
     const two = await watch([newDisk(), join(directory, 'none')]);
     const one = await watch([newDisk(), join(directory, 'none'), join(directory, 'none2')]);
@@ -129,7 +129,7 @@ describe('a watcher of a disk', () => {
     expect(one.watch.isReachable()).toBe(false);
   });
 
-  test('keeps to the time that its note was made of, also when a disk that it reads later allows a longer one', async () => {
+  test('keeps the timeout that its note promised, even if a disk read later allows a longer one', async () => {
     const disk = join(directory, 'late');
     const { watch: one } = await watch([disk]);
     expect(one.reachS).toBe(5);
@@ -142,7 +142,7 @@ describe('a watcher of a disk', () => {
     expect(one.reachS).toBe(5);
   });
 
-  test('notes its watchdog on the disk, and takes that back', async () => {
+  test('writes a watchdog note to the disk and revokes it', async () => {
     const disk = newDisk();
     const { watch: one } = await watch([disk]);
     expect(await one.note({ isArmed: true, deathS: 7 }, 3000)).toBe(true);
@@ -151,7 +151,7 @@ describe('a watcher of a disk', () => {
     expect(slotsOn(disk)[0]?.watcher?.isArmed).toBe(false);
   });
 
-  test('at the start after a boot clears the message that has been obeyed, or refuses to start', async () => {
+  test('after a reboot clears the obeyed message, or refuses to start', async () => {
     const disk = newDisk();
     await (await watch([disk])).watch.close();
     post(disk, 'reset');
@@ -161,7 +161,7 @@ describe('a watcher of a disk', () => {
     expect(slotsOn(disk)[0]?.letter).toEqual({ message: 'clear', from: 'n2' });
   });
 
-  test('without a boot in between does not sign its empty mailbox as if it had been dead', async () => {
+  test('does not sign its empty mailbox as proof of a reset unless the machine rebooted', async () => {
     const disk = newDisk();
     await (await watch([disk])).watch.close();
     post(disk, 'reset');
@@ -170,7 +170,7 @@ describe('a watcher of a disk', () => {
     expect(slotsOn(disk)[0]?.letter).toEqual({ message: 'clear', from: '' });
   });
 
-  test('that finds its disk again does not sign its empty mailbox as if it had been dead', async () => {
+  test('does not sign its empty mailbox as proof of a reset when its disk returns', async () => {
     const disk = newDisk();
     const { watch: one, heard } = await watch([disk]);
     await vi.waitFor(() => expect(one.isReachable()).toBe(true), 20_000);
@@ -183,7 +183,7 @@ describe('a watcher of a disk', () => {
     await vi.waitFor(() => expect(slotsOn(disk)[0]?.letter).toEqual({ message: 'clear', from: '' }), 20_000);
   });
 
-  test('without a boot in between obeys what was written while it was away', async () => {
+  test('obeys a message written while it was stopped, unless the machine rebooted', async () => {
     const disk = newDisk();
     await (await watch([disk])).watch.close();
     post(disk, 'off');

@@ -1,4 +1,4 @@
-/** What the kernel is told, on a folder that stands for its files. */
+/** Checks what is written to the kernel, using a directory in place of its configfs and sysfs files. */
 import {
   appendFileSync,
   existsSync,
@@ -19,7 +19,7 @@ import type { NodeInput } from '../../../../node/src/index.ts';
 import { nodeIdOf } from '@systole/kernel';
 
 describe('an address', () => {
-  test('is written as the kernel reads it', () => {
+  test("is encoded in the kernel's format", () => {
     expect([...socketAddress('10.1.2.3').subarray(0, 8)]).toEqual([2, 0, 0, 0, 10, 1, 2, 3]);
     const ipv6 = socketAddress('fd00::1:2%eth0');
     expect(ipv6.length).toBe(128);
@@ -29,16 +29,16 @@ describe('an address', () => {
   });
 });
 
-describe('a question about a part of a file', () => {
+describe('a byte-range lock request', () => {
   const question = Buffer.alloc(64);
   question.writeUInt8(1, 12); // lock
-  question.writeUInt8(1, 13); // for itself
+  question.writeUInt8(1, 13); // exclusive
   question.writeUInt32LE(77, 16);
   question.writeUInt32LE(5, 28);
   question.writeBigUInt64LE(0xffff_8880_1234_5678n, 56);
   question.writeBigUInt64LE(9n, 48);
 
-  test('is read, and written back with its answer', () => {
+  test('is decoded, and encoded again with its reply', () => {
     const { space, request } = readQuestion(question);
     expect(space).toBe(5);
     expect(request).toEqual({
@@ -75,7 +75,7 @@ describe('the kernel', () => {
   const peers = (): readonly string[] => readdirSync(sys('config/dlm/cluster/comms')).toSorted();
 
   const open = (): KernelLocks => {
-    const [inputs, troubles] = [given, problems]; // those of this test, whenever they come
+    const [inputs, troubles] = [given, problems]; // captured, so that late callbacks cannot reach another test
     return new KernelLocks({
       self: 'n1',
       clusterName: 'web',
@@ -88,7 +88,7 @@ describe('the kernel', () => {
       problem: (text) => void troubles.push(text),
     });
   };
-  /** The kernel asks, by way of the helper program. */
+  /** Simulates a kernel request, which arrives through the helper program. */
   const asks = (action: string, space: string): void => {
     mkdirSync(sys(`dlm/${space}`), { recursive: true });
     appendFileSync(join(root, 'run/events'), `KERNEL[1.5] ${action.padEnd(8)} /kernel/dlm/${space} (dlm)\n`);
@@ -109,7 +109,7 @@ describe('the kernel', () => {
     rmSync(root, { recursive: true, force: true });
   });
 
-  test('hears of the cluster when somebody serves it, and what it asks is told', async () => {
+  test('is configured once the service is enabled, and its requests are forwarded', async () => {
     writeFileSync(
       join(root, 'run/events'),
       'monitor will print the received events for:\nKERNEL - the kernel uevent\n',
@@ -121,7 +121,7 @@ describe('the kernel', () => {
     expect(problems).toEqual([]);
   });
 
-  test('is asked again by the next run of the daemon for what is still open', async () => {
+  test('has its pending requests picked up by a restarted daemon', async () => {
     asks('online', 'fs');
     asks('online', 'gone');
     rmSync(sys('dlm/gone'), { recursive: true });
@@ -129,7 +129,7 @@ describe('the kernel', () => {
     await vi.waitFor(() => expect(given).toEqual([{ type: 'wanted', space: 'fs', want: 'join' }]));
   });
 
-  test('is served on where nothing can be written down', async () => {
+  test('is still served if state cannot be saved', async () => {
     asks('online', 'fs');
     rmSync(join(root, 'run'), { recursive: true });
     locks.do({ type: 'saveLocks', spaces: {} });
@@ -140,7 +140,7 @@ describe('the kernel', () => {
     expect(problems[0]).toContain('ENOENT');
   });
 
-  test('knows peers by their boots: one that has died is made unknown before the others go on', async () => {
+  test('identifies peers by boot, and a dead peer is removed before the others continue', async () => {
     asks('online', 'fs');
     const member = (node: string, boot: string) => ({ node, boot, address: '10.0.0.9' });
     const start = { type: 'startLocks', space: 'fs', isNew: true, died: {} } as const;
@@ -149,7 +149,7 @@ describe('the kernel', () => {
     await vi.waitFor(() => expect(existsSync(sys('dlm/fs/event_done'))).toBe(true));
     expect(new Set(peers())).toEqual(new Set([n1, n2]));
     expect(locks.saved.has).toEqual(['fs']);
-    // The kernel's own files in these folders go with them; here they have to be taken away.
+    // In configfs, attribute files disappear with their directory. Here they must be removed explicitly.
     for (const directory of [`comms/${n2}`, `spaces/fs/nodes/${n2}`])
       for (const file of readdirSync(sys(`config/dlm/cluster/${directory}`)))
         rmSync(sys(`config/dlm/cluster/${directory}/${file}`));

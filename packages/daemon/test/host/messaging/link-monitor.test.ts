@@ -36,8 +36,8 @@ function keeper(hasNetworkChanged?: () => boolean): {
   return { linkMonitor: made, changes, problems };
 }
 
-describe('the sockets of the links', () => {
-  test('are opened where the address is, and waited for where it is not', async () => {
+describe('link sockets', () => {
+  test('are opened if the address exists, and otherwise once it appears', async () => {
     const { linkMonitor: kept, changes, problems } = keeper();
     await kept.configure([link(0), link(1, { address: '192.0.2.1' }), link(2, { address: '', interface: 'nowhere0' })]);
     expect(changes).toEqual(['0 up', '1 down', '2 down']);
@@ -48,16 +48,16 @@ describe('the sockets of the links', () => {
     expect([0, 1, 2].map((id) => kept.isWaiting(id))).toEqual([false, true, true]);
     kept.look();
     await kept.configure([link(0), link(1, { address: '192.0.2.1' })]);
-    expect(problems).toHaveLength(2); // said once
+    expect(problems).toHaveLength(2); // reported only once
   });
 
-  test('use whatever address an interface has', async () => {
+  test('use the current address of an interface', async () => {
     const { linkMonitor: kept, changes } = keeper();
     await kept.configure([link(3, { address: '', interface: 'lo' })]);
     expect(changes).toEqual(['3 up']);
   });
 
-  test('that are in use by another program are told, and taken when they are free', async () => {
+  test('that another program has bound are reported, and opened once they are free', async () => {
     const other = createSocket('udp4').bind({ address: '127.0.0.1', port: 0, exclusive: true });
     await once(other, 'listening');
     const { port } = other.address();
@@ -71,7 +71,7 @@ describe('the sockets of the links', () => {
     await vi.waitFor(() => expect(changes).toEqual(['0 down', '0 up']), 3000);
   });
 
-  test('that are all open are looked after only where the network has changed, or nobody tells', async () => {
+  test('that are all open are checked only after a network change, or if there are no network events', async () => {
     const looks = [];
     for (const hasNetworkChanged of [() => false, () => true, undefined]) {
       const { linkMonitor: kept } = keeper(hasNetworkChanged);
@@ -83,7 +83,7 @@ describe('the sockets of the links', () => {
     expect(looks).toEqual([0, 1, 1]);
   });
 
-  test('are changed in a running node: added, moved, removed', async () => {
+  test('can be added, moved and removed at runtime', async () => {
     const { linkMonitor: kept, changes } = keeper();
     await kept.configure([link(0)]);
     await kept.configure([link(0), link(1)]);

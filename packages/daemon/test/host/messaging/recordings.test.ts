@@ -11,7 +11,7 @@ describe('recordings on disk', () => {
   });
   afterEach(() => rm(directory, { recursive: true }));
 
-  test('are read as they were written, for their owner only', async () => {
+  test('round-trip and are readable only by their owner', async () => {
     const lines = Array.from({ length: 1234 }, (_, index) => `{"line":${index}}`);
     const path = await writeRecording(join(directory, 'recordings'), lines, 1_800_000_000_000);
     expect(readRecording(path).filter((line) => line !== '')).toEqual(lines);
@@ -19,7 +19,7 @@ describe('recordings on disk', () => {
     expect(readRecording(writeLastRecording(directory, lines, 1_800_000_000_001))).toEqual(lines);
   });
 
-  test('leave the eight newest, and other files alone', async () => {
+  test('are pruned to the eight newest, leaving other files alone', async () => {
     await writeFile(join(directory, 'notes'), '');
     for (let each = 0; each < 11; each++) await writeRecording(directory, ['{}'], 1_800_000_000_000 + each);
     const names = (await readdir(directory)).toSorted();

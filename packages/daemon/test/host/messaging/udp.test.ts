@@ -33,7 +33,7 @@ const options = (more: object = {}) => ({
 });
 
 describe('the sockets of a link', () => {
-  test('carry multicast between nodes on one host, and answers to one of them alone', async () => {
+  test('carry multicast between nodes on one host, and unicast replies to only one of them', async () => {
     const [one, two] = [collector(), collector()];
     const [a, b] = [await Link.open(options(), one.events), await Link.open(options(), two.events)];
     try {
@@ -53,12 +53,12 @@ describe('the sockets of a link', () => {
   test.for([
     ['IPv4', '127.0.0.1'],
     ['IPv6', '::1'],
-  ] as const)('carry many datagrams of any size at once, each whole and in order, by %s', async ([, address]) => {
+  ] as const)('carry a burst of datagrams of any size, intact and in order, by %s', async ([, address]) => {
     const [one, two] = [collector(), collector()];
     const own = { link: 0, address, port, ttl: 1, isLoopback: true };
     const [a, b] = [await Link.open(own, one.events), await Link.open(own, two.events)];
     try {
-      // Runs of one size, with a shorter end, with a longer one behind it, and more than a packet can be cut into.
+      // Runs of equal size, followed by a shorter or a longer datagram, and more segments than one packet can hold.
       const sizes = [...Array.from({ length: 150 }, () => 1400), 20, 1400, 1400, 1401, 0, 9000, 9000, 1, 2, 1, 1];
       const datagrams = sizes.map((size, index) => Buffer.alloc(size, index + 1));
       const to = { host: address, port: b.port };
@@ -78,7 +78,7 @@ describe('the sockets of a link', () => {
     ['a place that this node may not send to', { host: '255.255.255.255', port }, 100, ['EACCES']],
     ['a datagram that is too large', { host: '127.0.0.1', port }, 65_508, ['EMSGSIZE']],
     ['a peer that is not up', { host: '127.0.0.1', port: 9 }, 100, []],
-  ] as const)('tell of %s, and carry the others', async ([, to, size, told]) => {
+  ] as const)('report %s, and still send the others', async ([, to, size, told]) => {
     const [one, two] = [collector(), collector()];
     const own = { link: 0, address: '127.0.0.1', port, ttl: 1, isLoopback: true };
     const [a, b] = [await Link.open(own, one.events), await Link.open(own, two.events)];
@@ -95,7 +95,7 @@ describe('the sockets of a link', () => {
     }
   });
 
-  test('leave in the kernel what can wait, until it is asked for, and know for how long it was there', async () => {
+  test('leave deferrable datagrams in the kernel until they are read, and report how long they waited', async () => {
     const [one, two] = [collector(), collector()];
     const [a, b] = [await Link.open(options(), one.events), await Link.open(options(), two.events)];
     try {
@@ -127,7 +127,7 @@ describe('the sockets of a link', () => {
     }
   });
 
-  test('share their own port with nobody', async () => {
+  test('bind their own port exclusively', async () => {
     const link = await Link.open({ link: 0, address: '127.0.0.1', port, ttl: 1, isLoopback: true }, collector().events);
     const other = createSocket({ type: 'udp4', reuseAddr: true });
     other.bind(link.port, '127.0.0.1');
@@ -136,7 +136,7 @@ describe('the sockets of a link', () => {
     link.close();
   });
 
-  test('work without koffi as well, and say that it is missing', async () => {
+  test('work without koffi, and report that it is missing', async () => {
     const load = (): never => {
       throw new Error('no library');
     };
@@ -153,7 +153,7 @@ describe('the sockets of a link', () => {
     link.close();
   });
 
-  test('say so when an address is not there or a group is not configured', async () => {
+  test('report a missing address or an unconfigured group', async () => {
     const { events, failures } = collector();
     await expect(Link.open(options({ address: '192.0.2.1' }), events)).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' });
     const link = await Link.open({ link: 0, address: '127.0.0.1', port, ttl: 1, isLoopback: true }, events);
@@ -162,7 +162,7 @@ describe('the sockets of a link', () => {
     expect(failures).toEqual(['ENOGROUP']);
   });
 
-  test('that cannot be opened leave nothing behind that is in the way later', async () => {
+  test('leak nothing if opening fails, so a retry succeeds', async () => {
     const { events } = collector();
     const sockets = (): number => process.getActiveResourcesInfo().filter((kind) => kind === 'UDPWrap').length;
     const other = createSocket('udp4').bind({ address: group, port, exclusive: true });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { deltaOf, withDelta } from '../../../src/host/policy/delta.ts';
 
-/** Values that are made of the same few parts, in other places and among new ones. */
+/** Versions built from the same few parts, rearranged and mixed with new ones. */
 const versions = fc.array(fc.jsonValue({ maxDepth: 2 }), { minLength: 1, maxLength: 6 }).chain((parts) => {
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -15,7 +15,7 @@ const versions = fc.array(fc.jsonValue({ maxDepth: 2 }), { minLength: 1, maxLeng
   return fc.array(value, { minLength: 2, maxLength: 6 });
 });
 
-test('a copy that is given each delta is each version in turn, with its fields in their order', () => {
+test('applying each delta reproduces each version, including its field order', () => {
   fc.assert(
     fc.property(versions, (all) => {
       const copies: unknown[] = [];
@@ -28,7 +28,7 @@ test('a copy that is given each delta is each version in turn, with its fields i
   );
 });
 
-test('what two versions share is not in their delta, wherever in its list it has moved', () => {
+test('a delta omits shared values, even if they moved within a list', () => {
   const history = ['first', 'second', 'third'].map((id) => ({ id }));
   const configuration = { resources: [{ id: 'configured' }] };
   const cibWith = (list: readonly object[]) => ({ configuration, status: { nodes: [{ id: '1', history: list }] } });

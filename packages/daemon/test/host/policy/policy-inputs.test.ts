@@ -36,7 +36,7 @@ const numbers = async (directory: string): Promise<readonly number[]> =>
 
 const large = { countMax: 100, bytesMax: 1_000_000 };
 
-test('what was kept is listed oldest first and comes back as it was, for its owner only', async () => {
+test('saved inputs are listed oldest first, round-trip, and are readable only by their owner', async () => {
   const directory = newFolder();
   const store = new InputStore(directory, large);
   await Promise.all([store.keep(input(7)), store.keep(input(8))]);
@@ -53,7 +53,7 @@ test('what was kept is listed oldest first and comes back as it was, for its own
   expect(JSON.parse(execFileSync('gzip', ['-dc', join(directory, name)], { encoding: 'utf8' }))).toEqual(input(7));
 });
 
-test('the oldest go when there are too many, also those of a previous run and whatever the clock says', async () => {
+test('the oldest are deleted beyond the count limit, including those of a previous run, regardless of the clock', async () => {
   const directory = newFolder();
   const first = new InputStore(directory, { ...large, countMax: 3 });
   for (const number of [5, 6, 7, 8]) await first.keep(input(number));
@@ -64,7 +64,7 @@ test('the oldest go when there are too many, also those of a previous run and wh
   expect(await numbers(directory)).toEqual([7, 8, 1]);
 });
 
-test('the oldest go when together they are too large; one that is too large alone is refused and costs none', async () => {
+test('the oldest are deleted beyond the size limit; a single oversized input is rejected and evicts nothing', async () => {
   const directory = newFolder();
   await new InputStore(directory, large).keep(input(1));
   const [{ bytes } = { bytes: 0 }] = await listInputs(directory);
@@ -77,14 +77,14 @@ test('the oldest go when together they are too large; one that is too large alon
   expect(await numbers(directory)).toEqual([3, 4, 5]);
 });
 
-test('with a count of nought nothing is kept, and no folder made', async () => {
+test('with a count of zero nothing is saved and no directory is created', async () => {
   const directory = newFolder();
   await new InputStore(directory, { ...large, countMax: 0 }).keep(input(1));
   expect(await listInputs(directory)).toEqual([]);
   expect(readdirSync(join(directory, '..'))).toEqual([]);
 });
 
-test('what a power cut left aside is removed, and what it tore is said to be damaged and harms no other', async () => {
+test('after a power failure, temporary files are removed and a torn input is reported as damaged without affecting others', async () => {
   const directory = newFolder();
   await new InputStore(directory, large).keep(input(1));
   const [name = ''] = readdirSync(directory);
@@ -102,7 +102,7 @@ test('what a power cut left aside is removed, and what it tore is said to be dam
   expect(await readInput(directory, input(3).transition)).toEqual(input(3));
 });
 
-test('a write that fails is told and leaves nothing behind, and the next is tried again', async () => {
+test('a failed write is reported and leaves no file, and the next write is attempted', async () => {
   const directory = newFolder();
   writeFileSync(directory, 'no folder');
   const store = new InputStore(directory, large);
@@ -129,7 +129,7 @@ test('a write that fails is told and leaves nothing behind, and the next is trie
   expect(readdirSync(half)).toHaveLength(2);
 });
 
-test('more than a slow disk can take are refused, not piled up in memory', async () => {
+test('inputs that a slow disk cannot keep up with are rejected instead of accumulating in memory', async () => {
   const store = new InputStore(newFolder(), large);
   const kept = await Promise.allSettled(Array.from({ length: 20 }, (_, index) => store.keep(input(index))));
   expect(kept.filter(({ status }) => status === 'fulfilled')).toHaveLength(8);

@@ -11,7 +11,7 @@ import type { InputNotStored, PolicyAnswer } from '../../../src/host/policy/poli
 
 const at = epoch(1_767_225_600_000);
 
-/** A policy engine whose thread runs `code`, with the answers that it gave. */
+/** Creates a policy engine whose thread runs `code`, and collects its answers. */
 function policyRunning(code: string): { readonly policy: Policy; readonly answers: PolicyAnswer[] } {
   const program = new URL(`data:text/javascript,${encodeURIComponent(code)}`);
   return policyWith('/nowhere', program);
@@ -29,7 +29,7 @@ function policyWith(directory: string, program?: URL) {
   return { policy, answers, lost };
 }
 
-test('a policy engine that cannot start is started once a question, not for ever', async () => {
+test('a policy engine that cannot start is retried once per request, not in a loop', async () => {
   const starts = new Int32Array(new SharedArrayBuffer(4));
   const channel = new BroadcastChannel('policy-starts');
   channel.addEventListener('message', () => void Atomics.add(starts, 0, 1));
@@ -50,7 +50,7 @@ test('a policy engine that cannot start is started once a question, not for ever
   }
 });
 
-test('after a crash the next question is answered by a new engine, which is given the whole CIB', async () => {
+test('after a crash a new engine receives the whole CIB and answers the next request', async () => {
   const { policy, answers } = policyRunning(`
     import { parentPort } from 'node:worker_threads';
     parentPort.on('message', ({ scheduleId, delta }) => {
@@ -69,7 +69,7 @@ test('after a crash the next question is answered by a new engine, which is give
   }
 });
 
-/** A failure that expires, a rule with a date: the instant decides as well. */
+/** Contains an expiring failure and a date rule, so the decision also depends on the time. */
 function cibWithWork(): Cib {
   const imported =
     importCib(`<cib validate-with="pacemaker-3.0" epoch="7" num_updates="3" admin_epoch="0" have-quorum="1" dc-uuid="1">
@@ -93,7 +93,7 @@ function cibWithWork(): Cib {
   return imported.value.cib;
 }
 
-test('each question is decided on its own CIB, also after one that was only for warming up', async () => {
+test('each request is decided on its own CIB, even after a warm-up', async () => {
   const { policy, answers } = policyWith('/nowhere');
   try {
     const first = cibWithWork();
@@ -116,7 +116,7 @@ test('each question is decided on its own CIB, also after one that was only for 
 const keep = (scheduleId: number, transitionId: string) =>
   ({ type: 'keepInput', scheduleId, transitionId, number: 4, cause: 'a test' }) as const;
 
-test('the input of what is carried out is kept, and decides the same again', async () => {
+test('the input of an executed transition is saved and reproduces the decision', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));
   const directory = join(parent, 'policy-inputs');
   const { policy, answers, lost } = policyWith(directory);
@@ -124,7 +124,7 @@ test('the input of what is carried out is kept, and decides the same again', asy
     const cib = cibWithWork();
     policy.ask({ type: 'ask', scheduleId: 3, cib, at });
     await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(1);
-    policy.warm(emptyCib, at); // takes nobody's place
+    policy.warm(emptyCib, at); // does not displace another input
     policy.keep(keep(3, 'tr_kept'));
     await expect.poll(() => listInputs(directory), { timeout: 25_000 }).toHaveLength(1);
 
@@ -136,7 +136,7 @@ test('the input of what is carried out is kept, and decides the same again', asy
     expect(answers[0]?.outcome).toEqual({ type: 'transition', transition: { ...transition, settings } });
     expect(transitionDigest(transition)).toBe(kept.decision);
     expect(transition.actions.length).toBeGreaterThan(2);
-    // It can fail: another instant decides otherwise.
+    // Shows that the check is meaningful: a different time gives a different decision.
     expect(transitionDigest(schedule(kept.cib, { now: kept.at - 600_000 }).transition)).not.toBe(kept.decision);
     expect(lost).toEqual([]);
   } finally {
@@ -145,7 +145,7 @@ test('the input of what is carried out is kept, and decides the same again', asy
   }
 });
 
-test('the input that the engine fails on is kept with what it failed with', async () => {
+test('an input on which the engine fails is saved with the error', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));
   const directory = join(parent, 'policy-inputs');
   const { policy, answers } = policyWith(directory);
@@ -167,7 +167,7 @@ test('the input that the engine fails on is kept with what it failed with', asyn
   }
 });
 
-test('an input that cannot be kept is told, and the engine goes on', async () => {
+test('an input that cannot be saved is reported, and the engine continues', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));
   const directory = join(parent, 'policy-inputs');
   writeFileSync(directory, 'not a folder');
@@ -190,7 +190,7 @@ test('an input that cannot be kept is told, and the engine goes on', async () =>
   }
 });
 
-test('a thread that misses the deadline is replaced, and the new one answers the next question', async () => {
+test('a thread that misses the deadline is replaced, and the new one answers the next request', async () => {
   const code = `
     import { parentPort } from 'node:worker_threads';
     parentPort.on('message', ({ scheduleId, delta }) => {

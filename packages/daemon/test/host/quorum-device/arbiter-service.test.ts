@@ -28,7 +28,7 @@ const report = (node: number, more: Partial<ArbiterReport> = {}): ArbiterReport 
   ...more,
 });
 
-describe('the arbiter of a cluster', () => {
+describe('the arbiter', () => {
   let directory = '';
   let store: RecordStore;
   beforeEach(async () => {
@@ -62,7 +62,7 @@ describe('the arbiter of a cluster', () => {
     });
   const from = { host: '127.0.0.1', port: 1 };
 
-  test('gives its vote to the half that reports, once the other has been silent, and keeps the grant on disk', async () => {
+  test('grants its vote to the reporting partition once the other is silent, and persists the grant', async () => {
     const verdicts: ArbiterVerdict[] = [];
     const member = memberOf(1);
     const service = await open(verdicts, member);
@@ -76,7 +76,7 @@ describe('the arbiter of a cluster', () => {
     expect(await store.load(`grant-${Buffer.from('demo').toString('hex')}`)).toMatchObject({ type: 'present' });
   });
 
-  test('tells no grant that its disk has refused, until a later save succeeds', async () => {
+  test('does not announce a grant until it has been saved', async () => {
     const verdicts: ArbiterVerdict[] = [];
     const member = memberOf(1);
     const service = await open(verdicts, member);
@@ -94,7 +94,7 @@ describe('the arbiter of a cluster', () => {
     expect(verdicts).toMatchObject([{ vote: 'grant' }]);
   });
 
-  test('does not listen to who has only the cluster key, or poses as another', async () => {
+  test('ignores a sender that has only the cluster key or impersonates another node', async () => {
     const verdicts: ArbiterVerdict[] = [];
     const member = memberOf(1);
     const service = await open(verdicts, member);
@@ -107,7 +107,7 @@ describe('the arbiter of a cluster', () => {
     expect(verdicts).toEqual([]);
   });
 
-  test('serves several clusters that know nothing of each other, with one store', async () => {
+  test('serves several independent clusters from one store', async () => {
     const clusters = ['demo', 'other'].map((cluster, index) => {
       const key = { ...clusterKey, key: new Uint8Array(32).fill(index + 3) };
       const keys = [arbiterKey(key, cluster)];
@@ -146,7 +146,7 @@ describe('the arbiter of a cluster', () => {
     }
   });
 
-  test('refuses to start over a damaged record of its last grant', async () => {
+  test('refuses to start if the record of its last grant is damaged', async () => {
     const name = `grant-${Buffer.from('demo').toString('hex')}`;
     await store.save(name, '{}');
     for (const file of [name, `${name}.copy`]) await writeFile(join(directory, file), 'x');

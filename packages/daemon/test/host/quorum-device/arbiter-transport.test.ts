@@ -24,7 +24,7 @@ const status = {
   memory: { base: { generation: 0, revision: 0, voters: [{ node: 1, votes: 1 }], deviceVotes: 1 }, lineage: 4 },
 } as unknown as EngineStatus;
 
-/** An arbiter that grants whatever it can read; the first of its keys seals. */
+/** An arbiter that grants every request that it can decrypt. It encrypts with its first key. */
 class SomeArbiter {
   readonly socket: Socket = createSocket('udp4');
   readonly heuristics: string[] = [];
@@ -45,7 +45,7 @@ class SomeArbiter {
     return this.socket.address().port;
   }
 
-  /** As after a start with this key file. */
+  /** Simulates a restart with these keys. */
   knows(...keys: readonly ClusterKey[]): void {
     this.box = new ArbiterChannel({
       clusterName: 'demo',
@@ -58,7 +58,7 @@ class SomeArbiter {
   }
 }
 
-describe('the way to the arbiters', () => {
+describe('the arbiter transport', () => {
   const open: { close(): void }[] = [];
   afterEach(() => {
     for (const each of open.splice(0)) each.close();
@@ -90,7 +90,7 @@ describe('the way to the arbiters', () => {
     return { arbiter, link, grants, behind };
   }
 
-  test('keeps the vote while the key changes, and says when the arbiter has the new one', async () => {
+  test('keeps the vote during a key rotation, and reports when the arbiter has the new key', async () => {
     const [old, next] = [key(1, true), key(2, false)];
     const { arbiter, link, grants, behind } = await setUp([old]);
     arbiter.knows(old);
@@ -110,7 +110,7 @@ describe('the way to the arbiters', () => {
     expect(grants).not.toContain('deny');
   });
 
-  test('reports what the heuristics say: all commands must succeed, and in time', async () => {
+  test('reports the result of the heuristics: all commands must succeed within the timeout', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'systole-heuristics-'));
     const script = join(directory, 'check');
     await writeFile(script, '#!/bin/sh\nexit "$1"\n');

@@ -60,7 +60,7 @@ const listener = (): Heard & { readonly events: ConstructorParameters<typeof Dis
   };
 };
 
-describe('a witness on a disk', () => {
+describe('a disk witness', () => {
   const make = (path: string, cluster = 'demo', nodes = [1, 2], isForced = false): readonly number[] => {
     const area = WitnessArea.open(path);
     try {
@@ -81,10 +81,10 @@ describe('a witness on a disk', () => {
     return heard;
   };
 
-  test('gives its vote to one of two halves', async () => {
+  test('grants its vote to one of two partitions', async () => {
     const path = disk();
     make(path);
-    // One after the other: whoever is first has it.
+    // Sequentially, so that the first one wins.
     const one = link(path, 1);
     open[0]?.look(status(7, [1]));
     await vi.waitFor(() => expect(one.votes).toContain('grant'), 20_000);
@@ -95,7 +95,7 @@ describe('a witness on a disk', () => {
     expect(two.reasons.at(-1)).toContain('view 7');
   });
 
-  test('leaves the beginning of the device alone, and adds slots without touching those in use', async () => {
+  test('leaves the start of the device untouched, and adds slots without modifying those in use', async () => {
     const path = disk();
     writeFileSync(path, 'SBD_SBD_ of another program', { flag: 'r+' });
     expect(make(path)).toEqual([1, 2]);
@@ -108,7 +108,7 @@ describe('a witness on a disk', () => {
     expect(content.subarray(0, 8).toString()).toBe('SBD_SBD_');
   });
 
-  test('of another cluster is not taken, unless that is meant', () => {
+  test('of another cluster is not overwritten unless forced', () => {
     const path = disk();
     make(path, 'other');
     expect(() => make(path)).toThrow(/witness of the cluster other.*--force/);
@@ -120,7 +120,7 @@ describe('a witness on a disk', () => {
     ['unmade', '--make-witness'],
     ['foreign', 'cluster other'],
     ['strange', 'no slot'],
-  ] as const)('that is %s gives no vote and says why', async ([what, problem]) => {
+  ] as const)('that is %s grants no vote and reports why', async ([what, problem]) => {
     const path = what === 'missing' ? join(directory, 'missing') : disk();
     if (what === 'foreign') make(path, 'other');
     if (what === 'strange') make(path, 'demo', [5]);
@@ -130,7 +130,7 @@ describe('a witness on a disk', () => {
     expect(new Set(heard.votes)).toEqual(new Set(['wait']));
   });
 
-  test('stands beside the slots of a fence disk, and is refused where these reach into it', () => {
+  test('can share a fencing disk, unless it would overlap the fencing slots', () => {
     const path = disk();
     const header = { ...defaultDiskTimes, sectorBytes: 4096, uuid: '01'.repeat(16) };
     const asSbd = encodeHeader({ ...header, slots: 255 });
@@ -145,7 +145,7 @@ describe('a witness on a disk', () => {
     expect(make(path)).toEqual([1, 2]);
   });
 
-  test('too small for a witness is refused', () => {
+  test('is rejected if the device is too small', () => {
     const path = join(directory, 'small');
     writeFileSync(path, 'x');
     expect(() => WitnessArea.open(path)).toThrow(/a witness needs/);
@@ -160,11 +160,11 @@ describe('a witness on a disk', () => {
         stdio: 'pipe',
       }).trim();
     } catch {
-      return undefined; // no loop devices in here
+      return undefined; // loop devices are unavailable here
     }
   };
 
-  test('may be a block device, read and written past the page cache', async (context) => {
+  test('may be a block device, accessed with direct I/O', async (context) => {
     const loop = loops();
     if (loop === undefined) return context.skip('needs root and loop devices');
     try {
@@ -182,7 +182,7 @@ describe('a witness on a disk', () => {
   });
 });
 
-describe('a witness behind HTTP', () => {
+describe('an HTTP witness', () => {
   let server: Server;
   let object: { readonly etag: string; readonly body: string } | undefined;
   let hasEtags = true;
@@ -227,7 +227,7 @@ describe('a witness behind HTTP', () => {
     return heard;
   };
 
-  test('gives its vote to one of two halves, and to whoever has the token', async () => {
+  test('grants its vote to one of two partitions, and requires the token', async () => {
     const tokenFile = join(directory, 'token');
     writeFileSync(tokenFile, 'secret\n');
     const [one, two] = [link(1, tokenFile), link(2, tokenFile)];
@@ -239,7 +239,7 @@ describe('a witness behind HTTP', () => {
     expect(new Set(tokens)).toEqual(new Set(['Bearer secret']));
   });
 
-  test('that cannot compare and swap gives none', async () => {
+  test('without compare-and-swap grants no vote', async () => {
     object = { etag: 'W/"1"', body: '{}' };
     const heard = link(1);
     open[0]?.look(status(7, [1]));
@@ -248,7 +248,7 @@ describe('a witness behind HTTP', () => {
     expect(heard.votes).not.toContain('grant');
   });
 
-  test('out of reach gives none, and says why', async () => {
+  test('that is unreachable grants no vote and reports why', async () => {
     const heard = link(1);
     server.close();
     open[0]?.look(status(7, [1]));

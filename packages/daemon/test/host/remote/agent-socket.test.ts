@@ -6,7 +6,7 @@ import { routes } from '@systole/api';
 import { expect, test } from 'vitest';
 import { serveAgents } from '../../../src/host/remote/agent-socket.ts';
 
-test('a call of an agent is answered by whoever holds the node; one that is too large is refused whole', async () => {
+test("an agent's call is answered by the node's holder, and an oversized call is rejected entirely", async () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-agents-'));
   const socketPath = join(directory, 'run', 'socket');
   const asked: string[] = [];

@@ -1,4 +1,4 @@
-/** A member's dialler and the executor of a remote node, over real sockets of this machine. */
+/** Connects a member's dialer to a remote node's executor over real local sockets. */
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createServer as createTls, type Server, type TLSSocket } from 'node:tls';
@@ -21,7 +21,7 @@ const portOf = async (server: Pick<Server, 'listen' | 'address' | 'close'>): Pro
   return (server.address() as AddressInfo).port;
 };
 
-/** Answers each look. */
+/** Starts a listener that answers every probe. */
 const remote = (node: string, key = remoteKey(cluster, 'web', node)): Promise<number> => {
   const pskCallback = (_: TLSSocket, identity: string) =>
     identity === identityOf('web', node, key.id) ? key.key : null;
@@ -43,13 +43,13 @@ const dialer = (): RemoteDialer => {
   return one;
 };
 
-test('a node that has its key is reached, and says whom it obeys', async () => {
+test('a node with the correct key is reachable and reports its holder', async () => {
   const port = await remote('r1');
 
   expect(await dialer().look({ node: 'r1', server: '127.0.0.1', port })).toMatchObject({ holder: 'n2', heardMs: 7 });
 });
 
-test('what is wrong is said with what to do', async () => {
+test('errors include a remedy', async () => {
   const other = await remote('r1', { id: 3, key: new Uint8Array(32).fill(9), primary: true });
   const stranger = await remote('r9');
   const ssh = await portOf(createServer((socket) => socket.end('SSH-2.0-OpenSSH\r\n')) as unknown as Server);

@@ -14,7 +14,7 @@ const read = (text: string) => {
   return result.ok ? result.value : result.error.map((problem) => problem.replace(`${directory}/`, ''));
 };
 
-test('a file of two lines is enough', () => {
+test('a two-line file is sufficient', () => {
   expect(read('cluster: web\nnode: r1\n')).toMatchObject({
     cluster: 'web',
     node: 'r1',
@@ -25,13 +25,13 @@ test('a file of two lines is enough', () => {
   });
 });
 
-test('folders with agents are found from the file, as all that it names', () => {
+test('agent directories, like all paths, are relative to the file', () => {
   expect(read('cluster: web\nagents: [agents, /opt/agents]\n')).toMatchObject({
     agents: [join(directory, 'agents'), '/opt/agents'],
   });
 });
 
-test('all that is wrong is told at once, with its lines', () => {
+test('all errors are reported together, with line numbers', () => {
   expect(read('cluster: web\nport: many\ncolour: red\non_lost: panic\n')).toEqual([
     expect.stringMatching(/^remote\.yaml:2: port /),
     expect.stringMatching(/^remote\.yaml:3: the file has no setting "colour"; valid settings are cluster, node, /),
@@ -40,6 +40,6 @@ test('all that is wrong is told at once, with its lines', () => {
   expect(read('node: r1\n')).toEqual([expect.stringContaining('missing the required setting "cluster"')]);
 });
 
-test('services are not stopped for a restart of a daemon', () => {
+test('lost_after must be long enough to survive a daemon restart', () => {
   expect(read('cluster: web\nlost_after: 5s\n')).toEqual(['remote.yaml:2: lost_after is 5s, and must be at least 15s']);
 });

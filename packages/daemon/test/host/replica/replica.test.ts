@@ -1,4 +1,4 @@
-/** What a host gives the container of a replica, and how it reaches the executor there. */
+/** What a host provides to a replica's container, and how it connects to the executor inside. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
@@ -17,7 +17,7 @@ function scratch(): string {
   return directory;
 }
 
-test('our executor takes the place of pacemaker-remoted, its key and its port', () => {
+test('our executor replaces pacemaker-remoted, its key and its port', () => {
   const planned =
     ' -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -p 3121:31210 -p 192.0.2.9:3121:3121 --user=root ';
   const runtime = { directory: '/state/1', mounted: new Map<string, string>() };
@@ -36,7 +36,7 @@ test('our executor takes the place of pacemaker-remoted, its key and its port', 
   expect(() => runOptions(planned, 'web-0', '/my run', runtime)).toThrow('"/my run" cannot be mounted');
 });
 
-test('the runtime is made once, runs Node whatever the image sets, and replaces those that nothing uses', () => {
+test("the runtime is created once, runs Node.js regardless of the image's environment, and replaces unused runtimes", () => {
   const runtimes = scratch();
   const packages = join(import.meta.dirname, '..', '..', '..', '..');
   mkdirSync(join(runtimes, 'of-an-earlier-release'));
@@ -50,7 +50,7 @@ test('the runtime is made once, runs Node whatever the image sets, and replaces 
   expect(execFileSync(join(directory, 'node'), ['-p', '6 * 7'], { env, encoding: 'utf8' })).toBe('42\n');
 });
 
-test('a replica is reached by its own socket, and by no link to another', async () => {
+test('a replica is reached through its own socket, never through a symlink to another', async () => {
   const sockets = scratch();
   await using server = createServer((socket) => socket.end('hello'));
   await listenOnPath(server, join(sockets, 'web-0', 'link.sock'));

@@ -25,7 +25,7 @@ const agent = (operation: string, script: string): StartProcess => ({
   outputLimitBytes: 1000,
 });
 
-/** Fulfilled with the first that is told of what `act` asks for. */
+/** Resolves with the first input that results from `act`. */
 const news = (
   act: (host: AgentHost) => void,
   counters = { processesStarted: 0, savesFailed: 0 },
@@ -42,7 +42,7 @@ const news = (
     act(new AgentHost(parts, resolve, counters));
   });
 
-test('the next run is told of an agent that starts a service, and not of one that looks for a moment', async () => {
+test('an agent that starts a service is recorded for the next daemon, but a short monitor is not', async () => {
   const noted: number[] = [];
   for (const operation of ['start', 'monitor']) {
     const ended = await news((host) => {
@@ -55,7 +55,7 @@ test('the next run is told of an agent that starts a service, and not of one tha
   expect(noted).toEqual([1, 0]);
 });
 
-test('where the run folder takes no notes services are managed all the same', async () => {
+test('services are still managed if the run directory is not writable', async () => {
   const counters = { processesStarted: 0, savesFailed: 0 };
   const ended = await news((host) => {
     rmSync(run, { recursive: true });

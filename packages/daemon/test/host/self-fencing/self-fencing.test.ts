@@ -1,6 +1,6 @@
 /**
- * What one run of a daemon leaves on its disks, and what the next one does about it. Real threads on disks that are files;
- * the watchdog is a fake, and a run that "breaks off" takes nothing back.
+ * What one run of the daemon leaves on its disks, and how the next run handles it. Uses real threads, files as disks
+ * and a fake watchdog. A run that crashes revokes nothing.
  */
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,7 +58,7 @@ function newDisk(): string {
 const slotsOn = (path: string) => on(path, listSlots(on(path, readHeader())));
 const noteOn = (path: string) => slotsOn(path).find(({ node }) => node === 'n1')?.watcher;
 
-/** A machine: its state folder, and one run of the daemon after the other. */
+/** A machine with a state directory and successive runs of the daemon. */
 class Machine {
   readonly state = mkdtempSync(join(directory, 'state-'));
   readonly trigger = join(this.state, 'trigger');
@@ -73,7 +73,7 @@ class Machine {
     whileArming = () => Promise.resolve(),
   }: {
     readonly disks?: readonly string[];
-    /** Of the watchdog; absent: there is none. */
+    /** The watchdog timeout; absent if there is no watchdog. */
     readonly countdownS?: number;
     readonly hasBooted?: boolean;
     readonly whileArming?: () => Promise<void>;
@@ -105,7 +105,7 @@ class Machine {
     return run;
   }
 
-  /** As after a power cut, once its note stood on the disk. */
+  /** Simulates a power failure after the note has been written to the disk. */
   async breakOff(disk: string, countdownS = 3): Promise<void> {
     const run = await this.start({ disks: [disk], countdownS });
     await vi.waitFor(() => expect(run.report().disks[0]?.isArmed).toBe(true), 20_000);
@@ -119,8 +119,8 @@ class Machine {
   }
 }
 
-describe('a note of a watchdog on a disk', () => {
-  test('is entered in the state folder before it is written', async () => {
+describe('a watchdog note on a disk', () => {
+  test('is recorded in the state directory before it is written', async () => {
     const disk = newDisk();
     const machine = new Machine();
     const atSave: unknown[] = [];
@@ -140,7 +140,7 @@ describe('a note of a watchdog on a disk', () => {
     expect(await machine.entered()).toEqual([]);
   });
 
-  test('is not written where it cannot be entered', async () => {
+  test('is not written if it cannot be recorded', async () => {
     const disk = newDisk();
     const machine = new Machine();
     const run = await machine.start({ disks: [disk], countdownS: 3, save: () => Promise.reject(new Error('ENOSPC')) });
@@ -152,7 +152,7 @@ describe('a note of a watchdog on a disk', () => {
     expect(noteOn(disk)?.isArmed ?? false).toBe(false);
   });
 
-  test('that could not be taken back at the end stays entered', async () => {
+  test('stays recorded if it could not be revoked at shutdown', async () => {
     const disk = newDisk();
     const machine = new Machine();
     const run = await machine.start({ disks: [disk], countdownS: 3 });
@@ -168,8 +168,8 @@ describe('a note of a watchdog on a disk', () => {
   }, 30_000);
 });
 
-describe('the next run after one that broke off', () => {
-  test('without its disks takes the note back before it joins', async () => {
+describe('after a crash, the next daemon', () => {
+  test('without disks revokes the note before it joins', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -179,7 +179,7 @@ describe('the next run after one that broke off', () => {
     expect(await machine.entered()).toEqual([]);
   });
 
-  test('with other disks takes it back from the old one', async () => {
+  test('with different disks revokes the note on the old one', async () => {
     const [before, now] = [newDisk(), newDisk()];
     const machine = new Machine();
     await machine.breakOff(before);
@@ -189,7 +189,7 @@ describe('the next run after one that broke off', () => {
   });
 
   test.for(['entered and never written', 'taken back and not struck out'])(
-    'is content with a note that was %s',
+    'accepts a note that was %s',
     async (how) => {
       const disk = newDisk();
       const machine = new Machine();
@@ -204,7 +204,7 @@ describe('the next run after one that broke off', () => {
     },
   );
 
-  test('does not join while a disk that it watches no more is gone, and does when it is back', async () => {
+  test('does not join while a former disk is missing, and joins when it returns', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -216,22 +216,19 @@ describe('the next run after one that broke off', () => {
     expect(noteOn(disk)?.isArmed).toBe(false);
   });
 
-  test.for(['watched', 'not watched'])(
-    'does not join where another disk stands in the place of one %s',
-    async (how) => {
-      const disk = newDisk();
-      const machine = new Machine();
-      await machine.breakOff(disk);
-      makeSlots(disk);
-      const started = machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
-      await expect(started).rejects.toThrow(/(is not the one|has been replaced) .*delete the files disk-notes/);
-      for (const file of ['disk-notes', 'disk-notes.copy', 'disk-notes.previous'])
-        rmSync(join(machine.state, file), { force: true });
-      await machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
-    },
-  );
+  test.for(['watched', 'not watched'])('does not join if a different disk has replaced one %s', async (how) => {
+    const disk = newDisk();
+    const machine = new Machine();
+    await machine.breakOff(disk);
+    makeSlots(disk);
+    const started = machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
+    await expect(started).rejects.toThrow(/(is not the one|has been replaced) .*delete the files disk-notes/);
+    for (const file of ['disk-notes', 'disk-notes.copy', 'disk-notes.previous'])
+      rmSync(join(machine.state, file), { force: true });
+    await machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
+  });
 
-  test('leaves when a disk that it could not read at the start turns out to be another', async () => {
+  test('leaves if a disk that was unreadable at startup turns out to be a different one', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -242,7 +239,7 @@ describe('the next run after one that broke off', () => {
     await vi.waitFor(() => expect(machine.said.join()).toContain('leaves: the disk at'), 20_000);
   });
 
-  test('finds its slot where it is now, and leaves the slots of others alone', async () => {
+  test('finds its slot at its current position, and leaves other slots alone', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -261,7 +258,7 @@ describe('the next run after one that broke off', () => {
     }
   });
 
-  test('without its watchdog has said so on the disk before it joins', async () => {
+  test('without a watchdog records that on the disk before it joins', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -270,7 +267,7 @@ describe('the next run after one that broke off', () => {
     expect(await machine.entered()).toEqual([]);
   });
 
-  test('with a longer countdown has said so on the disk before it joins', async () => {
+  test('with a longer watchdog timeout records that on the disk before it joins', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk, 3);
@@ -280,7 +277,7 @@ describe('the next run after one that broke off', () => {
   });
 
   test.for([{}, { countdownS: 30 }] as readonly { readonly countdownS?: number }[])(
-    'that kills itself slower than noted (%j) does not join while the disk is gone',
+    'that resets more slowly than noted (%j) does not join while the disk is missing',
     { timeout: 30_000 },
     async (options) => {
       const disk = newDisk();
@@ -290,13 +287,13 @@ describe('the next run after one that broke off', () => {
       await expect(machine.start({ disks: [disk], ...options })).rejects.toThrow(
         'may still say that a watchdog resets this node',
       );
-      // It has run nothing since its boot: the machine need not go down for it.
+      // Nothing has run since boot, so the machine need not be reset.
       expect(machine.disarmed).toBe('countdownS' in options ? 1 : 0);
       expect(await machine.entered()).toMatchObject([{ deathS: 5 }]);
     },
   );
 
-  test('that goes on threatening while services of its previous run may run', async () => {
+  test('leaves the watchdog armed while services of the previous run may be running', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk, 3);
@@ -306,16 +303,19 @@ describe('the next run after one that broke off', () => {
     expect(machine.disarmed).toBe(0);
   }, 30_000);
 
-  test.for([3, 1])('whose watchdog keeps what was noted (%i s) joins though the disk is gone', async (countdownS) => {
-    const disk = newDisk();
-    const machine = new Machine();
-    await machine.breakOff(disk, 3);
-    renameSync(disk, `${disk}.away`);
-    await machine.start({ disks: [disk], countdownS });
-    expect(await machine.entered()).toMatchObject([{ deathS: 5 }]);
-  });
+  test.for([3, 1])(
+    'whose watchdog meets the noted timeout (%i s) joins although the disk is missing',
+    async (countdownS) => {
+      const disk = newDisk();
+      const machine = new Machine();
+      await machine.breakOff(disk, 3);
+      renameSync(disk, `${disk}.away`);
+      await machine.start({ disks: [disk], countdownS });
+      expect(await machine.entered()).toMatchObject([{ deathS: 5 }]);
+    },
+  );
 
-  test('does not join when it is told to die while it arms its watchdog', async () => {
+  test('does not join if it receives a reset message while arming its watchdog', async () => {
     const disk = newDisk();
     const machine = new Machine();
     const whileArming = async (): Promise<void> => {
@@ -327,7 +327,7 @@ describe('the next run after one that broke off', () => {
     expect(machine.disarmed).toBe(0);
   });
 
-  test('obeys what was written to a disk that it watches no more, unless it has booted since', async () => {
+  test('obeys a message on a former disk, unless the machine has rebooted since', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -339,7 +339,7 @@ describe('the next run after one that broke off', () => {
     expect(existsSync(machine.trigger)).toBe(false);
   });
 
-  test('does not join when it is not known any more what was noted', async () => {
+  test('does not join if the record of its notes is lost', async () => {
     const disk = newDisk();
     const machine = new Machine();
     await machine.breakOff(disk);
@@ -349,7 +349,7 @@ describe('the next run after one that broke off', () => {
   });
 });
 
-/** As if the note had never been written: the same disk, with nothing in it. */
+/** Restores the same disk with empty slots, as if the note had never been written. */
 function makeSlotsAsBefore(path: string): void {
   const { uuid } = on(path, readHeader());
   on(path, createSlots(quick, { sectorBytes: 512, uuid }));

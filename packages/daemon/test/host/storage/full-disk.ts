@@ -1,11 +1,11 @@
 /**
- * A program that can write no further than the first KiB of a file, as on a disk that is nearly full: there the kernel
- * writes a part, and fails only at the next write. Run in a process of its own, for such a limit cannot be lifted again.
+ * Runs a program that cannot write beyond the first KiB of a file. As on a nearly full disk, the kernel performs a
+ * short write and fails only the next one. It needs a separate process, because the limit cannot be lifted.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** Runs a module's text so limited; answers with what it printed. */
+/** Runs a module's source under that limit, and returns its output. */
 export async function shortOfRoom(program: string): Promise<string> {
   const script = 'ulimit -f 2; exec "$0" --input-type=module -e "$1"'; // blocks of 512 bytes
   const { stdout } = await promisify(execFile)('sh', ['-c', script, process.execPath, program]);

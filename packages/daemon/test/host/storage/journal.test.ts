@@ -23,7 +23,7 @@ const fail = (error: Error): never => {
   throw error;
 };
 
-test('the next run goes on with the numbers and the events of the previous one', async () => {
+test('a restarted daemon continues the sequence numbers and events of the previous run', async () => {
   const directory = newFolder();
   const first = new Journal(directory, fail);
   const before = await EventLog.open(first);
@@ -42,7 +42,7 @@ test('the next run goes on with the numbers and the events of the previous one',
   ]);
 });
 
-test('two files of bounded size are kept, with the newest events', async () => {
+test('the newest events are kept in two files of bounded size', async () => {
   const directory = newFolder();
   const journal = new Journal(directory, fail, 2000);
   for (let number = 1; number <= 100; number += 1) journal.append({ ...event(number), number });
@@ -57,7 +57,7 @@ test('two files of bounded size are kept, with the newest events', async () => {
   expect(kept.length).toBeLessThan(100);
 });
 
-test('a line that a power cut has torn is left out', async () => {
+test('a line torn by a power failure is skipped', async () => {
   const directory = newFolder();
   const journal = new Journal(directory, fail);
   journal.append({ ...event(1), number: 1 });
@@ -66,7 +66,7 @@ test('a line that a power cut has torn is left out', async () => {
   expect((await new Journal(directory, fail).read(0, 10)).map(({ at }) => at)).toEqual([1]);
 });
 
-test('what lies before the events in memory is read from the disk', async () => {
+test('events older than those in memory are read from disk', async () => {
   const directory = newFolder();
   const journal = new Journal(directory, fail);
   for (let number = 1; number <= 20; number += 1) journal.append({ ...event(number * 100), number });
@@ -76,7 +76,7 @@ test('what lies before the events in memory is read from the disk', async () => 
   expect((await log.since(0, 3)).map(({ number }) => number)).toEqual([18, 19, 20]);
 });
 
-test('a folder that cannot be written costs events, and is told', async () => {
+test('an unwritable directory loses events, and is reported', async () => {
   const problems: string[] = [];
   const directory = newFolder();
   const journal = new Journal(directory, ({ message }) => problems.push(message));

@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { readBlocks } from '../../../src/host/storage/read-disk.ts';
 
-test('of a file with a sector that cannot be read the rest is read', async () => {
+test('the rest of a file with an unreadable sector is still read', async () => {
   const file = {
     read: (bytes: Uint8Array, offset: number, length: number) => {
       if (offset <= 5000 && 5000 < offset + length)

@@ -18,7 +18,7 @@ describe('the record store', () => {
   });
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
-  test('gives back what was saved last', async () => {
+  test('returns the last saved record', async () => {
     expect(await store.load('cib')).toEqual({ type: 'missing' });
     await store.save('cib', 'one');
     await Promise.all([store.save('cib', 'two'), store.save('cib', 'dreißig')]);
@@ -26,7 +26,7 @@ describe('the record store', () => {
     expect(await readdir(join(directory, 'state'))).toEqual(['cib', 'cib.copy', 'cib.previous', 'format']);
   });
 
-  test('writes only the newest of the saves that wait, and is idle after it', async () => {
+  test('writes only the newest queued record, and is then idle', async () => {
     await store.save('cib', 'first');
     for (const content of ['skipped', 'skipped too', 'newest']) void store.save('cib', content);
     await store.idle();
@@ -34,7 +34,7 @@ describe('the record store', () => {
     expect(await store.load('cib')).toEqual({ type: 'present', content: 'newest' });
   });
 
-  test('does not blame the disk for a save that was interrupted between its two renames', async () => {
+  test('does not report damage after a save was interrupted between its two renames', async () => {
     const path = join(directory, 'state', 'cib');
     await store.save('cib', 'old');
     await store.save('cib', 'new');
@@ -44,7 +44,7 @@ describe('the record store', () => {
     expect(complaints).toEqual([]);
   });
 
-  test('keeps the old record where the disk has room for a part of the new one only', async () => {
+  test('keeps the old record if only part of the new one fits on the disk', async () => {
     await store.save('cib', 'old');
     const printed = await shortOfRoom(`
       import { RecordStore } from ${JSON.stringify(import.meta.resolve('../../../src/host/storage/record-store.ts'))};
@@ -68,7 +68,7 @@ describe('the record store', () => {
   };
 
   test.for(['cib', 'cib.copy'].flatMap((file) => Object.keys(harms).map((harm) => [file, harm] as const)))(
-    'loses nothing where %s %s, and says so',
+    'loses nothing if %s %s, and reports it',
     async ([file, harm]) => {
       await store.save('cib', 'old');
       await store.save('cib', 'new');
@@ -83,7 +83,7 @@ describe('the record store', () => {
     },
   );
 
-  test('knows that a record is lost, and still has the one before it', async () => {
+  test('detects a lost record, and still has the previous one', async () => {
     await store.save('cib', 'old');
     await store.save('cib', 'new');
     for (const file of ['cib', 'cib.copy']) await writeFile(join(directory, 'state', file), '');
@@ -96,7 +96,7 @@ describe('the record store', () => {
     expect(await readFile(join(directory, 'state', 'cib.previous'), 'utf8')).toContain('old');
   });
 
-  test('reads what an earlier release wrote twice into one file, though half of it is lost', async () => {
+  test("reads an earlier release's file with two copies, even if one is lost", async () => {
     const text = '{"a":1}';
     const once = `systole-record-1 ${text.length} ${crc32(text).toString(16)}\n${text}`;
     await mkdir(join(directory, 'state'), { recursive: true });
@@ -107,7 +107,7 @@ describe('the record store', () => {
     }
   });
 
-  test('leaves alone what a later release wrote, and says which', async () => {
+  test('leaves a record from a later release untouched, and reports its format', async () => {
     await store.save('cib', 'content');
     const path = join(directory, 'state', 'cib');
     await writeFile(path, 'systole-record-2 of another kind');
@@ -121,13 +121,13 @@ describe('the record store', () => {
     expect(await readFile(path, 'utf8')).toBe('systole-record-2 of another kind');
   });
 
-  test('takes away what a previous run began to write', async () => {
+  test('removes the temporary files of a previous run', async () => {
     await writeFile(join(directory, 'state', 'cib.new'), 'half');
     await store.save('cib', 'one');
     expect(await readdir(join(directory, 'state'))).not.toContain('cib.new');
   });
 
-  test('keeps the old record, and goes on, when a new one cannot be written', async () => {
+  test('keeps the old record and continues if a new one cannot be written', async () => {
     await store.save('cib', 'old');
     await rm(join(directory, 'state'), { recursive: true });
     await expect(store.save('cib', 'new')).rejects.toMatchObject({ code: 'ENOENT' });

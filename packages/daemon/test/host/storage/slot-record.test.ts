@@ -13,7 +13,7 @@ afterEach(() => rm(directory, { recursive: true }));
 
 const copyBytes = 16 * 1024;
 
-/** Spoils what stands there, in each copy that begins at one of these places. */
+/** Corrupts the copies at these offsets in a slot. */
 async function spoil(slot: string, ...copies: readonly number[]): Promise<void> {
   const path = join(directory, slot);
   const bytes = await readFile(path);
@@ -28,7 +28,7 @@ async function saved(...contents: readonly string[]): Promise<void> {
 }
 
 describe('a record in two slots', () => {
-  test('gives back what was saved last', async () => {
+  test('returns the last saved content', async () => {
     await saved('one', 'two', 'three');
     await saved('four');
     const { content, record } = await SlotRecord.open(directory, 'record');
@@ -36,13 +36,13 @@ describe('a record in two slots', () => {
     await record.close();
   });
 
-  test('is nothing before the first save', async () => {
+  test('is empty before the first save', async () => {
     const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
     expect([content, isDamaged]).toEqual([undefined, false]);
     await record.close();
   });
 
-  test('that cannot be written keeps the last one, however often it is tried', async () => {
+  test('keeps the last content through repeated write failures', async () => {
     await saved('one', 'two');
     const printed = await shortOfRoom(`
       import { SlotRecord } from ${JSON.stringify(import.meta.resolve('../../../src/host/storage/slot-record.ts'))};
@@ -56,7 +56,7 @@ describe('a record in two slots', () => {
     await record.close();
   });
 
-  test('of which the slot that was written last is lost gives back the one before, and says so', async () => {
+  test('falls back to the previous content if the newest slot is lost, and reports it', async () => {
     await saved('one', 'two');
     await spoil('record.0', 0, copyBytes); // the second save went to slot 0
     const { content, mayBeOld, record } = await SlotRecord.open(directory, 'record');
@@ -64,7 +64,7 @@ describe('a record in two slots', () => {
     await record.close();
   });
 
-  test.for(['record.0', 'record.1'])('is in both at rest: without %s nothing is missing', async (lost) => {
+  test.for(['record.0', 'record.1'])('is in both slots when idle, so losing %s loses nothing', async (lost) => {
     const { record } = await SlotRecord.open(directory, 'record');
     await record.save('one');
     await record.save('two');
@@ -74,7 +74,7 @@ describe('a record in two slots', () => {
     expect(await SlotRecord.read(directory, 'record')).toMatchObject({ content: 'two', mayBeOld: true });
   });
 
-  test.for([0, copyBytes])('of which a sector has rotted, at %i, is still the newest, and says so', async (at) => {
+  test.for([0, copyBytes])('with a corrupt sector at %i is still current, and reports the damage', async (at) => {
     await saved('one', 'two');
     await spoil('record.0', at);
     const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
@@ -82,7 +82,7 @@ describe('a record in two slots', () => {
     await record.close();
   });
 
-  test('as an older release left it, once a slot, is read', async () => {
+  test("is read in an older release's format with one copy per slot", async () => {
     await saved('one', 'two');
     await truncate(join(directory, 'record.0'), copyBytes);
     const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
@@ -90,7 +90,7 @@ describe('a record in two slots', () => {
     await record.close();
   });
 
-  test('of which nothing is whole is known to be lost, and can be written anew', async () => {
+  test('without any intact copy is reported as lost, and can be rewritten', async () => {
     await saved('one', 'two');
     for (const slot of ['record.0', 'record.1']) await spoil(slot, 0, copyBytes);
     const { content, isDamaged, record } = await SlotRecord.open(directory, 'record');
@@ -100,7 +100,7 @@ describe('a record in two slots', () => {
     expect(await SlotRecord.read(directory, 'record')).toMatchObject({ content: 'three' });
   });
 
-  test('has its room on the disk from the start, and refuses what is larger', async () => {
+  test('is preallocated, and rejects larger content', async () => {
     await saved('x');
     expect((await readFile(join(directory, 'record.1'))).length).toBe(2 * copyBytes);
     await expect(saved('y'.repeat(20_000))).rejects.toThrow(/does not fit/);

@@ -1,4 +1,4 @@
-/** What a daemon makes of its state folder at a start, whatever has become of it. */
+/** How the daemon interprets its state directory at startup, after various kinds of damage. */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ async function start(node?: string, machine?: string) {
 
 const quorum = { lineage: 7, base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 } };
 
-/** Of a node that has been in quorate view 7. */
+/** Saves the records of a node that has been in quorate view 7. */
 async function saveAll(more: object = {}, membership: object = {}): Promise<void> {
   const store = await RecordStore.open(directory, complain);
   await store.save('cib', JSON.stringify({ ...firstCibRecord, lineage: 7, ...more }));
@@ -37,7 +37,7 @@ async function saveAll(more: object = {}, membership: object = {}): Promise<void
   await noteOf().write();
 }
 
-/** What is in the folder, to the byte. */
+/** The exact contents of the directory. */
 const contents = async (): Promise<readonly string[]> =>
   Promise.all(
     (await readdir(directory)).map(async (name) => `${name} ${await readFile(join(directory, name), 'latin1')}`),
@@ -50,31 +50,31 @@ beforeEach(async () => {
 });
 afterEach(() => rm(base, { recursive: true }));
 
-describe('a state folder', () => {
-  test('that is new has lost nothing, now or when the node stops before it has met another', async () => {
+describe('a state directory', () => {
+  test('that is new has lost nothing, even if the node stops before meeting a peer', async () => {
     const { store, known } = await start();
     expect(known).toEqual({ losses: [], fencing: [] });
     await beginCib({ directory, store }, known);
     expect((await start()).known).toMatchObject({ cib: { lineage: 0 }, losses: [] });
   });
 
-  test('gives back what was saved', async () => {
+  test('returns what was saved', async () => {
     await saveAll();
     const { known } = await start();
     expect(known).toMatchObject({ cib: { lineage: 7 }, membership: { highestNumber: 9, quorum }, losses: [] });
     expect(complaints).toEqual([]);
   });
 
-  test('that is gone has been there, says the note beside the node’s file, unless that is another node now', async () => {
+  test('that is missing is detected by the note next to the configuration file, unless the node was renamed', async () => {
     await saveAll();
     await rm(directory, { recursive: true });
     expect((await start()).known).toMatchObject({ hasLostCib: true, membership: { hasForgotten: true } });
     expect((await start('n2')).known).toEqual({ losses: [], fencing: [] });
   });
 
-  test('that comes from another machine may lack what that has done since, until the cluster’s CIB is here', async () => {
+  test("copied from another machine is treated as possibly stale until the cluster's CIB arrives", async () => {
     await saveAll();
-    expect((await start('n1', 'a')).known.losses).toEqual([]); // an earlier release has noted no machine
+    expect((await start('n1', 'a')).known.losses).toEqual([]); // an earlier release recorded no machine identity
     await noteOf('n1', 'a').write();
     expect((await start('n1', 'a')).known.losses).toEqual([]);
     const { known } = await start('n1', 'b');
@@ -84,21 +84,21 @@ describe('a state folder', () => {
     await note.read();
     await note.write();
     expect((await start('n1', 'b')).known.losses).toEqual([]);
-    expect((await start('n1')).known.losses).toEqual([]); // a machine that does not say which it is
+    expect((await start('n1')).known.losses).toEqual([]); // a machine without an identity
   });
 
-  test('of a cluster with remote nodes is none that an earlier release starts on', async () => {
+  test('of a cluster with remote nodes prevents an earlier release from starting', async () => {
     const entries = [{ view: 7, sequence: 3, message: 'a change' }];
     const record = { ...firstCibRecord, format: remoteNodesCibFormat, lineage: 7, entries } as const;
     const text = writeCib(record);
-    // The first release goes through the entries; later ones look at the format.
+    // The first release iterates over the entries; later ones check the format.
     expect(JSON.parse(text)).not.toHaveProperty('entries');
     expect(JSON.parse(text)).toHaveProperty('format', 'systole-cib/2');
     expect(readCib(text)).toEqual(record);
     expect(writeCib({ ...record, format: 'systole-cib/1' })).toContain('"entries"');
   });
 
-  test('that is an old one again has lost what came since, says the note', async () => {
+  test('restored from an old copy is detected by the note', async () => {
     await saveAll();
     const note = noteOf();
     await note.read();
@@ -112,7 +112,7 @@ describe('a state folder', () => {
   test.for([
     ['the CIB', ['cib', 'cib.copy', 'cib.previous'], true],
     ['the membership record', ['membership.0', 'membership.1'], false],
-  ] as const)('of which %s is empty has lost it', async ([, files, hasLostCib]) => {
+  ] as const)('in which %s is empty has lost that record', async ([, files, hasLostCib]) => {
     await saveAll();
     for (const file of files) await writeFile(join(directory, file), '');
     const { known } = await start();
@@ -131,14 +131,14 @@ describe('a state folder', () => {
       () => saveAll({}, { format: 'systole-membership/3' }),
       /systole-membership\/3, but this release supports only systole-membership\/1/,
     ],
-  ] as const)('in which a later release has written %s is left as it is', async ([, save, refusal]) => {
+  ] as const)('in which a later release has written %s is left untouched', async ([, save, refusal]) => {
     await save();
     const before = await contents();
     await expect(start()).rejects.toThrow(refusal);
     expect(await contents()).toEqual(before);
   });
 
-  test('that cannot be written keeps a new node from starting, with what to do', async () => {
+  test('that is not writable prevents a new node from starting, with a remedy', async () => {
     const { store, known } = await start();
     await rm(directory, { recursive: true });
     await expect(beginCib({ directory, store }, known)).rejects.toThrow(
@@ -146,7 +146,7 @@ describe('a state folder', () => {
     );
   });
 
-  test('with a record that is whole and makes no sense is taken for damaged', async () => {
+  test('with an intact but invalid record is treated as damaged', async () => {
     await saveAll({ entries: undefined });
     expect((await start()).known).toMatchObject({ hasLostCib: true });
     expect(complaints.join()).toContain('does not have the expected structure');

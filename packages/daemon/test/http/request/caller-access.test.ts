@@ -16,7 +16,7 @@ const changeOf = async (client: Client, edits: Change['edits']): Promise<Change>
   edits,
 });
 
-/** Permissions are enforced, and bob has these. */
+/** Enables ACLs and gives bob these permissions. */
 async function enforce(...permissions: readonly AclPermission[]): Promise<void> {
   const root = clientOf('root');
   const { configuration } = await root.cib();
@@ -39,14 +39,14 @@ beforeEach(() => {
   one.bound.add('bob');
 });
 
-describe('permissions of the configuration', () => {
-  test('bind nobody until they are switched on', async () => {
+describe('ACLs', () => {
+  test('have no effect until they are enabled', async () => {
     const bob = clientOf('bob');
     await bob.change(await changeOf(bob, [option('cluster-name', 'x')]));
     expect((await bob.configurations()).at(-1)).toMatchObject({ user: 'bob' });
   });
 
-  test('refuse what they do not allow, with the role that would, and tell who tried', async () => {
+  test('reject a forbidden change, name a role that would allow it, and log the user', async () => {
     await enforce();
     const bob = clientOf('bob');
     const refused = bob.change(await changeOf(bob, [option('cluster-name', 'x')]));
@@ -60,14 +60,14 @@ describe('permissions of the configuration', () => {
     expect(events.find(({ event }) => event === 'access.refused')).toMatchObject({ fields: { user: 'bob' } });
   });
 
-  test('allow what they allow', async () => {
+  test('accept a permitted change', async () => {
     await enforce({ kind: 'write', xpath: "//crm_config//nvpair[@name='cluster-name']" });
     const bob = clientOf('bob');
     await bob.change(await changeOf(bob, [option('cluster-name', 'x')]));
     expect((await clientOf('root').cib()).configuration.options).toHaveLength(2);
   });
 
-  test('bind a whole configuration, an undo and the commands of agents as they bind a change', async () => {
+  test('also apply to a replacement, an undo and the Pacemaker-compatible tools', async () => {
     await enforce();
     const bob = clientOf('bob');
     const { configuration } = await clientOf('root').cib();
@@ -81,7 +81,7 @@ describe('permissions of the configuration', () => {
     expect(said).toMatch(/e bob may not add pingd .*\nx [1-9]/s);
   });
 
-  test('hold for every change', async () => {
+  test('apply to every change', async () => {
     await enforce();
     const bob = clientOf('bob');
     const permission = { code: 'permission' };
@@ -97,7 +97,7 @@ describe('permissions of the configuration', () => {
     expect(one.isShutDown).toBe(false);
   });
 
-  test('bind reading', async () => {
+  test('restrict reading', async () => {
     await enforce();
     const bob = clientOf('bob');
     const seen = await bob.cib();
@@ -111,7 +111,7 @@ describe('permissions of the configuration', () => {
     await expect(bob.configurations()).rejects.toMatchObject(permission);
   });
 
-  test('keep a conflict from telling what is there', async () => {
+  test('prevent a conflict from revealing hidden values', async () => {
     await enforce({ kind: 'write', xpath: "//nvpair[@name='cluster-name']" });
     const bob = clientOf('bob');
     const edit = { type: 'set' as const, path: ['configuration', 'acls', 'roles'], before: 'guess', after: 'x' };
@@ -120,7 +120,7 @@ describe('permissions of the configuration', () => {
     expect(JSON.stringify(conflict)).not.toContain('admin');
   });
 
-  test('are named where a change stumbles over what is hidden', async () => {
+  test('are mentioned if a change collides with a hidden object', async () => {
     await enforce();
     const root = clientOf('root');
     const hidden = { id: 't', members: [] };
@@ -133,21 +133,21 @@ describe('permissions of the configuration', () => {
     });
   });
 
-  test('that hide something are told in the status', async () => {
+  test('that hide something are mentioned in the status', async () => {
     await enforce();
     expect((await clientOf('bob').status()).messages).toMatchObject([
       { text: expect.stringContaining('bob is shown') },
     ]);
   });
 
-  test('do not bind root', async () => {
+  test('do not apply to root', async () => {
     await enforce();
     const root = clientOf('root');
     await root.change(await changeOf(root, [option('cluster-name', 'x')]));
     expect(await root.events()).not.toEqual([]);
   });
 
-  test('are not got around: by asking all nodes, by granting oneself a role, by switching them off, by an old configuration', async () => {
+  test('cannot be bypassed by querying all nodes, granting oneself a role, disabling them, or restoring an old configuration', async () => {
     await enforce({ kind: 'write', xpath: "//nvpair[@name='batch-limit']" });
     const bob = clientOf('bob');
     await expect(bob.gather('events')).rejects.toMatchObject({ code: 'permission' });

@@ -18,24 +18,24 @@ const known = async (uid: number | undefined, options: Partial<IdentityOptions> 
     ...options,
   });
 
-describe('who asks', () => {
-  test('is who the kernel says, whatever he says', async () => {
+describe('the caller', () => {
+  test('is identified by the kernel, whatever name they claim', async () => {
     const caller = await (await known(1000)).callerOf(socket, 'root');
     expect(caller).toEqual({ user: 'user1000', groups: ['ops'], isPrivileged: false });
   });
 
-  test('may name somebody else if he may do everything anyway', async () => {
+  test('may claim another name if they are privileged', async () => {
     for (const uid of [0, 999]) {
       expect(await (await known(uid)).callerOf(socket, 'bob')).toMatchObject({ user: 'bob', isPrivileged: true });
     }
   });
 
-  test("may do everything if he is the cluster's own user", async () => {
+  test('is privileged if they are the cluster user', async () => {
     const identity = await known(90, { namesOf: () => Promise.resolve({ user: 'hacluster', groups: [] }) });
     expect(await identity.callerOf(socket, 'x')).toMatchObject({ user: 'hacluster', isPrivileged: true });
   });
 
-  test('is nobody with rights where the kernel cannot be asked, except on a socket that only root opens', async () => {
+  test('is unprivileged if peer credentials are unavailable, except on a root-only socket', async () => {
     const shared = await known(undefined, { readUid: undefined });
     expect(shared.isSure).toBe(false);
     expect(await shared.callerOf(socket, 'bob')).toMatchObject({ isPrivileged: false, problem: expect.any(String) });
@@ -44,7 +44,7 @@ describe('who asks', () => {
     expect(await own.callerOf(socket, 'bob')).toMatchObject({ user: 'bob', isPrivileged: true });
   });
 
-  test('is asked of the system again after a while', async () => {
+  test('is looked up again when the cache entry expires', async () => {
     let now = 0;
     let asked = 0;
     const identity = await known(1000, {
@@ -57,7 +57,7 @@ describe('who asks', () => {
     expect((await identity.callerOf(socket, '')).user).toBe('call2');
   });
 
-  test('by name has the groups that the system told lately, and is asked for again where it did not know him', async () => {
+  test('gets cached groups when looked up by name, but an unknown name is not cached', async () => {
     let now = 0;
     const answers = [undefined, ['ops'], ['ops', 'web']];
     const identity = await known(1000, { now: () => now, groupsOf: () => Promise.resolve(answers.shift()) });
@@ -68,7 +68,7 @@ describe('who asks', () => {
     expect(await identity.groupsOf('bob')).toEqual(['ops', 'web']);
   });
 
-  test('is known of a real socket', async () => {
+  test('is identified on a real socket', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'systole-'));
     const path = join(directory, 'socket');
     const server = createServer();

@@ -10,7 +10,7 @@ const firstText = async (response: Response): Promise<string> => {
   return new TextDecoder().decode(value);
 };
 
-test('a reader that does not read is let go of, and nobody writes for it any more', async () => {
+test('a client that does not read is disconnected, and nothing more is written for it', async () => {
   const sends: Send[] = [];
   let ends = 0;
   const response = eventStream((send) => {
@@ -22,13 +22,13 @@ test('a reader that does not read is let go of, and nobody writes for it any mor
   const data = 'x'.repeat(1000);
   for (let number = 0; number < 1000; number += 1) sends[0]?.({ event: 'x', data });
   expect(ends).toBe(1);
-  // What it was sent before is there, and then the stream ends.
+  // The data sent earlier is still delivered, and then the stream ends.
   const text = await response.text();
   expect(text.length).toBeGreaterThan(256 * 1024);
   expect(text.length).toBeLessThan(260 * 1024);
 });
 
-test('events go on after the last one that a reader had', async () => {
+test('the stream resumes after the last event that a client received', async () => {
   const one = new OneNode();
   const numbers = one.events.from(0).map(({ number }) => number);
   const last = numbers.at(-2) ?? 0;
