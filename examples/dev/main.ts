@@ -1,9 +1,9 @@
 /**
- * `npm run dev`: three nodes on this machine, over the loopback interface, to try things by hand.
+ * `npm run dev`: three nodes on the loopback interface, for manual experiments.
  *
- * Each node is a real `systoled` with folders of its own under a temporary folder; their "services" are the shipped
- * agent `dummy`, with a state folder for each node. There is no power switch: killing a daemon and telling the others
- * that it is down stands for it, so fencing is off here. Ctrl-C stops the nodes in order and leaves nothing behind.
+ * Each node is a real `systoled` with its own directories under a temporary directory. Services use the bundled `dummy`
+ * agent, with a state directory per node. There is no power switch, so fencing is disabled. Ctrl-C shuts the nodes down
+ * gracefully and removes all files.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

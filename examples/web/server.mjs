@@ -1,4 +1,5 @@
-// Answers every request with the name of the machine, and writes its pid file once it can: node server.mjs PORT PIDFILE
+// Responds to every request with the host name, and writes its PID file once it is listening: node server.mjs PORT
+// PIDFILE
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';

@@ -1,10 +1,11 @@
 /**
- * What a client of a database loses and waits for when it fails over, again and again:
- * `npm run bench -- databases [--only pgsql,pgsql-wait,paf,mariadb,galera,redis,patroni,repmgr] [--rounds 10] [--steps]`, root.
+ * Measures data loss and downtime for a database client across repeated failovers: `npm run bench -- databases [--only
+ * pgsql,pgsql-wait,paf,mariadb,galera,redis,patroni,repmgr] [--rounds 10] [--steps]`, as root.
  *
- * Real servers in namespaces, configured as in `examples/`. A client inserts rows and notes which were acknowledged. In each round
- * the primary's power is cut, its server is killed, and it is moved in order; after each, what was acknowledged is compared with
- * what is there. The interruption is the longest time between two acknowledgements. `--steps`: what it is made of.
+ * Real servers run in namespaces, configured as in `examples/`. A client inserts rows and records which were
+ * acknowledged. Each round cuts the primary's power, kills its server and performs a switchover. After each fault, the
+ * acknowledged rows are compared with the stored ones. The downtime is the longest gap between two acknowledgements.
+ * `--steps` breaks it down into phases.
  */
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import os, { tmpdir } from 'node:os';
@@ -33,9 +34,9 @@ const contenders: Readonly<Record<string, (work: string) => Promise<Contender>>>
   redis: () => redis().then(underSystole),
   ...peers,
 };
-const faults: readonly Fault[] = ['power cut', 'server killed', 'moved in order'];
+const faults: readonly Fault[] = ['power cut', 'server killed', 'switchover'];
 
-/** Seconds of each interruption. */
+/** The downtime of each fault, in seconds. */
 type Interruptions = ReadonlyMap<Fault, readonly number[]>;
 
 export async function run(args: readonly string[]): Promise<void> {
@@ -50,12 +51,12 @@ export async function run(args: readonly string[]): Promise<void> {
   const found = new Map<string, Interruptions>();
   for (const [name, open] of chosen(contenders, values.only)) {
     const work = await mkdtemp(join(tmpdir(), `systole-${name}-`));
-    await chmod(work, 0o755); // the database's user passes through it
+    await chmod(work, 0o755); // the database user must be able to traverse it
     try {
       await using contender = await open(work);
       found.set(name, await failOver(name, contender, Number(values.rounds), values.steps));
     } catch (error) {
-      // The others are still worth their time.
+      // Continue with the other databases.
       console.error(error);
       process.exitCode = 1;
     } finally {
@@ -82,7 +83,7 @@ async function failOver(
 ): Promise<Interruptions> {
   const { lab, move } = contender;
   const writer = new Writer(contender);
-  const possible = faults.filter((fault) => fault !== 'moved in order' || move !== undefined);
+  const possible = faults.filter((fault) => fault !== 'switchover' || move !== undefined);
   const found = new Map<Fault, number[]>(possible.map((fault) => [fault, []]));
   for (let round = 1; round <= rounds; round++) {
     for (const [fault, seconds] of found) {
@@ -99,7 +100,7 @@ async function failOver(
       console.log(
         `  ${name} ${round}: ${fault} on ${from}, ${seconds.at(-1)} s, ${lost}, load ${os.loadavg()[0]?.toFixed(1)}`,
       );
-      await contender.mend(from, fault);
+      await contender.repair(from, fault);
     }
   }
   for (const [fault, seconds] of found) console.log(`${name}, ${fault}: ${spread(seconds, 1)} s`);

@@ -1,9 +1,11 @@
 /**
- * How long a service is away after its machine has failed, beside Pacemaker:
- * `npm run bench -- failover [--trials 10] [--only crash,hang,partition] [--profile lan] [--heartbeat MS] [--suspect MS] [--agent ocf:heartbeat:IPaddr2] [--alone] [--steps]`, root.
+ * Measures the downtime after a machine failure, compared with Pacemaker: `npm run bench -- failover [--trials 10]
+ * [--only crash,hang,partition] [--profile lan] [--heartbeat MS] [--suspect MS] [--agent ocf:heartbeat:IPaddr2]
+ * [--alone] [--steps]`, as root.
  *
- * Three built daemons in namespaces, fencing by the lab's power switch, an address as the service, a client that asks for it every
- * 5 ms. The time counts from the fault until another machine answers. `--steps`: what that time is made of.
+ * Three built daemons run in namespaces and fence through the lab's power switch. The service is an IP address that a
+ * client pings every 5 ms. Downtime runs from the fault until another machine responds. `--steps` breaks it down into
+ * phases.
  */
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
@@ -26,14 +28,14 @@ primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 nic=eth0 op moni
 property stonith-enabled=true stonith-action=off
 `;
 
-/** Answers with when it took effect. */
+/** Injects the fault, and returns the time at which it took effect. */
 type Fault = (lab: Lab, node: string, manager: Manager) => Promise<number>;
 
 const partition: Fault = (lab, node) => lab.network.cut(node).then(Date.now);
 
 const faults: Readonly<Record<string, Fault>> = {
   crash: async (lab, node, manager) => {
-    // The cable first: a namespace's kernel goes on answering for a while after its last process is gone.
+    // Cut the cable first: the kernel keeps responding for a namespace for a while after its last process has exited.
     const at = await partition(lab, node, manager);
     await lab.powerOff(node);
     return at;
@@ -69,7 +71,7 @@ export async function run(args: readonly string[]): Promise<void> {
       const pings = new Pings(lab);
       const times: number[] = [];
       for (let trial = 0; trial < Number(values.trials); trial += 1) {
-        await sleep(2000 + Math.random() * 500); // engines have warmed up, and heartbeats have no fixed phase
+        await sleep(2000 + Math.random() * 500); // let the JIT warm up, and randomize the heartbeat phase
         await pings.answered(Date.now());
         const victim = await holder(lab);
         const since = await fault(lab, victim, manager);
@@ -91,7 +93,7 @@ export async function run(args: readonly string[]): Promise<void> {
   }
 }
 
-/** By the routes of its kernel: to start a program in each machine would disturb what is measured. */
+/** Reads the machine's routing table, because starting a program in each machine would disturb the measurement. */
 function hasAddress(lab: Lab, node: string): boolean {
   return readFileSync(`/proc/${lab.machine(node).pid}/net/fib_trie`, 'latin1').includes(`${ADDRESS}\n`);
 }
@@ -99,14 +101,17 @@ function hasAddress(lab: Lab, node: string): boolean {
 const holder = (lab: Lab): Promise<string> =>
   until('a node has the address', () => NODES.find((node) => hasAddress(lab, node)));
 
-/** When another machine was seen to have the address: until it is off, one that hangs answers too. */
+/**
+ * Returns when another machine was seen with the address. Pings are not enough, because a hung machine responds until
+ * it is off.
+ */
 async function takenOver(lab: Lab, victim: string): Promise<number> {
   const isElsewhere = (): boolean => NODES.some((node) => node !== victim && hasAddress(lab, node));
   await lab.until('another node has the address', isElsewhere, FENCED_MAX_MS, 3);
   return Date.now();
 }
 
-/** A client in the lab that asks for the address every 5 ms. */
+/** A client that pings the address every 5 ms. */
 class Pings {
   readonly #seen: number[] = [];
 
@@ -117,7 +122,7 @@ class Pings {
     });
   }
 
-  /** When the first answer from `since` on came. */
+  /** The time of the first response after `since`. */
   async answered(since: number): Promise<number> {
     return Math.round(await until('the address answers', () => this.#seen.find((at) => at >= since), 60_000, 5));
   }

@@ -1,11 +1,11 @@
 /**
- * How long a file on GFS2 cannot be read after the machine that writes it is cut off: with this project, and with `dlm_controld`,
- * Corosync and Pacemaker, on the same kernels with the same agents and power switch.
+ * Measures how long a file on GFS2 is unreadable after its writer is disconnected. Compares Systole with
+ * `dlm_controld`, Corosync and Pacemaker, on the same kernels, agents and power switch.
  *
- *   npm run bench -- gfs2 [TRIALS] [WHO]      WHO: those whose name has this in it
+ *   npm run bench -- gfs2 [TRIALS] [FILTER]      FILTER: a substring of the contender's name
  *
- * Needs root, `user-mode-linux` and `gfs2-utils`; for the peer `pacemaker` and `dlm-controld`. A trial fails if the file is read
- * before the fencing, if an acknowledged line is missing, or if `fsck.gfs2` finds anything.
+ * Requires root, `user-mode-linux` and `gfs2-utils`, and `pacemaker` and `dlm-controld` for the peer. A trial fails if
+ * the file is read before fencing, if an acknowledged line is missing, or if `fsck.gfs2` reports a problem.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ interface Contender {
 }
 
 const systole = (built: string): Contender => ({
-  name: 'systole, its defaults',
+  name: 'systole, defaults',
   options: { programs: built, timing: { profile: 'lan' } },
   async mount(storage) {
     await storage.start(fileSystemClone('gfs2'));
@@ -33,18 +33,21 @@ const systole = (built: string): Contender => ({
   unmount: ({ lab }) => lab.systole('vote', 'resource', 'stop', 'everywhere'),
 });
 
-/** `dlm_controld` fences nobody for so long after a node has joined, which is not to be counted against it. */
+/**
+ * `dlm_controld` fences no node for this long after a join. The benchmark waits it out, so that it does not count
+ * against the peer.
+ */
 const postJoinDelayMs = 30_000;
 
 const pacemaker: Contender = {
-  name: 'pacemaker, its defaults',
+  name: 'pacemaker, defaults',
   options: { prepare: preparePacemaker() },
   async mount(storage) {
     const { lab } = storage;
     for (const node of diskUsers) await lab.machine(node).run('sh', '-c', installPacemaker());
     const cluster = new PacemakerCluster(lab);
     await cluster.start('lab');
-    // The same configuration, translated by the shell.
+    // The same configuration, exported as XML.
     const xml = await lab.file('cib.xml', await cluster.run('vote', 'cibadmin', '--query'));
     const text = await lab.file('cluster.crm', storage.fencing + fileSystemClone('gfs2'));
     await runProgram(['env', `CIB_file=${xml}`, join(programs, 'systole'), 'configure', 'load', 'update', text]);
@@ -79,7 +82,7 @@ async function trial(contender: Contender): Promise<{ readonly fencedMs: number;
 }
 
 export async function run([trials = '3', who = '']: readonly string[]): Promise<void> {
-  if (!/^[1-9]\d*$/u.test(trials)) throw new Error(`${trials} is no number of trials`);
+  if (!/^[1-9]\d*$/u.test(trials)) throw new Error(`${trials} is not a valid number of trials`);
   const hasPeer = missingPacemaker === undefined && existsSync('/usr/sbin/dlm_controld');
   if (!hasPeer) console.log('without the peer: apt install pacemaker dlm-controld');
   const contenders = [systole(await buildPrograms()), ...(hasPeer ? [pacemaker] : [])];

@@ -1,11 +1,13 @@
 /**
- * What a node costs that has nothing to do but look after itself and its resources:
- * `npm run bench -- idle [--resources 100] [--agent ocf:heartbeat:Dummy] [--rounds 4] [--seconds 30] [--rest 15] [--heartbeat MS] [--suspect MS] [--alone] [--against FOLDER]`, root.
+ * Measures the CPU time and memory of an idle node: `npm run bench -- idle [--resources 100] [--agent
+ * ocf:heartbeat:Dummy] [--rounds 4] [--seconds 30] [--rest 15] [--heartbeat MS] [--suspect MS] [--alone] [--against
+ * FOLDER]`, as root.
  *
- * Three machines made of namespaces with the built daemon, three with Pacemaker and Corosync beside them at the same time, so
- * that both meet the same hour. First with nothing configured, then with resources of one small agent, monitored every 10 s. It
- * counts the processor time of all processes of a machine, agents included, by the kernel's account, and the memory of the
- * cluster manager's own; each node gives a figure in each round. `--against`: the programs of another folder (a `dist/bin` kept from before a change) as one more cluster.
+ * Three namespace machines run the built daemon while three others run Pacemaker and Corosync, so both see the same
+ * host load. The first measurement has no resources; the second has resources with a small agent, monitored every 10 s.
+ * CPU time is the kernel's total for all processes of a machine, including agents. Memory covers only the cluster
+ * manager's own processes. Each node yields one sample per round. `--against` adds the programs of another `dist/bin`
+ * directory as a contender.
  */
 import os from 'node:os';
 import { parseArgs } from 'node:util';
@@ -25,14 +27,14 @@ interface Contender {
   readonly lab: Lab;
 }
 
-/** Of each node in each round. */
+/** One sample per node and round. */
 interface Costs {
-  /** Of a core, in percent. */
+  /** CPU usage in percent of one core. */
   readonly shares: number[];
   readonly megabytes: number[];
 }
 
-/** In the order of the contenders. */
+/** Returns the costs in the order of the contenders. */
 async function costs(contenders: readonly Contender[], rounds: number, seconds: number): Promise<readonly Costs[]> {
   const found = contenders.map((one) => ({ ...one, shares: [] as number[], megabytes: [] as number[] }));
   const look = ({ lab }: Contender) => nodes.map((node) => ({ ms: spentMs(lab.machine(node)), at: performance.now() }));
@@ -59,7 +61,8 @@ export async function run(args: readonly string[]): Promise<void> {
       resources: { type: 'string', default: '100' },
       rounds: { type: 'string', default: '4' },
       seconds: { type: 'string', default: '30' },
-      // What a start leaves to do: descriptions of agents, warming the policy engine, the first views. Compiling takes minutes.
+      // Seconds to wait for startup work: agent metadata, policy engine warm-up and the first views. JIT compilation
+      // continues for minutes.
       rest: { type: 'string', default: '15' },
       alone: { type: 'boolean', default: false },
       against: { type: 'string' },

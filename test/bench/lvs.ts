@@ -1,11 +1,12 @@
 /**
- * How long a client of a load-balancer pair goes without an answer when the active director is taken out of service, or
- * loses its power: this project's directors beside keepalived's, on the same machines with kernels of their own.
+ * Measures the downtime of a load balancer pair when the active director is put in standby or loses power. Compares
+ * Systole with keepalived, on the same machines with their own kernels.
  *
- *   npm run bench -- lvs [METHOD] [TRIALS] [WHO]      METHOD: dr (default), nat, tun; WHO: those whose name has this in it
+ *   npm run bench -- lvs [METHOD] [TRIALS] [FILTER] METHOD: dr (default), nat, tun; FILTER: a substring of the
+ *   contender's name
  *
- * Needs root, user-mode Linux and keepalived. This project's programs are built first, and the built ones measured: from its
- * sources a daemon takes a minute and more to start on such a kernel.
+ * Requires root, User-Mode Linux and keepalived. The programs are built first, because starting a daemon from source
+ * takes over a minute on such a kernel.
  */
 import { directorTrial, openConnections, type TrialOptions, type TrialResult } from '../lab/director-trial.ts';
 import { methods } from '../lab/director-pair.ts';
@@ -30,7 +31,7 @@ function rows(name: string, { takeovers }: TrialResult): readonly Readonly<Recor
 
 export async function run([wanted = 'dr', trials = '3', who = '']: readonly string[]): Promise<void> {
   const method = methods.find((one) => one === wanted);
-  if (method === undefined) throw new Error(`${wanted} is none of ${methods.join(', ')}`);
+  if (method === undefined) throw new Error(`${wanted} is not one of ${methods.join(', ')}`);
   const programs = await buildPrograms();
   const contenders: readonly (readonly [string, Omit<TrialOptions, 'method' | 'trials'>])[] = [
     ['systole, profile lan (its default)', { manager: 'systole', programs }],

@@ -1,4 +1,4 @@
-/** `npm run bench -- NAME [options]`: one benchmark of this folder; without a name, their names. */
+/** `npm run bench -- NAME [options]`: runs one benchmark of this directory, or lists them if no name is given. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

@@ -1,10 +1,11 @@
 /**
- * What agreed messages and membership cost: `npm run bench -- messaging [--quick] [--alone | --over-corosync]`, root.
+ * Measures the cost of ordered messages and membership changes: `npm run bench -- messaging [--quick] [--alone |
+ * --over-corosync]`, as root.
  *
- * Three members in namespaces on one bridge, real sockets, encryption on: our engine, and an installed corosync with its
- * process groups (CPG) and its default timing. Both clusters are there all the time, and each trial alternates between
- * them, so that what else the machine does hits both; medians are told. All members share this machine's cores: the
- * ratios say more than the figures. A trial that fails is told as such, and the next one goes on.
+ * Three members run in namespaces on one bridge, with real sockets and encryption. Systole's engine is compared with
+ * the installed Corosync, using its process groups (CPG) and default timing. Both clusters run throughout and the
+ * trials alternate, so that host load affects both; medians are reported. All members share the host's cores, so the
+ * ratios mean more than the absolute figures. A failed trial is reported and the run continues.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
@@ -29,7 +30,7 @@ interface Row {
   readonly id: string;
   readonly what: string;
   readonly target: string;
-  /** One for each cluster; NaN where it failed. */
+  /** One value per cluster; NaN if the trial failed. */
   readonly values: readonly number[];
 }
 
@@ -45,7 +46,7 @@ class Table {
     this.#clusters = clusters;
   }
 
-  /** Notes figures and shows them at once: a run that is interrupted has told what it knows. */
+  /** Records a row and prints it immediately, so that an interrupted run still has results. */
   add(id: string, what: string, target: string, values: readonly number[]): void {
     this.#rows.push({ id, what, target, values });
     const [mine = Number.NaN, theirs] = values;
@@ -76,7 +77,7 @@ class Table {
     );
   }
 
-  /** `measure` for each cluster in turn, `rounds` times; the samples of each. */
+  /** Runs `measure` for each cluster in turn, `rounds` times, and returns the samples per cluster. */
   async samples<T>(rounds: number, measure: (cluster: Cluster, round: number) => Promise<T>): Promise<readonly T[][]> {
     const samples: T[][] = this.#clusters.map(() => []);
     for (let round = 0; round < rounds; round += 1) {
@@ -93,7 +94,7 @@ class Table {
   }
 }
 
-/** How much of everything. */
+/** Iteration counts and durations of the trials. */
 const sizes = {
   whole: {
     rounds: 3,
@@ -125,7 +126,7 @@ export async function run(args: readonly string[]): Promise<void> {
     options: {
       quick: { type: 'boolean', default: false },
       alone: { type: 'boolean', default: false },
-      /** In place of the peer itself: our engine, carried by it. */
+      /** Compare with Systole's engine over Corosync instead of with Corosync itself. */
       'over-corosync': { type: 'boolean', default: false },
     },
   });
@@ -173,7 +174,7 @@ async function messages(
   clusters: readonly Cluster[],
   size: (typeof sizes)['whole' | 'quick'],
 ): Promise<void> {
-  await table.samples(1, (cluster) => latencies(cluster, 200)); // warms up
+  await table.samples(1, (cluster) => latencies(cluster, 200)); // warm-up
   const agreed = await table.samples(size.rounds, (cluster) => latencies(cluster, size.latency));
   table.add(
     'B3',
@@ -187,7 +188,7 @@ async function messages(
     '≤ 2.5',
     agreed.map((one) => median(one.map((all) => quantile(all, 0.99)))),
   );
-  // Process groups know no such promise.
+  // Process groups do not offer safe delivery.
   const safe: number[] = [];
   const [mine] = clusters;
   if (mine !== undefined)
@@ -195,13 +196,13 @@ async function messages(
       safe.push(median(await latencies(mine, size.latency / 4, 'safe')));
   table.add('B3', 'safe message, 64 B, p50 ms', '≤ 1.2', [median(safe)]);
   const small = await table.samples(size.rounds, (cluster) => throughput(cluster, size.small, 64, 64));
-  table.add('B4', '64 B, 64 under way, /s', '≥ 25 000', small.map(median));
+  table.add('B4', '64 B, 64 in flight, /s', '≥ 25 000', small.map(median));
   const middle = await table.samples(size.rounds, (cluster) => throughput(cluster, size.middle, 1024, 64));
-  table.add('B5', '1 KiB, 64 under way, /s', '≥ 8000', middle.map(median));
+  table.add('B5', '1 KiB, 64 in flight, /s', '≥ 8000', middle.map(median));
   const large = await table.samples(size.rounds, (cluster) => throughput(cluster, size.large, 65_536, 16));
   table.add(
     'B5',
-    '64 KiB, 16 under way, MB/s',
+    '64 KiB, 16 in flight, MB/s',
     '≥ 15',
     large.map((one) => (median(one) * 65_536) / 1e6),
   );
@@ -212,7 +213,7 @@ async function membership(
   clusters: readonly Cluster[],
   size: (typeof sizes)['whole' | 'quick'],
 ): Promise<void> {
-  // A loss costs the peer eight seconds each: three of them are enough to see that they are alike.
+  // Each loss takes the peer eight seconds, and three samples are enough to show that they are alike.
   const few = (round: number, cluster: Cluster): boolean => round < 3 || cluster.system.name === 'systole';
   const comings = async (how: 'crash' | 'leave'): Promise<readonly Coming[][]> => {
     const samples = await table.samples(size.crashes, async (cluster, round) =>
@@ -236,7 +237,7 @@ async function membership(
   const leaves = await comings('leave');
   table.add(
     'B2',
-    'leave in order → agreed, p50 ms',
+    'graceful leave → agreed, p50 ms',
     '≤ 25',
     leaves.map((one) => median(one.map(({ goneMs }) => goneMs))),
   );

@@ -1,18 +1,19 @@
 /**
- * What a decision costs: `npm run bench -- pe [--quick] [--rows] [--cases web:16x1000:node-failed,…] [--alone] [--runs N]`.
+ * Measures the policy engine: `npm run bench -- pe [--quick] [--rows] [--cases web:16x1000:node-failed,…] [--alone]
+ * [--runs N]`.
  *
- * In CPU milliseconds, garbage collection included, because the machine may be shared, and in a thread with the heap that
- * the daemon gives its policy engine:
- *   - the rows of the manual, as minimum, median and maximum beside the peer (`pe/rows.ts`);
- *   - the aims, each beside what it took;
- *   - every profile of the generator: parsed input → transition, and a whole process, beside an installed
- *     `crm_simulate` on the same file (`peer`), as ratios;
- *   - how the cost grows: t ~ size^exponent, in resources and in nodes;
- *   - the scheduler suite, all of it in one process;
- *   - starting the program, from its sources and built.
+ * Times are CPU milliseconds including garbage collection, because the host may be shared. The engine runs in a thread
+ * with the same heap limits as in the daemon. The benchmark prints:
+ *   - the rows of the manual, as minimum, median and maximum, compared with the peer (`pe/rows.ts`);
+ *   - each performance target with its measured time;
+ *   - for every generator profile, the time from parsed input to transition and of a whole process,
+ *     as ratios to the installed `crm_simulate` on the same file;
+ *   - the growth exponent (t ~ size^exponent) in resources and in nodes;
+ *   - the whole scheduler suite in one process;
+ *   - the startup time, from source and built.
  *
- * It takes about five minutes; `--quick` some forty seconds, without the rows; `--rows`, which is only those, some two
- * minutes. `--alone` leaves Pacemaker out. Whole processes are those of `npm run build`.
+ * A full run takes about five minutes. `--quick` takes about forty seconds and omits the rows; `--rows` prints only the
+ * rows, in about two minutes. `--alone` omits Pacemaker. Whole processes use the output of `npm run build`.
  */
 import { schedule } from '@systole/pe';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -49,7 +50,7 @@ interface Plan {
   readonly withPeer: boolean;
 }
 
-/** The aims of the policy engine's speed: warm CPU, parsed input → transition. */
+/** The performance targets: CPU time from parsed input to transition, after warm-up. */
 const aims: readonly { readonly name: string; readonly maxMs: number }[] = [
   { name: 'web:16x1000:node-failed', maxMs: 250 },
   { name: 'plain:32x1000:fresh', maxMs: 600 },
@@ -58,13 +59,13 @@ const aims: readonly { readonly name: string; readonly maxMs: number }[] = [
   { name: 'diamond:3x44:fresh', maxMs: 10 },
 ];
 
-/** After these seconds of CPU Pacemaker is not waited for any longer: for some of the aims it would need minutes. */
+/** The CPU limit for Pacemaker, in seconds. Some targets would take it minutes. */
 const PEER_MAX_S = 10;
 
 const profiles = ['plain', 'groups', 'clones', 'promotable', 'web', 'chain', 'sap-like'];
 const states = ['fresh', 'node-failed'];
 
-/** Cost must not grow faster than this with the number of resources and of nodes. */
+/** The maximum growth exponents in the number of resources and of nodes. */
 const EXPONENT_MAX = { resources: 1.1, nodes: 1.2 };
 
 export async function run(args: readonly string[]): Promise<void> {
@@ -97,7 +98,7 @@ function measure(args: readonly string[]): void {
     describeConditions(plan);
     if (values.rows) measureRows(plan);
     else if (values.cases === undefined) everything(plan);
-    else compare(plan, 'the cases asked for', values.cases.split(',').map(readCase));
+    else compare(plan, 'the requested cases', values.cases.split(',').map(readCase));
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -121,7 +122,7 @@ function describeConditions({ withPeer }: Plan): void {
   const load = loadavg().map((value) => value.toFixed(1));
   console.log(`${new Date().toISOString()}, Node ${process.version}, ${cpus().length} × ${cpus()[0]?.model ?? '?'}`);
   console.log(`load ${load.join(' ')}; peer: ${withPeer ? peerVersion() : 'not measured'}`);
-  if (!hasGenerator) console.log('../shared/bench/pe is not here: fewer profiles, and only clusters that come up');
+  if (!hasGenerator) console.log('../shared/bench/pe is missing: fewer profiles, and only clusters that are starting');
 }
 
 function measureAims(plan: Plan): void {
@@ -135,7 +136,7 @@ function measureAims(plan: Plan): void {
     return [[name, String(own.actions), ...cells, verdict, figure(other)]];
   });
   const heads = ['aim', 'actions', 'import', 'first', 'least', 'warm', 'at most', '', 'peer process'];
-  print(`the aims, CPU ms; the peer is given ${PEER_MAX_S} s`, heads, rows);
+  print(`targets, CPU ms; the peer is limited to ${PEER_MAX_S} s`, heads, rows);
 }
 
 function compare(plan: Plan, title: string, cases: readonly Case[]): void {
@@ -195,14 +196,14 @@ function measureGrowth(plan: Plan): void {
   );
 }
 
-/** By how much cost grows with size: 1 is proportional. */
+/** The growth exponent of the cost between two sizes; 1 is linear. */
 const exponent = (a: number, b: number, sizeA: number, sizeB: number): number =>
   Math.log(b / a) / Math.log(sizeB / sizeA);
 
 function measureSuite(plan: Plan): void {
   const folder = join(shared, 'scheduler-suite/xml');
   if (!existsSync(folder)) {
-    console.log('\n../shared/scheduler-suite is not here: the suite is not measured');
+    console.log('\n../shared/scheduler-suite is missing: the suite is not measured');
     return;
   }
   const files = readdirSync(folder).filter((file) => file.endsWith('.xml'));
@@ -225,7 +226,7 @@ function measureSuite(plan: Plan): void {
   );
 }
 
-/** A small cluster, so that nearly all of it is starting. */
+/** Uses a small cluster, so that startup dominates the time. */
 function measureStart(plan: Plan): void {
   const file = fileFor(plan.folder, { profile: 'plain', nodes: 3, resources: 10, state: 'fresh' });
   if (file === undefined) return;

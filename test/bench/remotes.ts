@@ -1,9 +1,10 @@
 /**
- * What remote nodes cost the members, and how soon the loss of one is made good:
- * `npm run bench -- remotes [--remotes 0,30,200] [--seconds 20] [--deaths 3]`, root.
+ * Measures what remote nodes cost the members, and how quickly a lost one is recovered: `npm run bench -- remotes
+ * [--remotes 0,30,200] [--seconds 20] [--deaths 3]`, as root.
  *
- * Three members made of namespaces with the built daemon. Each remote node runs one service, monitored every 10 s. Those that are
- * to die are machines with `systole-remote`; the others share one process, each with its own executor, key and TLS link.
+ * Three namespace machines run the built daemon. Each remote node runs one service, monitored every 10 s. The remote
+ * nodes that will fail are machines with `systole-remote`. The others share one process, each with its own executor,
+ * key and TLS connection.
  */
 import os from 'node:os';
 import { join } from 'node:path';
@@ -16,16 +17,16 @@ import { memoryMB, spentMs } from '../lab/spent.ts';
 import { buildPrograms } from '../support/build.ts';
 
 const members = ['n1', 'n2', 'n3'];
-/** What the start leaves to do. */
+/** How long to wait for startup work to finish. */
 const restMs = 15_000;
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
-/** It may run on its remote node or on `n1`, and is looked for nowhere else. */
+/** A service that may run on its remote node or on `n1`, and is probed nowhere else. */
 const serviceOn = (node: string): string => `primitive on-${node} ocf:systole:dummy op monitor interval=10s
 location on-${node}-there on-${node} resource-discovery=exclusive 100: ${node}
 location on-${node}-spare on-${node} resource-discovery=exclusive 0: n1`;
 
-/** @returns their connections. */
+/** Starts the remote nodes in one process, and returns the configuration of their connections. */
 async function startTogether(lab: Lab, names: readonly string[]): Promise<readonly string[]> {
   if (names.length === 0) return [];
   await lab.addMachine('remotes');
@@ -37,7 +38,7 @@ async function startTogether(lab: Lab, names: readonly string[]): Promise<readon
       await writeRemoteFile(lab, name, { port: portOf(index), run, state: `${run}/state`, socket: `${run}/socket` }),
     );
   }
-  // Each executor waits for the kernel's events in a thread of Node's pool.
+  // Each executor waits for kernel events in a thread of the libuv pool.
   const environment = { ...process.env, UV_THREADPOOL_SIZE: String(names.length + 4) };
   let listening = 0;
   lab.machine('remotes').start(
@@ -48,7 +49,7 @@ async function startTogether(lab: Lab, names: readonly string[]): Promise<readon
     },
     environment,
   );
-  await lab.until('all executors listen', () => listening === names.length, patienceMs);
+  await lab.until('all executors listen', () => listening === names.length, timeoutMs);
   const server = lab.address('remotes');
   return names.map(
     (name, index) =>
@@ -56,7 +57,7 @@ async function startTogether(lab: Lab, names: readonly string[]): Promise<readon
   );
 }
 
-/** Seconds from an act until `n1` has heard of a start of each of the resources. */
+/** Seconds from `act` until `n1` has logged a start of each resource. */
 async function untilStarted(lab: Lab, resources: readonly string[], act: () => Promise<unknown>): Promise<string> {
   const [since, began] = [lab.log.length, Date.now()];
   await act();
@@ -67,8 +68,8 @@ async function untilStarted(lab: Lab, resources: readonly string[], act: () => P
       return left.size === 0;
     });
   };
-  const { time } = await lab.until(`${resources.length} resources have started`, last, patienceMs, 200);
-  await lab.settled(['n1'], patienceMs);
+  const { time } = await lab.until(`${resources.length} resources have started`, last, timeoutMs, 200);
+  await lab.settled(['n1'], timeoutMs);
   return ((time - began) / 1000).toFixed(1);
 }
 
@@ -81,7 +82,7 @@ async function atRest(lab: Lab, seconds: number): Promise<void> {
     const memory = memoryMB(lab.machine(node), (command) => command.includes('systoled'));
     return `${node} ${share.toFixed(1)} % of a core, ${memory.toFixed(0)} MB`;
   });
-  console.log(`  at rest: ${rows.join('; ')}; ${(await lab.status('n1'))?.dc} leads`);
+  console.log(`  idle: ${rows.join('; ')}; the DC is ${(await lab.status('n1'))?.dc}`);
 }
 
 async function measure(lab: Lab, programs: string, count: number, deaths: number, seconds: number): Promise<void> {

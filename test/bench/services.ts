@@ -1,13 +1,14 @@
 /**
- * How long a service is away that dies where it runs, with monitors every 10 s, beside Pacemaker on the same machine:
- * `npm run bench -- services [--rounds 10] [--only nginx,redis,haproxy,address] [--init-scripts] [--alone] [--steps]`, root.
+ * Measures the downtime of a crashed service with monitors every 10 s, compared with Pacemaker on the same host: `npm
+ * run bench -- services [--rounds 10] [--only nginx,redis,haproxy,address] [--init-scripts] [--alone] [--steps]`, as
+ * root.
  *
- * One node with systemd and Debian's units; `--init-scripts`: one without, and Debian's scripts. A client opens a connection every
- * 5 ms; the service is killed with SIGKILL, or its address deleted, and the time counts until it answers again. `--alone`: without
- * Pacemaker. `--steps`: what the time is made of.
+ * One node runs systemd and Debian's units, or Debian's init scripts with `--init-scripts`. A client opens a connection
+ * every 5 ms. The service is killed with SIGKILL, or its IP address is deleted, and the downtime lasts until it
+ * responds again. `--alone` omits Pacemaker, and `--steps` breaks the time down into phases.
  *
- * Ours has all services on one node, where they die in turn. Pacemaker waits 5 s for its monitor after each death, and has a
- * node for each service, all at the same time.
+ * Systole runs all services on one node, where they are killed in turn. Pacemaker waits 5 s on average for its monitor
+ * after each crash, so it gets one node per service, and they run concurrently.
  */
 import os from 'node:os';
 import { join } from 'node:path';
@@ -24,10 +25,10 @@ import { buildPrograms } from '../support/build.ts';
 import { root } from '../support/repository.ts';
 
 interface Service {
-  /** Of its unit and its init script; without one it is an address. */
+  /** The name of the unit and of the init script. Absent for the IP address. */
   readonly unit?: string;
   readonly probe: readonly string[];
-  /** Prints a command that ends it. */
+  /** A shell command that prints the command which kills the service. */
   readonly end: string;
 }
 
@@ -44,7 +45,7 @@ const services: Readonly<Record<string, Service>> = {
   address: { probe: [address, '9', '--host'], end: `echo ip address del ${address}/24 dev eth0` },
 };
 
-/** Debian's configurations, changed so that other machines are answered. */
+/** Changes Debian's default configurations to accept connections from other machines. */
 const configureServices = String.raw`
 mkdir -p /run/haproxy /run/redis
 mount -t tmpfs tmpfs /var/lib/redis
@@ -55,12 +56,12 @@ printf 'defaults\n mode http\n timeout connect 1s\n timeout client 1s\n timeout 
 mount --bind /run/haproxy.cfg /etc/haproxy/haproxy.cfg
 `;
 
-/** A service may wait for its regular monitor, and its agent takes its time. */
+/** The recovery timeout, which covers one monitor interval and a slow agent. */
 const backMs = 60_000;
 const monitorMs = 10_000;
-/** Between the end of one recovery and the next death. */
+/** The pause between a recovery and the next crash. */
 const ownRestMs = 1000;
-/** Pacemaker looks at a unit 2 s after its start, and gives up one that has died by then. */
+/** Pacemaker checks a unit 2 s after starting it, and gives up on one that has died by then. */
 const peerRestMs = 4000;
 
 interface Plan {
@@ -72,11 +73,11 @@ interface Plan {
   readonly showsSteps: boolean;
 }
 
-/** Milliseconds. */
+/** The times of one crash, in milliseconds. */
 interface Death {
   readonly service: string;
   readonly away: number;
-  /** At most so long after it the monitor began that found it; only our log tells. */
+  /** An upper bound on the delay until the detecting monitor began. Only Systole's log reports it. */
   readonly unnoticed: number | undefined;
 }
 
@@ -133,9 +134,9 @@ async function measured(plan: Plan, manager: Manager): Promise<readonly Death[]>
     const machine = lab.machine('n1');
     if (machine instanceof SystemdMachine) {
       await machine.hasBooted();
-      // Where sbd is installed, Pacemaker's unit requires it.
+      // If sbd is installed, Pacemaker's unit requires it.
       await machine.run('sh', '-c', 'rm -f /etc/systemd/system/*.requires/sbd.service; systemctl daemon-reload');
-      // HAProxy's unit needs the first, Pacemaker the second.
+      // HAProxy's unit needs the journal socket, and Pacemaker needs D-Bus.
       await machine.run('systemctl', 'start', 'systemd-journald-dev-log.socket', 'dbus');
     }
     await machine.run('sh', '-ec', configureServices);
@@ -147,8 +148,8 @@ async function measured(plan: Plan, manager: Manager): Promise<readonly Death[]>
         for (const [name, service] of wanted) deaths.push(await death(lab, name, service, plan));
       }
     } catch (error) {
-      // What was measured until then, and on the other nodes, still counts.
-      console.error(`${manager.name} got no further than ${deaths.length} deaths:`, error);
+      // Keep the results so far, and those of the other nodes.
+      console.error(`${manager.name} failed after ${deaths.length} crashes:`, error);
       process.exitCode = 1;
     }
     return deaths;
@@ -157,11 +158,11 @@ async function measured(plan: Plan, manager: Manager): Promise<readonly Death[]>
   }
 }
 
-/** Only this service has a client meanwhile: those of all would keep a small machine busy. */
+/** Only the crashed service has a client, because clients for all services would overload a small host. */
 async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan): Promise<Death> {
   const seen: Change[] = [];
   const program = join(root, 'test', 'lab', 'connection-probe.ts');
-  // It outlives the program that enters its machine, so it tells its own pid first.
+  // The probe outlives the `nsenter` that starts it, so it prints its own PID first.
   const pid = Promise.withResolvers<string>();
   const argv = ['sh', '-c', 'echo $$ >&2; exec "$@"', 'sh', process.execPath, program, ...probe];
   const client = lab.client.start(argv, (line, stream) => {
@@ -170,7 +171,7 @@ async function death(lab: Lab, name: string, { probe, end }: Service, plan: Plan
   });
   try {
     const isThere = (): boolean => seen.at(-1)?.isThere === true;
-    // With the rests before the other services: at any moment between two monitors.
+    // Together with the pauses for the other services, this spreads crashes evenly over the monitor interval.
     await sleep(plan.restMs + (Math.random() * monitorMs) / plan.wanted.length);
     await until(`${name} answers`, isThere, backMs);
     const before = seen.length;

@@ -1,9 +1,9 @@
 /**
- * How fast the simulator is: `npm run bench -- simulator [--seeds 6] [--minutes 2]`.
+ * Measures the simulator's speed: `npm run bench -- simulator [--seeds 6] [--minutes 2]`.
  *
- * Cluster-hours per core-minute of the whole stack, on what its target is stated for: five nodes, twenty resources, a
- * fault about every two seconds. CPU time of this process after a warm-up, garbage collection included, because the
- * machine is shared. The fingerprints tell whether an optimisation has changed what happens.
+ * The result is in cluster-hours per core-minute, for five nodes, twenty resources and a fault about every two seconds.
+ * It uses this process's CPU time after a warm-up, including garbage collection, because the host is shared. The
+ * fingerprints show whether an optimization has changed the behaviour.
  */
 import process from 'node:process';
 import { parseArgs } from 'node:util';
@@ -11,10 +11,13 @@ import { type Plan, planFor, primitivesOf, run as simulate, shipped } from '@sys
 
 const NODES = 5;
 const RESOURCES = 20;
-/** "About every two seconds": seeds draw their mean gap from a wider range. */
+/** The accepted range of the mean gap between faults. Seeds draw it from a wider range. */
 const GAP_MS = { least: 1300, most: 2800 };
 
-/** Plans of the given shape, from the first seeds that draw it. Beside the seed's own resources there are plain ones. */
+/**
+ * Yields plans from the first seeds that match the required shape, padded with primitives to the required number of
+ * resources.
+ */
 function* plans(faultsMs: number): Generator<Plan> {
   for (let seed = 1; ; seed += 1) {
     const plan = planFor(seed, { faultsMs, nodesMax: NODES });

@@ -1,15 +1,15 @@
 /**
- * What messaging costs a node that has nothing to do, by the size of its cluster: `npm run bench -- sizes [--nodes 3,8,16,32]`.
+ * Measures the idle cost of messaging by cluster size: `npm run bench -- sizes [--nodes 3,8,16,32]`.
  *
- * Engines on a virtual network, with the real seal. It counts how often a host must wake and what it receives, and the
- * processor time of the engine itself; sockets and the event loop come on top, once for each time that it wakes.
+ * The engines run on a virtual network with real encryption. The benchmark counts wake-ups, received datagrams and the
+ * engine's CPU time. In a real daemon, each wake-up also costs socket and event loop time.
  */
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { cryptoSeal } from '@systole/messaging';
 import { settledCluster } from '../../packages/messaging/test/harness/settled.ts';
 
-/** Until nothing is new, and the code is compiled. */
+/** Virtual time to wait until the cluster is stable and the JIT has compiled the code. */
 const restMs = 20_000;
 const forMs = 30_000;
 

@@ -1,9 +1,9 @@
 /**
- * What each profile of timing stands without expelling a node that lives:
- * `npm run bench -- tolerance [--profiles lan,fast] [--only busy,loss,pause-100,…] [--seconds 30]`, root.
+ * Measures what each timing profile tolerates without evicting a live node: `npm run bench -- tolerance [--profiles
+ * lan,fast] [--only busy,loss,pause-100,…] [--seconds 30]`, as root.
  *
- * A new cluster of three built daemons for each case, since nodes learn from what they have been through. A pause is that of a
- * virtual machine which migrates or of which a snapshot is taken; each node has one.
+ * Each case gets a new cluster of three built daemons, because nodes adapt their timeouts to what they have observed. A
+ * pause imitates a live migration or snapshot of a virtual machine, and each node is paused once.
  */
 import os from 'node:os';
 import { parseArgs } from 'node:util';
@@ -15,7 +15,7 @@ import { systole } from '../lab/managers.ts';
 import { buildPrograms } from '../support/build.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
-/** Until the stalls of a daemon's start are not announced any more. */
+/** How long to wait until the daemons no longer report the stalls of their startup. */
 const restMs = 10_000;
 
 type Strain = (lab: Lab, forMs: number) => Promise<void>;
@@ -55,7 +55,7 @@ export async function run(args: readonly string[]): Promise<void> {
         await strain(lab, Number(values.seconds) * 1000);
         await sleep(1000);
         const isExpelled = lab.log.some(({ event }) => event === 'node.lost');
-        console.log(`${name}, ${profile}: ${isExpelled ? 'a node was expelled' : 'nobody was expelled'}`);
+        console.log(`${name}, ${profile}: ${isExpelled ? 'a node was evicted' : 'no node was evicted'}`);
       } finally {
         await lab.close();
       }

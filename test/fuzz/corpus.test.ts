@@ -4,14 +4,14 @@ import { fromHex, keptFor, targets } from './corpus.ts';
 
 const sources = filesBelow('packages', ['.ts']);
 
-describe.for(Object.entries(targets))('programs that were found for the %s', ([name, { covers, run }]) => {
-  test('break no rule', () => {
+describe.for(Object.entries(targets))('the saved fuzz inputs for the %s', ([name, { covers, run }]) => {
+  test('violate no invariant', () => {
     const { broke, reach } = keptFor(name);
     expect(reach.length).toBeGreaterThan(5);
     for (const program of [...broke, ...reach]) expect(() => run(fromHex(program)), program).not.toThrow();
   });
 
-  test('were led by the coverage of files that are there', () => {
+  test('were guided by the coverage of files that exist', () => {
     expect(sources.filter((file) => covers.test(file))).not.toEqual([]);
   });
 });

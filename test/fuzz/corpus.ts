@@ -1,4 +1,4 @@
-/** The programs that are worth keeping, by target, in `corpus.json`. */
+/** The saved fuzz inputs for each target, in `corpus.json`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { memberTargets } from './members.ts';
@@ -8,9 +8,9 @@ import type { Target } from './script.ts';
 export const targets: Readonly<Record<string, Target>> = { ...messagingTargets, ...memberTargets };
 
 interface Kept {
-  /** They broke a rule once; never dropped. */
+  /** Inputs that once violated an invariant. They are never removed. */
   broke: string[];
-  /** Each reached code that the ones before it had not. */
+  /** Inputs that each reached code which the earlier ones did not. */
   reach: string[];
 }
 

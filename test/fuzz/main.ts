@@ -1,13 +1,13 @@
 /**
- * `npm run fuzz -- [SECONDS [TARGET]]`: searches for programs that reach code which none before has reached, and keeps
- * them in `corpus.json`, which `corpus.test.ts` runs each time.
+ * `npm run fuzz -- [SECONDS [TARGET]]`: a coverage-guided fuzzer. It saves inputs that reach new code in `corpus.json`,
+ * which `corpus.test.ts` replays.
  *
- * V8 tells which blocks ran (`Profiler.takePreciseCoverage`, no instrumentation and no package); a program that makes a
- * function run along another set of blocks than ever before is kept and varied further. One that breaks a rule ends the
- * search: shortened, it is kept as well, so that `npm test -- fuzz` fails until the rule holds. The search runs in a thread
- * of its own, so that a program that never ends can be told.
+ * V8 reports which blocks ran (`Profiler.takePreciseCoverage`), so no instrumentation or package is needed. An input
+ * that takes a function through a new set of blocks is kept and mutated further. An input that violates an invariant
+ * ends the search; it is minimized and saved, so that `npm test -- fuzz` fails until the bug is fixed. The search runs
+ * in a worker thread, so that an input which never terminates can be reported.
  *
- * Rejected: jazzer.js. It needs a native addon, instruments CommonJS only, and its last release does not know Node 24.
+ * jazzer.js is not used because it needs a native addon, instruments only CommonJS, and does not support Node.js 24.
  */
 import { Session } from 'node:inspector';
 import process from 'node:process';
@@ -16,10 +16,12 @@ import { seededRandom } from '@systole/kernel';
 import { fromHex, keptFor, saveCorpus, targets, toHex } from './corpus.ts';
 import type { Target } from './script.ts';
 
-/** More would make the corpus a burden. */
+/** The maximum number of saved inputs per target, which keeps the corpus small. */
 const keptMax = 40;
 const programMax = 200;
-/** A program takes some 20 ms; beside other work ten times that. */
+/**
+ * An input normally takes about 20 ms, or ten times that on a busy host. After this long it counts as an endless loop.
+ */
 const endlessMs = 20_000;
 
 class Coverage {
@@ -34,10 +36,10 @@ class Coverage {
     this.#session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: true });
   }
 
-  /** How many functions went along a set of blocks that is new since the last time. */
+  /** The number of functions that have run through a new set of blocks since the last call. */
   news(): number {
     let found = 0;
-    // The session answers before `post` returns: it is of this thread.
+    // The session belongs to this thread, so the callback runs before `post` returns.
     this.#session.post('Profiler.takePreciseCoverage', (_error, { result }) => {
       for (const { url, functions } of result) {
         if (!this.#covers.test(url)) continue;
@@ -74,10 +76,10 @@ function varied(program: Uint8Array, others: readonly Uint8Array[]): Uint8Array 
   return Uint8Array.from(bytes.slice(0, programMax), (byte) => byte & 255);
 }
 
-/** Where the other thread sees what is being run: how often that has changed, its length, then its bytes. */
+/** Shows the main thread the current input: a change counter, the length, and then the bytes. */
 const running = isMainThread ? new Uint8Array(new SharedArrayBuffer(programMax + 2)) : (workerData as Uint8Array);
 
-/** What is wrong with the program, if anything. */
+/** Runs the input, and returns the error if it fails. */
 function failure(target: Target, program: Uint8Array): string | undefined {
   running.set([(running[0] as number) + 1, program.length, ...program]);
   try {

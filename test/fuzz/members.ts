@@ -1,6 +1,7 @@
 /**
- * What members tell each other, and the arbiter, as JSON: sealed by somebody who has the key, and still wrong in places, as
- * from another release. It reaches all members in the same order, so what one of them cannot bear takes all of them down.
+ * Fuzzes the JSON messages between members, and those to the arbiter. They are authenticated but partly malformed, as
+ * if from another release. All members receive them in the same order, so a message that crashes one member crashes
+ * them all.
  */
 import type { NetworkChange } from '@systole/api';
 import { invariant } from '@systole/kernel';
@@ -22,7 +23,7 @@ const words = JSON.parse(
     [], {}, ["n1"], [null], { "id": "web" }, "${'x'.repeat(5000)}"]`,
 ) as readonly unknown[];
 
-/** A copy of `sample` as JSON brings it, with up to three of its values gone or replaced. */
+/** A JSON copy of `sample` with up to three values removed or replaced. */
 function altered(script: Script, sample: unknown): unknown {
   const whole = JSON.parse(JSON.stringify({ sample })) as { sample: unknown };
   for (let changes = script.byte() % 4; changes > 0; changes--) {
@@ -49,7 +50,7 @@ const record = { id: 'web_last_0', operation: 'start', intervalMs: 0, callId: 3,
 const web = { class: 'ocf', provider: 'systole', type: 'dummy' };
 const operationId = 'n1/1';
 
-/** But `change` and `state`, whose CIB is checked where it enters the cluster. */
+/** All message types except `change` and `state`, whose CIB is validated where it enters the cluster. */
 const controllerMessages: readonly ControllerMessage[] = [
   { type: 'hello', incarnation: 2, lineage: 1, version, digest: 'abc', featureSet: 1 },
   {
@@ -88,7 +89,7 @@ const controllerMessages: readonly ControllerMessage[] = [
   { type: 'settled', asOf: { view: 1, sequence: 3 }, transitionId: 'tr_1' },
 ] as const;
 
-/** Three controllers, whose CIBs stay the same whatever is said. */
+/** Three controllers, whose CIBs must stay identical whatever messages they receive. */
 function controllers(program: Uint8Array): void {
   const script = new Script(program);
   const bus = new Bus();
@@ -146,7 +147,7 @@ const fencerMessages: readonly FencerMessage[] = [
   { kind: 'resetYourself', reason: 'asked' },
 ];
 
-/** Three fencers with one device. Whatever is said, a request comes to an end. */
+/** Three fencers with one device. Every request must complete, whatever messages they receive. */
 function fencers(program: Uint8Array): void {
   const script = new Script(program);
   const world = new VirtualFencers(names, { fence_plug: works });
@@ -197,7 +198,7 @@ const questions = [
   { type: 'told', id: 'n1/1', body: 'abc' },
 ];
 
-/** As `NetworkFile` does it: what `changed` throws is a refusal as well. */
+/** Treats an exception from `changed` as a refusal, as `NetworkFile` does. */
 function tried(text: string, change: NetworkChange): ReturnType<typeof changed> | undefined {
   try {
     return changed(text, '/etc/systole/systole.yaml', change);
@@ -206,7 +207,10 @@ function tried(text: string, change: NetworkChange): ReturnType<typeof changed> 
   }
 }
 
-/** The links of the node's file as other members want them. What is written can be read, and its sockets be opened. */
+/**
+ * Applies link changes from other members to the configuration file. The result must parse, and its sockets must be
+ * valid.
+ */
 function files(program: Uint8Array): void {
   const script = new Script(program);
   readEnvelope(program);
@@ -264,7 +268,7 @@ const verdict = {
   reason: 'this view has the vote',
 };
 
-/** An arbiter among members that report whatever they like. It never gives its vote to two views at once. */
+/** An arbiter that receives arbitrary reports. It must never grant its vote to two views at the same time. */
 function arbiter(program: Uint8Array): void {
   const script = new Script(program);
   const server = new ArbiterServer(undefined, 0);

@@ -1,4 +1,4 @@
-/** What reads datagrams: with somebody at the other end who has the key and lies, or who has it not. */
+/** Fuzzes datagram handling, with a malicious peer that has the key and with one that does not. */
 import { invariant, seededRandom } from '@systole/kernel';
 import { decodeFrames } from '../../packages/messaging/src/wire/decode.ts';
 import { encodeFrame } from '../../packages/messaging/src/wire/encode.ts';
@@ -16,7 +16,7 @@ import { Script, some, type Target } from './script.ts';
 
 const encoded = oneOfEach.map(encodeFrame);
 
-/** A frame of any kind with some bytes changed, and its view or attempt aimed at the present one or not. */
+/** A frame of any type with some bytes changed, which may or may not refer to the current view or attempt. */
 function frameFrom(script: Script, tag: ViewTag): readonly Frame[] {
   const bytes = Uint8Array.from(encoded[script.byte() % encoded.length] ?? []);
   const changes = script.byte() % 4;
@@ -64,7 +64,7 @@ function inputFrom(script: Script, tag: ViewTag): EngineInput {
   }
 }
 
-/** One engine among two members that say whatever the program says. */
+/** One engine with two peers that send whatever the input specifies. */
 function engine(program: Uint8Array): void {
   const script = new Script(program);
   const theatre = new PuppetTheatre([1, 2, 3]);
@@ -77,13 +77,13 @@ function engine(program: Uint8Array): void {
   }
   theatre.run(60);
   const { order } = theatre.engine.status(theatre.now as never);
-  invariant(order.logEntries < 5000 && order.pendingEntries <= 1024 + 64, 'the engine keeps within its bounds');
+  invariant(order.logEntries < 5000 && order.pendingEntries <= 1024 + 64, 'the engine stays within its bounds');
   invariant(order.delivered <= order.received, 'nothing is delivered that was not received');
 }
 
 /**
- * One engine whose peers live, begin sessions and are started anew, among datagrams of somebody without the key, who can
- * hold theirs back, repeat and change them. Only what a peer has sent, and only once, may change what is known of it.
+ * One engine whose peers start sessions and restart, while an attacker without the key delays, replays and modifies
+ * their datagrams. Only a datagram that a peer really sent may change the peer's state, and only once.
  */
 function datagrams(program: Uint8Array): void {
   const script = new Script(program);
@@ -129,12 +129,12 @@ function datagrams(program: Uint8Array): void {
       }
       const before = known();
       theatre.arrive(2 + (script.byte() % 2), forged);
-      invariant(known() === before, `nobody believes ${isRepeated ? 'a datagram twice' : 'a forged datagram'}`);
+      invariant(known() === before, `${isRepeated ? 'a replayed datagram' : 'a forged datagram'} is ignored`);
     }
   }
 }
 
-/** Three members and a key change, among messages that nobody sent. */
+/** Three members rotate the key while receiving fabricated messages. */
 function keys(program: Uint8Array): void {
   const script = new Script(program);
   const names = ['n1', 'n2', 'n3'];

@@ -1,14 +1,14 @@
-/** Programs of bytes, which mean something to every target. */
+/** Fuzz inputs are byte strings that each target interprets as a script. */
 export interface Target {
-  /** Files whose coverage counts, as a pattern. */
+  /** A pattern for the files whose coverage guides the search. */
   readonly covers: RegExp;
-  /** Throws where a rule is broken. */
+  /** Throws if an invariant is violated. */
   readonly run: (program: Uint8Array) => void;
-  /** Where the search begins. */
+  /** The initial inputs. */
   readonly seeds: () => readonly Uint8Array[];
 }
 
-/** Reads a program byte by byte; behind its end there are zeros. */
+/** Reads an input byte by byte, and returns zeros after its end. */
 export class Script {
   readonly #bytes: Uint8Array;
   at = 0;
@@ -25,13 +25,13 @@ export class Script {
     return this.#bytes[this.at++] ?? 0;
   }
 
-  /** Small numbers mostly, and the edges of 32 bits. */
+  /** Returns mostly small numbers, and sometimes 32-bit boundary values. */
   number(): number {
     const byte = this.byte();
     return byte < 240 ? byte % 48 : byte < 248 ? 2 ** 32 - 1 - (byte % 8) : this.byte() * 2 ** 24;
   }
 }
 
-/** Bytes to begin with. */
+/** Deterministic bytes for an initial input. */
 export const some = (length: number, salt: number): Uint8Array =>
   Uint8Array.from({ length }, (_, index) => (index * 37 + salt * 91) & 255);

@@ -1,13 +1,14 @@
 /**
- * Who holds an address when: told by the kernels of all machines, so that no overlap can hide between two looks, with the
- * time of each machine's own `ip`: when this process gets round to reading it says nothing about the order of things.
+ * Records which machine holds an IP address and when. The events come from each machine's kernel, so no overlap can
+ * hide between two polls. Timestamps come from each machine's own `ip monitor`, because this process may read the
+ * events in a different order.
  */
 import type { Machine } from './namespaces.ts';
 
 export interface Hold {
   readonly node: string;
   readonly from: number;
-  /** Absent: still held. */
+  /** Absent while the address is still held. */
   readonly to?: number;
 }
 
@@ -19,12 +20,12 @@ export class AddressWatch {
     this.#address = address;
   }
 
-  /** Listens on a machine that has just been booted; when its power goes, so does its hold. */
+  /** Starts watching a machine that has just booted. Losing power ends its hold. */
   watch(machine: Machine): void {
     const monitor = machine.start(['ip', '-ts', 'monitor', 'address'], (line) => {
       if (!line.includes(` ${this.#address}/`)) return;
       const at = Date.parse(/^\[(.{23})/u.exec(line)?.[1] ?? '');
-      if (Number.isNaN(at)) throw new Error(`ip monitor tells no time: ${line}`);
+      if (Number.isNaN(at)) throw new Error(`ip monitor printed no timestamp: ${line}`);
       if (line.includes('] Deleted ')) this.#end(machine.name, at);
       else if (this.#open(machine.name) === undefined) this.#holds.push({ node: machine.name, from: at });
     });
@@ -35,12 +36,12 @@ export class AddressWatch {
     return this.#holds;
   }
 
-  /** Nodes that hold the address now. */
+  /** The nodes that currently hold the address. */
   holders(): readonly string[] {
     return this.#holds.filter((hold) => hold.to === undefined).map((hold) => hold.node);
   }
 
-  /** Pairs of holds that overlap. There must be none. */
+  /** The pairs of holds that overlap in time. There must be none. */
   overlaps(): readonly (readonly [Hold, Hold])[] {
     const now = Date.now();
     return this.#holds.flatMap((a, index) =>

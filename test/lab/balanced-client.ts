@@ -1,13 +1,13 @@
 /**
- * A client of a load balancer during a failover: asks for a page again and again, each time by a new connection, and keeps
- * some connections open on which it sends a byte ten times a second. Every answer is a line of JSON on standard output.
+ * A load balancer client for failover tests. It requests a page repeatedly, each time on a new connection, and keeps
+ * some connections open on which it sends a byte ten times per second. Each result is printed as a JSON line.
  *
- *   node balanced-client.ts URL EVERY_MS PATIENCE_MS CONNECTIONS
+ *   node balanced-client.ts URL EVERY_MS TIMEOUT_MS CONNECTIONS
  */
 import { request } from 'node:http';
 import { ask } from './probe.ts';
 
-/** What happened on a connection that stays open. */
+/** An event on one of the long-lived connections. */
 export interface Echo {
   readonly connection: number;
   readonly at: number;

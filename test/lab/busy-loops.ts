@@ -1,4 +1,4 @@
-/** Keeps this machine's processors busy. */
+/** Keeps the host's processors busy. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { sleep } from './command.ts';

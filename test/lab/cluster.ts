@@ -1,6 +1,6 @@
 /**
- * A cluster in a laboratory: machines with a daemon each, a power switch, and a client. Everything lives in one
- * temporary folder and in namespaces that end with this process.
+ * A lab cluster: machines with one daemon each, a power switch and a client. Everything lives in one temporary
+ * directory and in namespaces that disappear when this process exits.
  */
 import { constants } from 'node:fs';
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -18,7 +18,7 @@ const binaries = join(root, 'node_modules', '.bin');
 /** One line of a daemon's log. */
 export interface LogLine {
   readonly node: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly time: number;
   readonly event: string;
   readonly msg: string;
@@ -27,28 +27,28 @@ export interface LogLine {
 
 export interface LabOptions {
   readonly nodes: readonly string[];
-  /** Where its folder is made; else among the temporary ones. */
+  /** The parent of the lab's directory. Defaults to the system's temporary directory. */
   readonly within?: string;
-  /** Where agents are looked for; the daemon's own places unless given. */
+  /** The agent search path. Defaults to the daemon's own. */
   readonly agents?: readonly string[];
-  /** The folder that `systole` and `systoled` are run from; else that of the environment's LAB_PROGRAMS, or the checkout's. */
+  /** The directory that contains `systole` and `systoled`. Defaults to `LAB_PROGRAMS`, or else to the checkout. */
   readonly programs?: string;
-  /** Shell text that every machine runs when it boots, ending in `&&`. */
+  /** Shell commands that every machine runs at boot, ending in `&&`. */
   readonly prepare?: string;
-  /** Machines of another kind than namespaces; undefined for those that are of the usual one. */
+  /** Creates a special kind of machine, or returns undefined for an ordinary namespace machine. */
   readonly build?: (node: string, lab: Lab) => Machine | undefined;
-  /** More of a machine's hardware: done each time it is switched on, after its first cable is in. */
+  /** Adds hardware to a machine. Called at each power-on, after its first network interface is connected. */
   readonly wire?: (machine: Machine) => Promise<void>;
-  /** The quorum section of every node's file. */
+  /** The `quorum` section of every node's configuration file. */
   readonly quorum?: object;
-  /** How soon silence counts as death, as in every node's file. */
+  /** The `timing` section of every node's configuration file. */
   readonly timing?: object;
-  /** More of every node's file. */
+  /** Further settings for every node's configuration file. */
   readonly settings?: object;
   /** Settings that differ between nodes. */
   readonly settingsOf?: (node: string) => object;
   readonly onLog?: (line: LogLine) => void;
-  /** What a daemon prints that is no log line: on standard error, or when it fails. */
+  /** Receives daemon output that is not a log line, such as startup errors. */
   readonly onText?: (node: string, text: string) => void;
 }
 
@@ -94,7 +94,7 @@ export class Lab {
     this.machines.set(node, build?.(node, this) ?? new Machine(node, prepare));
   }
 
-  /** Opens a laboratory with all machines on, and no daemon running. */
+  /** Opens a lab with all machines powered on and no daemon running. */
   static async open(options: LabOptions): Promise<Lab> {
     const lab = new Lab(await mkdtemp(join(options.within ?? tmpdir(), 'systole-lab-')), options);
     try {
@@ -115,11 +115,11 @@ export class Lab {
     await this.client.powerOff();
     await Promise.all([...this.machines.values()].map((machine) => machine.powerOff()));
     await this.network.close();
-    await this.power.close().catch(() => undefined); // it was never opened if opening the laboratory failed
+    await this.power.close().catch(() => undefined); // it is not open if opening the lab failed
     await rm(this.folder, { recursive: true, force: true });
   }
 
-  /** Writes a file of the laboratory's, visible in every machine; answers with its path. */
+  /** Writes a file that every machine can see, and returns its path. */
   async file(name: string, content: string): Promise<string> {
     const path = join(this.folder, name);
     await writeFile(path, content);
@@ -132,18 +132,18 @@ export class Lab {
     return machine;
   }
 
-  /** 10.77.0.1, 10.77.0.2, … in the order of the nodes. */
+  /** The node's IP address: 10.77.0.1, 10.77.0.2, … in the order of the nodes. */
   address(node: string): string {
     return `10.77.0.${[...this.machines.keys()].indexOf(node) + 1}`;
   }
 
-  /** Switches the machine on and starts its daemon, as init would. */
+  /** Powers the machine on and starts its daemon, as init would. */
   async boot(node: string): Promise<void> {
     if (!this.machine(node).isOn) await this.switchOn(node);
     await this.startDaemon(node);
   }
 
-  /** Switches the machine on, and starts no daemon. */
+  /** Powers the machine on without starting its daemon. */
   async switchOn(node: string): Promise<void> {
     const machine = this.machine(node);
     await machine.boot();
@@ -152,13 +152,13 @@ export class Lab {
     await this.#options.wire?.(machine);
   }
 
-  /** Pulls the machine's plug: every process and the network interface are gone at once. */
+  /** Cuts the machine's power: all processes and the network interface disappear immediately. */
   async powerOff(node: string): Promise<void> {
     await this.machine(node).powerOff();
     this.#daemons.delete(node);
   }
 
-  /** A new machine that the running nodes do not know yet. */
+  /** Adds a machine that the running nodes do not know yet. */
   async addMachine(node: string): Promise<void> {
     this.#add(node);
     await this.switchOn(node);
@@ -168,7 +168,7 @@ export class Lab {
     await mkdir(join(this.folder, node), { recursive: true });
     const file = join(this.folder, node, 'systole.yaml');
     await writeFile(file, JSON.stringify(this.#configuration(node), undefined, 2));
-    // The same key for all at first; afterwards each node keeps its own file.
+    // All nodes start with the same key. After that, each node keeps its own key file.
     await copyFile(join(this.folder, 'key'), join(this.folder, node, 'key'), constants.COPYFILE_EXCL).catch(
       (error: NodeJS.ErrnoException) => {
         if (error.code !== 'EEXIST') throw error;
@@ -177,7 +177,7 @@ export class Lab {
     this.restartDaemon(node);
   }
 
-  /** Starts the daemon with its files as they are now. */
+  /** Starts the daemon with its existing files. */
   restartDaemon(node: string): void {
     const machine = this.machine(node);
     const file = join(this.folder, node, 'systole.yaml');
@@ -189,7 +189,7 @@ export class Lab {
     this.#daemons.set(node, daemon);
   }
 
-  /** The daemon's process as seen from here: what it was started through replaces itself with it. */
+  /** The daemon's PID in the host's namespace. Its launcher execs it, so the PID is the launcher's. */
   async daemonPid(node: string): Promise<number> {
     const found = await this.machine(node).tryRun(['pgrep', '-o', '-f', 'daemon/src/main.ts|systoled']);
     const inside = found.stdout.trim();
@@ -198,7 +198,7 @@ export class Lab {
     return Number(inside);
   }
 
-  /** Sends a signal to the daemon, and to nothing else on the machine. */
+  /** Sends a signal to the daemon only. */
   async signalDaemon(node: string, signal: string): Promise<void> {
     await this.machine(node).run('kill', `-${signal}`, String(await this.daemonPid(node)));
   }
@@ -209,10 +209,10 @@ export class Lab {
     return daemon;
   }
 
-  /** Runs the shell on a node; @throws Error if it fails. */
+  /** Runs the shell on a node. @throws Error if it fails. */
   async systole(node: string, ...words: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.trySystole(node, words);
-    if (code !== 0) throw new Error(`systole ${words.join(' ')} on ${node} ended with ${code}: ${stderr}${stdout}`);
+    if (code !== 0) throw new Error(`systole ${words.join(' ')} on ${node} exited with ${code}: ${stderr}${stdout}`);
     return stdout;
   }
 
@@ -224,15 +224,15 @@ export class Lab {
     });
   }
 
-  /** Starts the shell on a node, and hands over each line that it says on either stream. */
+  /** Starts the shell on a node, and passes each line of its output and error streams to `onLine`. */
   startSystole(node: string, words: readonly string[], onLine: (line: string) => void): Background {
     const command = [this.#program('systole', node), '--config', join(this.folder, node, 'systole.yaml'), ...words];
     return this.machine(node).start(command, onLine, this.#environment());
   }
 
   /**
-   * What the daemon says, or undefined where none answers. Asked through the machine's file system as seen from here: a
-   * shell for each look would cost more than everything that is looked at.
+   * The daemon's status, or undefined if it does not respond. It connects to the socket through the machine's file
+   * system, because starting the shell for each poll would cost more than the cluster under test.
    */
   async status(node: string): Promise<NodeStatus | undefined> {
     const machine = this.machine(node);
@@ -246,11 +246,11 @@ export class Lab {
         response.on('end', () => resolve(response.statusCode === 200 ? (JSON.parse(text) as NodeStatus) : undefined));
       });
       request.on('timeout', () => request.destroy());
-      request.on('error', () => resolve(undefined)); // not up yet, or not any more
+      request.on('error', () => resolve(undefined)); // the daemon is not running
     });
   }
 
-  /** Asks the daemon's interface; @throws Error where it refuses or no daemon answers. */
+  /** Sends a request to the daemon's API. @throws Error if the daemon refuses it or does not respond. */
   ask<T = unknown>(node: string, method: 'GET' | 'POST', path: string, body?: unknown): Promise<T> {
     const socketPath = `/proc/${this.machine(node).pid}/root/run/systole/systole.sock`;
     return new Promise((resolve, reject) => {
@@ -264,13 +264,13 @@ export class Lab {
           else reject(new Error(`${path} on ${node}: ${text}`));
         });
       });
-      asked.on('timeout', () => asked.destroy(new Error(`${path} on ${node}: no answer`)));
+      asked.on('timeout', () => asked.destroy(new Error(`${path} on ${node}: no response`)));
       asked.on('error', reject);
       asked.end(body === undefined ? undefined : JSON.stringify(body));
     });
   }
 
-  /** Waits until the nodes that are on see each other online and have nothing left to do. */
+  /** Waits until these nodes see each other online and the cluster is idle. */
   async settled(nodes: readonly string[], timeoutMs = 60_000): Promise<NodeStatus> {
     const [first = ''] = nodes;
     return this.until(
@@ -286,7 +286,7 @@ export class Lab {
     );
   }
 
-  /** As the function of that name; an error tells how the cluster is then, and what the daemons said last. */
+  /** Like the `until` function, but a timeout error includes the cluster's state and the daemons' last log lines. */
   async until<T>(...wait: Parameters<typeof until<T>>): Promise<T> {
     try {
       return await until<T>(...wait);
@@ -297,16 +297,16 @@ export class Lab {
 
   async #lastWords(): Promise<string> {
     const machines = [...this.machines].map(async ([node, machine]) => {
-      // A machine with a kernel of its own is not seen from here; those that look at it tell of it.
+      // The socket of a machine with its own kernel is not reachable from here, so other nodes report on it.
       const status = await this.status(node).catch(() => undefined);
-      const members = status?.nodes.map(({ name, state }) => `${name} ${state}`).join(', ') ?? 'no answer';
+      const members = status?.nodes.map(({ name, state }) => `${name} ${state}`).join(', ') ?? 'no response';
       return `${node} (${machine.isOn ? 'on' : 'off'}): ${members}; ${JSON.stringify(status?.transition ?? {})}`;
     });
     const said = this.log.slice(-60).map(({ time, node, msg }) => `${new Date(time).toISOString()} ${node} ${msg}`);
     return [...(await Promise.all(machines)), ...said].join('\n');
   }
 
-  /** From its next start on, a node runs the programs of this folder: another release. */
+  /** Makes a node use the programs in this directory, such as another release, from its next start on. */
   usePrograms(node: string, folder: string): void {
     this.#programs.set(node, folder);
   }
@@ -322,7 +322,7 @@ export class Lab {
       node,
       nodes: [...this.machines.keys()],
       state: join(own, 'state'),
-      run: '/run/systole', // private to the machine, gone with its power
+      run: '/run/systole', // private to the machine, and erased when it loses power
       key: join(own, 'key'),
       links: [{ address: this.address(node), multicast: '239.255.77.1', port: 5405 }],
       api: { socket: '/run/systole/systole.sock' },
@@ -335,7 +335,7 @@ export class Lab {
   }
 
   #environment(): NodeJS.ProcessEnv {
-    // The settings of the user who runs the tests are left alone.
+    // Keep the tests away from the settings of the user who runs them.
     return { ...process.env, PATH: `${binaries}:${process.env['PATH'] ?? ''}`, XDG_CONFIG_HOME: this.folder };
   }
 

@@ -1,4 +1,4 @@
-/** Runs programs for the laboratory: to their end, or in the background. */
+/** Runs programs for the lab, either to completion or in the background. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
@@ -14,7 +14,7 @@ export interface RunOptions {
   readonly environment?: NodeJS.ProcessEnv;
 }
 
-/** Runs a program to its end, whatever its exit status. */
+/** Runs a program to completion, whatever its exit status. */
 export function tryRun(argv: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const [program = '', ...rest] = argv;
   return new Promise((resolve) => {
@@ -27,25 +27,25 @@ export function tryRun(argv: readonly string[], options: RunOptions = {}): Promi
         resolve({ code, stdout, stderr: error !== null && stderr === '' ? error.message : stderr });
       },
     );
-    child.stdin?.on('error', () => undefined); // a program that reads nothing may be gone before it was written to
+    child.stdin?.on('error', () => undefined); // a program that reads no input may exit before it is written
     child.stdin?.end(options.input ?? '');
   });
 }
 
-/** @throws Error with what the program said if its exit status is not 0. */
+/** @throws Error with the program's output if its exit status is not 0. */
 export async function run(argv: readonly string[], options: RunOptions = {}): Promise<string> {
   const { code, stdout, stderr } = await tryRun(argv, options);
-  if (code !== 0) throw new Error(`${argv.join(' ')} ended with ${code}: ${stderr}${stdout}`);
+  if (code !== 0) throw new Error(`${argv.join(' ')} exited with ${code}: ${stderr}${stdout}`);
   return stdout;
 }
 
 export interface Background {
   readonly process: ChildProcess;
-  /** Fulfilled when it has ended. */
+  /** Resolves when the program has exited. */
   readonly ended: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>;
 }
 
-/** Starts a program that dies with this process, and hands over each line that it prints. */
+/** Starts a program that dies with this process, and passes each line of its output to a callback. */
 export function start(
   argv: readonly string[],
   onLine: (line: string, stream: 'stdout' | 'stderr') => void,
@@ -67,7 +67,7 @@ export function start(
 
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Asks again every `everyMs` until the answer is neither undefined nor false. @throws Error when the time is over. */
+/** Polls every `everyMs` until the result is neither undefined nor false. @throws Error on timeout. */
 export async function until<T>(
   what: string,
   ask: () => Promise<T | undefined | false> | T | undefined | false,
@@ -78,7 +78,7 @@ export async function until<T>(
   for (;;) {
     const answer = await ask();
     if (answer !== undefined && answer !== false) return answer;
-    if (performance.now() > end) throw new Error(`not within ${timeoutMs} ms: ${what}`);
+    if (performance.now() > end) throw new Error(`timed out after ${timeoutMs} ms waiting until: ${what}`);
     await sleep(everyMs);
   }
 }

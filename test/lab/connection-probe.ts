@@ -1,17 +1,18 @@
 /**
- * Opens a connection every 5 ms, and tells when that begins or ceases to succeed: `node connection-probe.ts 10.77.0.1 80`. Each
- * change is a line of JSON. With `--host` a refusal counts too: the address is there, whether a service is or not.
+ * Opens a connection every 5 ms, and prints a JSON line whenever that starts or stops succeeding: `node
+ * connection-probe.ts 10.77.0.1 80`. With `--host`, a refused connection counts as a success, because it shows that the
+ * address exists.
  */
 import { connect } from 'node:net';
 
 export interface Change {
-  /** Wall clock, in milliseconds, when the attempt began that was the first of its kind. */
+  /** The Unix time in milliseconds at which the first attempt with the new outcome began. */
   readonly at: number;
   readonly isThere: boolean;
 }
 
 const everyMs = 5;
-const patienceMs = 100;
+const timeoutMs = 100;
 
 interface Attempt {
   readonly at: number;
@@ -19,7 +20,10 @@ interface Attempt {
 }
 
 const [host = '', port = '', option] = process.argv.slice(2);
-/** In their order, from the first on of which nothing is known yet: one that fails is known to later than those after it. */
+/**
+ * The attempts in order, starting with the oldest whose outcome is unknown. A failure is known later than the successes
+ * after it.
+ */
 const attempts: Attempt[] = [];
 let isThere: boolean | undefined;
 
@@ -41,7 +45,7 @@ function begin(): void {
     attempt.hasSucceeded ??= hasSucceeded;
     tell();
   };
-  socket.setTimeout(patienceMs, () => end(false));
+  socket.setTimeout(timeoutMs, () => end(false));
   socket.once('connect', () => end(true));
   socket.once('error', ({ code }: NodeJS.ErrnoException) => end(option === '--host' && code === 'ECONNREFUSED'));
 }

@@ -1,14 +1,14 @@
-/** Corosync, as Debian installs it, on machines of a laboratory. */
+/** Runs Debian's Corosync on lab machines. */
 import { existsSync } from 'node:fs';
 import type { Lab } from './cluster.ts';
 import { until } from './command.ts';
 
 const programs = ['/usr/sbin/corosync', '/usr/sbin/corosync-cfgtool'];
 
-/** The first of its programs that this machine lacks. */
+/** The first of Corosync's programs that is not installed. */
 export const missingCorosync: string | undefined = programs.find((path) => !existsSync(path));
 
-/** What a machine does when it boots: what Corosync writes is its own, and lives as long as its power is on. */
+/** Boot commands that give each machine private Corosync directories, which are erased when it loses power. */
 export const prepareCorosync = [
   ...['/dev/shm', '/etc/corosync', '/var/lib/corosync'].map((folder) => `mount -t tmpfs -o mode=1777 tmpfs ${folder}`),
   '',
@@ -41,7 +41,10 @@ logging {
 `;
 };
 
-/** Starts it on a machine; fulfilled when it answers. `totem`: more of that section of its configuration. */
+/**
+ * Starts Corosync on a machine, and resolves when it responds. `totem` is appended to that section of its
+ * configuration.
+ */
 export async function startCorosync(
   lab: Lab,
   node: string,
@@ -55,7 +58,7 @@ export async function startCorosync(
   await until(`Corosync runs on ${node}`, isUp, 30_000, 100);
 }
 
-/** Sends it a signal, on that machine. */
+/** Sends a signal to Corosync on one machine. */
 export async function signalCorosync(lab: Lab, node: string, signal: string): Promise<void> {
   await lab.machine(node).run('sh', '-c', `kill -${signal} $(cat /run/corosync.pid)`);
 }

@@ -1,6 +1,6 @@
 /**
- * A load balancer in a laboratory: two directors, three real servers, a client. What keeps the directors alive is one of
- * several managers, so that they can be compared: everything else is the same. Needs a kernel with IPVS.
+ * A load balancer lab: two directors, three real servers and a client. The directors' manager is interchangeable, so
+ * that managers can be compared under the same conditions. Requires a kernel with IPVS.
  */
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
@@ -22,21 +22,21 @@ const servers = ['web1', 'web2', 'web3'] as const;
 /** The real servers of each example. */
 export const farmOf = (method: Method): readonly string[] => (method === 'dr' ? servers : servers.slice(0, 2));
 
-/** What makes one of two directors the active one. */
+/** The software that chooses the active director. */
 export interface Manager extends AsyncDisposable {
   readonly lab: Lab;
-  /** The director that has the address, once things have settled. */
+  /** Waits until the pair is stable, and returns the director that has the address. */
   active(): Promise<string>;
   standby(node: string): Promise<void>;
   online(node: string): Promise<void>;
-  /** The director is switched on again, if it isn't, and takes part. */
+  /** Powers the director on if necessary, and waits until it has rejoined. */
   boot(node: string): Promise<void>;
 }
 
 /** The port that real servers listen on. */
 export const portOf = (method: Method): number => (method === 'nat' ? 8080 : 80);
 
-/** The networks of the examples: all have 10.77.0.0/24; with NAT the servers and the directors share 10.8.0.0/24 too. */
+/** The networks of the examples. All use 10.77.0.0/24; with NAT, the servers and directors also share 10.8.0.0/24. */
 export class Wiring {
   readonly #method: Method;
   #inner: Network | undefined;
@@ -45,7 +45,7 @@ export class Wiring {
     this.#method = method;
   }
 
-  /** Directors have a kernel of their own, with IPVS; so have real servers that need tunnels. */
+  /** Directors need their own kernel for IPVS, and so do real servers that use tunnels. */
   build(node: string, lab: Lab): Machine | undefined {
     const special: readonly string[] = this.#method === 'tun' ? [...directors, ...servers] : directors;
     const number = special.indexOf(node) + 1;
@@ -63,7 +63,7 @@ export class Wiring {
     return (this.#inner ??= new Network('eth1', lab.network));
   }
 
-  /** Done at each boot of a machine. */
+  /** Called each time a machine boots. */
   async wire(machine: Machine): Promise<void> {
     const isDirector = machine.name.startsWith('lb');
     if (!isDirector && !machine.name.startsWith('web')) return;
@@ -82,7 +82,7 @@ export class Wiring {
   }
 }
 
-/** The real servers' programs. */
+/** The web server processes on the real servers. */
 export class Farm {
   readonly #method: Method;
   readonly #machine: (name: string) => Machine;
@@ -106,15 +106,15 @@ export class Farm {
 
   async kill(name: string): Promise<void> {
     const program = this.#running.get(name);
-    if (program === undefined) throw new Error(`${name} does not serve`);
+    if (program === undefined) throw new Error(`${name} is not serving`);
     this.#running.delete(name);
-    // Within the machine, whose processes are its own: what was started from here is the way into it.
+    // Kill it inside the machine: the process that was started from here is only `nsenter`.
     await this.#machine(name).run('pkill', '-KILL', '-f', 'real-server.ts');
     await program.ended;
   }
 }
 
-/** A client under way, and what it has seen so far. */
+/** A running client and the results that it has collected. */
 export class Traffic {
   readonly answers: Answer[] = [];
   readonly echoes: Echo[] = [];
@@ -122,7 +122,7 @@ export class Traffic {
 
   constructor(client: Machine, options: { readonly connections: number }) {
     this.connections = options.connections;
-    // Who asks and who answers is not what is measured: neither waits for other programs here.
+    // The client and the servers get a higher priority, so that their scheduling delays are not measured.
     const program = join(root, 'test', 'lab', 'balanced-client.ts');
     const argv = [
       ...ahead,
@@ -141,32 +141,32 @@ export class Traffic {
     });
   }
 
-  /** Names that answered since. */
+  /** The names of the servers that have responded after `since`. */
   from(since: number): ReadonlySet<string> {
     return new Set(this.answers.flatMap(({ asked, from }) => (asked >= since && from !== undefined ? [from] : [])));
   }
 
-  /** Questions of that time that were not answered. */
+  /** The number of requests after `since` that got no response. */
   lost(since: number): number {
     return this.answers.filter(({ asked, from }) => asked >= since && from === undefined).length;
   }
 
-  /** Questions of that time which were sent to a machine whose server does not run. */
+  /** The number of requests after `since` that were sent to a machine whose server is down. */
   refused(since: number): number {
     return this.answers.filter(({ asked, isRefused }) => asked >= since && isRefused === true).length;
   }
 
-  /** Connections on which a byte came back after the given time, and none that was closed. */
+  /** The number of long-lived connections that are still open and have echoed a byte after `since`. */
   alive(since: number): number {
     const closed = new Set(this.echoes.filter(({ what }) => what === 'closed').map(({ connection }) => connection));
     const heard = this.echoes.filter(({ what, at }) => what === 'echo' && at >= since);
     return new Set(heard.map(({ connection }) => connection).filter((connection) => !closed.has(connection))).size;
   }
 
-  /** Waits until questions asked after `since` are answered `count` times in a row. */
+  /** Waits until `count` consecutive requests sent after `since` have succeeded. */
   async flows(since: number, count = 10): Promise<void> {
     await until(
-      'the client is answered',
+      'the client gets responses',
       () => {
         const late = this.answers.filter(({ asked }) => asked >= since).slice(-count);
         return late.length === count && late.every(({ from }) => from !== undefined);

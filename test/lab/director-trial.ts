@@ -1,7 +1,7 @@
 /**
- * The founders' scenario: two directors, real servers, and a client that never stops asking. A trial takes the active
- * director out of service in order, later pulls the plug of the one that is then active, and measures each time how long the
- * client went without an answer; afterwards real servers die and come back.
+ * The load balancer scenario: two directors, real servers, and a client that sends requests continuously. A trial first
+ * puts the active director in standby, and then cuts the power of the other one, and measures the client's downtime
+ * each time. Finally, real servers fail and return.
  */
 import type { LogLine } from './cluster.ts';
 import { sleep, until } from './command.ts';
@@ -17,31 +17,31 @@ interface Takeover {
   readonly to: string;
   readonly outageMs: number;
   readonly requestsLost: number;
-  /** Of the connections that were open before, those that still carry data afterwards. */
+  /** How many of the previously open connections still carry data afterwards. */
   readonly connectionsAlive: number;
   readonly isNeighbourTold: boolean;
 }
 
 interface DeadServer {
-  /** From its death until it was out of the kernel's rules. */
+  /** The time from the server's failure until its removal from the kernel's rules. */
   readonly outAfterMs: number;
   readonly refusedOnceOut: number;
-  /** What was answered while no real server was left; undefined without a sorry server. */
+  /** The response while all real servers were down; undefined without a sorry server. */
   readonly sorry?: string;
 }
 
 export interface TrialOptions {
   readonly method: Method;
   readonly manager: 'systole' | 'keepalived';
-  /** How often keepalived's directors tell that they live, in seconds. */
+  /** keepalived's `advert_int`, in seconds. */
   readonly advertiseEvery?: string;
   readonly trials?: number;
   readonly onStep?: (text: string) => void;
-  /** How soon silence counts as death among this project's daemons; that of a local network unless given. */
+  /** Systole's `timing` settings. Defaults to the `lan` profile. */
   readonly timing?: object;
-  /** The folder of this project's programs; those of the checkout unless given. */
+  /** The directory of Systole's programs. Defaults to the checkout. */
   readonly programs?: string;
-  /** What this project's daemons say. */
+  /** Receives the log lines of Systole's daemons. */
   readonly onLog?: (line: LogLine) => void;
 }
 
@@ -54,7 +54,10 @@ export interface TrialResult {
 /** How many connections the client keeps open. */
 export const openConnections = 4;
 
-/** TCP tries again at ever longer intervals, the last one as long as the outage: so long a connection that survived may take. */
+/**
+ * How long a surviving connection may stall. TCP backs off exponentially, so its last retry interval is as long as the
+ * outage.
+ */
 const retransmissionMs = 20_000;
 
 export async function directorTrial(options: TrialOptions): Promise<TrialResult> {
@@ -80,7 +83,7 @@ export async function directorTrial(options: TrialOptions): Promise<TrialResult>
   }
 }
 
-/** A real server that no cluster looks after: it takes the address's packets because it is told to here. */
+/** Boots a real server that no cluster manages, and configures it to accept packets for the virtual IP address. */
 async function bootPlain({ lab }: Manager, wiring: Wiring, method: Method, name: string): Promise<Machine> {
   const server = wiring.build(name, lab) ?? new Machine(name);
   await server.boot();
@@ -126,7 +129,7 @@ async function scenario(pair: Manager, farm: Farm, options: TrialOptions): Promi
 async function takeOver(pair: Manager, traffic: Traffic, from: string, fault: Takeover['fault']): Promise<Takeover> {
   const neighbour = async (): Promise<string | undefined> =>
     /lladdr (\S+)/u.exec(await pair.lab.client.run('ip', 'neigh', 'show', virtualAddress))?.[1];
-  await sleep(1000); // the kernel tells the other director of each connection from time to time, not of each packet
+  await sleep(1000); // the kernel synchronizes connections periodically, not for each packet
   const before = await neighbour();
   const since = Date.now();
   if (fault === 'standby') await pair.standby(from);
@@ -153,7 +156,7 @@ async function takeOver(pair: Manager, traffic: Traffic, from: string, fault: Ta
   };
 }
 
-/** One server dies and comes back, then all die. */
+/** Kills and restarts one server, and then kills all of them. */
 async function killServers(
   pair: Manager,
   farm: Farm,

@@ -1,4 +1,4 @@
-/** The directors of a laboratory kept alive by keepalived: the same rules, checks and connection sync, for comparison. */
+/** Manages the lab's directors with keepalived, using the same rules, checks and connection sync, for comparison. */
 import { Lab } from './cluster.ts';
 import { type Background, sleep, until } from './command.ts';
 import { directors, type Manager, type Method, portOf, virtualAddress, type Wiring } from './director-pair.ts';
@@ -75,7 +75,7 @@ export async function byKeepalived(method: Method, wiring: Wiring, advertiseEver
         60_000,
         100,
       ),
-    // Ended in order it tells the other, by priority 0, to take over at once.
+    // When it stops gracefully, keepalived advertises priority 0, and the other director takes over immediately.
     standby: async (node) => {
       const pid = (await lab.machine(node).run('cat', '/run/pid')).trim();
       await lab.machine(node).run('kill', pid);
@@ -96,5 +96,5 @@ export async function byKeepalived(method: Method, wiring: Wiring, advertiseEver
   };
 }
 
-/** keepalived has nothing that says it is ready; by then it has checked every server and sent or heard advertisements. */
+/** keepalived has no readiness signal. After this long it has checked every server and exchanged advertisements. */
 const settleMs = 6000;

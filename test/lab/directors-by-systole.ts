@@ -1,11 +1,11 @@
-/** The directors of a laboratory kept alive by this project: `examples/lvs-pair` as it stands. */
+/** Manages the lab's directors with Systole, using `examples/lvs-pair` unchanged. */
 import { Lab, type LogLine } from './cluster.ts';
 import { type Manager, type Method, type Wiring } from './director-pair.ts';
 import { example } from './example.ts';
 
 /**
- * With direct routing and tunnels the real servers are members too, for the agent that makes them take the address. A
- * machine that has a vote and nothing else makes the number odd.
+ * With direct routing and tunnels the real servers are members too, so that an agent can configure the address on them.
+ * A quorum-only node makes the number of votes odd.
  */
 export const members: Readonly<Record<Method, readonly string[]>> = {
   dr: ['lb1', 'lb2', 'web1', 'web2', 'web3'],
@@ -15,7 +15,7 @@ export const members: Readonly<Record<Method, readonly string[]>> = {
 
 export interface SystoleOptions {
   readonly timing?: object;
-  /** The folder of the programs, where they are not those of the checkout. */
+  /** The directory of the programs. Defaults to the checkout. */
   readonly programs?: string;
   readonly onLog?: (line: LogLine) => void;
 }
@@ -27,7 +27,7 @@ export async function bySystole(
 ): Promise<Manager> {
   const nodes = members[method];
   const words: string[] = [];
-  // A program of Node's takes seconds to start on the directors' kernel; who is no director is asked.
+  // Node.js takes seconds to start on the directors' kernel, so the shell runs on another node.
   const asked = nodes.at(-1) ?? '';
   const lab = await Lab.open({
     nodes,
@@ -46,7 +46,7 @@ export async function bySystole(
     if (asked === 'vote') await lab.systole(asked, 'node', 'standby', asked);
   } catch (error) {
     await lab.close();
-    throw new Error(`the cluster did not come up; daemons said:\n${words.join('\n')}`, { cause: error });
+    throw new Error(`the cluster did not start; daemon output:\n${words.join('\n')}`, { cause: error });
   }
 
   return {

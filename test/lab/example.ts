@@ -1,14 +1,16 @@
-/** The examples' configurations as they stand, but for the fence device: a laboratory has a power switch of its own. */
+/** Loads an example's configuration unchanged, except that the lab's power switch replaces its fence device. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
 
-/** `path` is below `examples/`; `replaced` names what this machine has in other places than the example says. */
+/**
+ * `path` is relative to `examples/`. `replaced` maps texts of the example, such as paths, to their values on this host.
+ */
 export async function example(path: string, replaced: Readonly<Record<string, string>> = {}): Promise<string> {
   const written = await readFile(join(root, 'examples', path), 'utf8');
   const [device] = /^primitive power stonith:fence_ipmilan(?:.*\\\n)*.*\n/mu.exec(written) ?? [];
   if (device === undefined) throw new Error(`examples/${path} has no fence device named power`);
-  // The example says which nodes the device fences: so the fencer need not ask it first.
+  // Keep the example's host list, so that the fencer need not query the device first.
   const [, map = ''] = /pcmk_host_map="(.*?)"/u.exec(device) ?? [];
   const hosts = map.replaceAll(/:[^;]*;?/gu, ' ').trim();
   const list = hosts === '' ? '' : `pcmk_host_list="${hosts}" `;

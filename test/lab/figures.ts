@@ -1,15 +1,15 @@
-/** What benchmarks share: which cases they measure, and how they sum them up. */
+/** Shared by the benchmarks: selecting cases and summarizing samples. */
 
 export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 
-/** `median (least–most)`. */
+/** Formats samples as `median (minimum–maximum)`. */
 export const spread = (values: readonly number[], digits = 0): string =>
   values.length === 1
     ? median(values).toFixed(digits)
     : `${median(values).toFixed(digits)} (${Math.min(...values).toFixed(digits)}–${Math.max(...values).toFixed(digits)})`;
 
-/** Ours, then each peer with how many times as much it takes, by medians. */
+/** Formats Systole's result, followed by each peer's with the ratio of the medians. */
 export function sideBySide(found: readonly (readonly [name: string, values: readonly number[]])[], digits = 0): string {
   const own = median(found[0]?.[1] ?? []);
   return found
@@ -20,10 +20,10 @@ export function sideBySide(found: readonly (readonly [name: string, values: read
     .join('; ');
 }
 
-/** The cases that `--only a,b` names; all without it. */
+/** The cases that `--only a,b` selects, or all cases without that option. */
 export const chosen = <T>(cases: Readonly<Record<string, T>>, only: string | undefined): readonly [string, T][] =>
   (only?.split(',') ?? Object.keys(cases)).map((name) => {
     const one = cases[name];
-    if (one === undefined) throw new Error(`there is no ${name}, but ${Object.keys(cases).join(', ')}`);
+    if (one === undefined) throw new Error(`unknown case ${name}; choose from ${Object.keys(cases).join(', ')}`);
     return [name, one];
   });

@@ -1,4 +1,4 @@
-/** A file system that can be frozen, so that whoever writes to it is in uninterruptible sleep, as on a dead disk or NFS server. */
+/** A file system that can be frozen. Writers then enter uninterruptible sleep, as on a dead disk or NFS server. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
@@ -6,9 +6,9 @@ import { createInterface } from 'node:readline';
 import { makeSharedDisk } from './shared-disk.ts';
 
 export interface HungStorage extends AsyncDisposable {
-  /** To be mounted with `-o loop`, before it is frozen. */
+  /** The image file. Mount it with `-o loop` before freezing it. */
   readonly image: string;
-  /** Where it is mounted, as seen from this process. */
+  /** The mount point as seen from this process. */
   readonly path: string;
   freeze(): Promise<void>;
   thaw(): Promise<void>;
@@ -17,7 +17,7 @@ export interface HungStorage extends AsyncDisposable {
 export async function makeHungStorage(): Promise<HungStorage> {
   const disk = await makeSharedDisk('chmod 777 .', '16M');
   const mounted = join(dirname(disk.image), 'mounted');
-  // It thaws when its input ends, so also if this process dies.
+  // The script thaws the file system when its input closes, which also covers the death of this process.
   const script = `mount -o loop ${disk.image} ${mounted} && echo || exit
     while read -r flag; do fsfreeze $flag ${mounted}; echo; done; fsfreeze -u ${mounted}`;
   const holder = spawn('unshare', ['--mount', 'sh', '-c', script], {

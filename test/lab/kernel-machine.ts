@@ -1,9 +1,10 @@
 /**
- * A machine with a kernel of its own (user-mode Linux), for what this machine's kernel lacks, such as IPVS. It stands in a
- * laboratory beside machines made of namespaces, and its power is cut in the same way. It sees this machine's files; what
- * it writes stays in its memory, except in its own folder, which outlives its power.
+ * A machine with its own kernel (User-Mode Linux), for features that the host's kernel lacks, such as IPVS. It joins a
+ * lab alongside namespace machines, and its power is cut in the same way. It sees the host's files. Its writes stay in
+ * memory, except in its own directory, which survives a power cut.
  *
- * Commands reach it over a cable that is no part of the laboratory's networks: a shell behind a port, one command each.
+ * Commands reach it over a private link that is not part of the lab's networks, where each connection to a port runs
+ * one command.
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,23 +14,23 @@ import { Machine } from './namespaces.ts';
 import type { Network } from './network.ts';
 
 export interface KernelMachineOptions {
-  /** Networks that it has interfaces on, in the order of their names. */
+  /** The networks that the machine is connected to, in the order of its interface names. */
   readonly networks: readonly Network[];
-  /** Kept over its boots, and the only place where it can leave files for others. */
+  /** A directory that persists across boots, and the only place where the machine can share files with others. */
   readonly folder: string;
-  /** Tells apart the machines of one laboratory, from 1. */
+  /** A number that is unique within the lab, starting at 1. */
   readonly number: number;
-  /** Unix sockets of this machine that are to be there too, by their paths. */
+  /** The paths of Unix sockets on the host that are forwarded into the machine. */
   readonly sockets?: readonly string[];
   readonly memory?: string;
-  /** A file that is its disk /dev/ubda, shared with every other machine that has it. */
+  /** A file that becomes the machine's /dev/ubda. Several machines can share it. */
   readonly disk?: string;
 }
 
 /**
- * A machine does not share its processor: whatever else runs here has to wait. Otherwise a kernel stands still for seconds
- * where every core is busy, and its peers rightly take it for dead. Where the scheduler shares processors among sessions, a
- * session's rank counts, and not that of a program within it.
+ * A command prefix that raises a machine's scheduling priority. Without it, a guest kernel stalls for seconds on a busy
+ * host, and its peers correctly declare it dead. With autogroup scheduling, the session's priority counts instead of
+ * the process's.
  */
 export const ahead: readonly string[] = [
   'setsid',
@@ -40,7 +41,7 @@ export const ahead: readonly string[] = [
 ];
 
 const shellPort = 2;
-/** From here on upwards, one for each Unix socket that is carried over. */
+/** The first of the TCP ports that forward Unix sockets, one port per socket. */
 const firstSocketPort = 100;
 
 export class KernelMachine extends Machine {
@@ -59,10 +60,10 @@ export class KernelMachine extends Machine {
   }
 
   override get pid(): number {
-    throw new Error(`${this.name} has a kernel of its own: none of its processes can be seen from here`);
+    throw new Error(`${this.name} has its own kernel, so its processes are not visible from the host`);
   }
 
-  /** Addresses of the cable for commands: ours, and the machine's. */
+  /** The addresses of the command link: the host's end and the machine's end. */
   get #ends(): readonly [string, string] {
     return [`10.78.${this.#options.number}.1`, `10.78.${this.#options.number}.2`];
   }
@@ -120,7 +121,7 @@ export class KernelMachine extends Machine {
     );
   }
 
-  /** What the machine runs once it is up: names its interfaces and listens for commands. */
+  /** The machine's boot script, which names its interfaces and listens for commands. */
   #firstProgram(): string {
     const { networks, sockets = [], disk } = this.#options;
     const [ours, own] = this.#ends;
@@ -128,7 +129,7 @@ export class KernelMachine extends Machine {
       `hostname ${this.name}`,
       'modprobe ipv6',
       'mkdir -p /run/resource-agents /run/lock',
-      // What shares a disk also shares locks, and their devices get their names from udev.
+      // Machines that share a disk also use DLM, whose device nodes are created by udev.
       ...(disk === undefined ? [] : ['/lib/systemd/systemd-udevd --daemon']),
       `ip address add ${own}/30 dev vec0`,
       'ip link set vec0 up',
@@ -148,7 +149,7 @@ export class KernelMachine extends Machine {
     if (power === undefined) return;
     this.#power = undefined;
     const parent = power.process.pid ?? 0;
-    // The first process of the guest's own process table: all of the guest ends with it.
+    // Kill the init process of the guest's PID namespace, which takes all of the guest's processes with it.
     await tryRun(['pkill', '-KILL', '-P', String(parent)]);
     await power.ended;
     for (const { process: one } of [...this.#relays, ...this.#started]) one.kill('SIGKILL');
@@ -156,20 +157,20 @@ export class KernelMachine extends Machine {
   }
 
   override async plugIn(): Promise<void> {
-    // Its cards are in since it was built.
+    // The interfaces were attached when the machine was created.
   }
 
   override argv(): readonly string[] {
-    throw new Error(`${this.name} has a kernel of its own: commands are sent to it`);
+    throw new Error(`${this.name} has its own kernel, so commands must be sent to it`);
   }
 
   override async run(...command: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.tryRun(command);
-    if (code !== 0) throw new Error(`${command.join(' ')} on ${this.name} ended with ${code}: ${stderr}${stdout}`);
+    if (code !== 0) throw new Error(`${command.join(' ')} on ${this.name} exited with ${code}: ${stderr}${stdout}`);
     return stdout;
   }
 
-  /** Standard error comes with standard output, and the last line says how it ended. */
+  /** Standard error is merged into standard output, and the last line carries the exit status. */
   override async tryRun(command: readonly string[], options: RunOptions = {}): Promise<Finished> {
     const input = options.input === undefined ? '</dev/null' : `<<'END-OF-INPUT'\n${options.input}\nEND-OF-INPUT`;
     const exported = Object.entries(options.environment ?? {}).map(

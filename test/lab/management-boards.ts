@@ -1,6 +1,6 @@
 /**
- * A management board for each machine of a laboratory: openipmi's simulator speaks real IPMI over the network, and what it
- * is told to do to its machine's power, the laboratory's power switch does. So unmodified fence agents can be used.
+ * A baseboard management controller (BMC) for each lab machine. OpenIPMI's simulator speaks real IPMI over the network
+ * and drives the lab's power switch, so unmodified fence agents can be used.
  */
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -62,7 +62,7 @@ const emulation = [
   '',
 ].join('\n');
 
-/** The boards live in a machine of their own: they have power when their machines have none. */
+/** The BMCs run in a separate machine, so they stay up when their own machines are off. */
 export class ManagementBoards {
   readonly machine = new Machine('boards');
   readonly #lab: Lab;
@@ -71,7 +71,7 @@ export class ManagementBoards {
     this.#lab = lab;
   }
 
-  /** 10.77.0.201, 10.77.0.202, … in the order of the nodes. */
+  /** The BMC's IP address: 10.77.0.201, 10.77.0.202, … in the order of the nodes. */
   address(node: string): string {
     return `10.77.0.${200 + Number(this.#lab.address(node).split('.')[3])}`;
   }

@@ -1,4 +1,4 @@
-/** Systole and Pacemaker behind the same few words, so that a benchmark does the same to both. */
+/** A common interface to Systole and Pacemaker, so that a benchmark treats both alike. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
@@ -14,19 +14,19 @@ interface Parameter {
 
 export interface Manager {
   readonly name: string;
-  /** Its agent for floating addresses. */
+  /** The manager's agent for floating IP addresses. */
   readonly addressAgent: string;
-  /** The command lines of its own processes. */
+  /** Matches the command lines of the manager's own processes. */
   readonly processes: RegExp;
-  /** On all machines; fulfilled when they are one cluster. */
+  /** Starts the manager on all machines, and resolves when they have formed a cluster. */
   start(lab: Lab): Promise<void>;
-  /** Takes `crm configure` text; fulfilled when that is carried out. */
+  /** Loads `crm configure` text, and resolves when the cluster has applied it. */
   load(lab: Lab, text: string): Promise<void>;
   /** The name of the DC. */
   dc(lab: Lab): Promise<string>;
   /** Changes a resource's parameter from the given node, and waits until the cluster is idle. */
   setParameter(lab: Lab, node: string, parameter: Parameter): Promise<void>;
-  /** Switches a machine on that was fenced; fulfilled when the cluster is whole and at rest. */
+  /** Powers on a fenced machine, and resolves when all nodes are online and the cluster is idle. */
   bringBack(lab: Lab, node: string): Promise<void>;
 }
 
@@ -53,7 +53,7 @@ export const systole: Manager = {
     await lab.systole(node, '--wait', 'resource', 'param', resource, 'set', name, value);
   },
   bringBack: async (lab, node) => {
-    // A node that is lost again and again is let in later and later; here nothing is wrong with it.
+    // Clear flap damping, which the benchmark's repeated failures would trigger.
     for (const other of nodesOf(lab)) if (other !== node) await lab.trySystole(other, ['node', 'readmit', node]);
     await lab.boot(node);
     await lab.settled(nodesOf(lab));
@@ -85,10 +85,10 @@ const pacemaker: Manager = {
   },
 };
 
-/** Systole, then its peer where that is installed and wanted. */
+/** Systole, followed by Pacemaker if that is installed and not excluded. */
 export const managers = (isAlone: boolean): readonly Manager[] =>
   isAlone || missingPacemaker !== undefined ? [systole] : [systole, pacemaker];
 
-/** What a machine does when it boots, so that either can run on it. */
+/** Boot commands that let a machine run either manager. */
 export const prepareForBoth: string =
   missingPacemaker === undefined ? preparePacemaker(join(root, 'test', 'netns', 'agents', 'resource.d')) : '';

@@ -1,6 +1,6 @@
 /**
- * Both receivers of messages in one program, for a machine of the laboratory: prints what they are given, a line of JSON each.
- * Arguments: the address, the port of the webhook, that of the server for electronic post.
+ * Runs a webhook receiver and an SMTP server on a lab machine, and prints each message as a JSON line. Arguments: the
+ * address, the webhook port and the SMTP port.
  */
 import { postReceiver, webhookReceiver } from './message-receivers.ts';
 

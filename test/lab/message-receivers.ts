@@ -1,4 +1,4 @@
-/** Receivers of the cluster's messages: a webhook's, and a server for electronic post that keeps what it is given. */
+/** Test receivers for alerts: a webhook endpoint and an SMTP server that record what they receive. */
 import { createServer, type IncomingMessage } from 'node:http';
 import { createServer as createPlainServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
@@ -9,7 +9,7 @@ export interface Received {
 
 interface Place {
   readonly host?: string;
-  /** 0: any that is free. */
+  /** 0 selects any free port. */
   readonly port?: number;
 }
 
@@ -18,7 +18,7 @@ interface Receiver<T> extends AsyncDisposable {
   readonly received: readonly T[];
 }
 
-/** Answers with `status` as long as that says so. */
+/** Responds to each request with the code that `status` returns. */
 export async function webhookReceiver(
   status: () => number = () => 200,
   { host = '127.0.0.1', port = 0 }: Place = {},
@@ -38,7 +38,7 @@ export async function webhookReceiver(
   return opened(server, received, { host, port });
 }
 
-/** By SMTP, without encryption; whole messages with the commands that came with them. */
+/** An unencrypted SMTP server that records each message together with its commands. */
 export async function postReceiver({ host = '127.0.0.1', port = 0 }: Place = {}): Promise<Receiver<string>> {
   const received: string[] = [];
   const server = createPlainServer((socket) => {
@@ -53,7 +53,7 @@ function converse(socket: Socket, take: (text: string) => void): void {
   let isInMessage = false;
   const answer = (line: string): void => void socket.write(`${line}\r\n`);
   answer('220 receiver');
-  socket.on('error', () => undefined); // who hangs up has said what he wanted
+  socket.on('error', () => undefined); // a client may disconnect abruptly after sending its message
   socket.setEncoding('utf8');
   socket.on('data', (part: string) => {
     const lines = (waiting + part).split('\r\n');

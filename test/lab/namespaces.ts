@@ -1,21 +1,20 @@
 /**
- * Machines made of namespaces: each has a network, process table, mounts and name of its own, so several of them on one
- * kernel behave like hosts. Killing a machine's first process is pulling its plug: everything in it is gone at once.
+ * Machines made of namespaces. Each has its own network, process table, mounts and host name, so several of them behave
+ * like separate hosts on one kernel. Killing a machine's init process is equivalent to cutting its power.
  */
 import { type Background, run, start, tryRun, type Finished, type RunOptions, until } from './command.ts';
 import { childrenOf, sendSignal } from './processes.ts';
 
-/** First process of a machine: makes its private places, says that it is ready, then only buries orphans. */
+/** The machine's init process. It creates the private mounts, reports that it is ready, and then only reaps orphans. */
 const init = (prepare: string, hasOwnRoot: boolean): string =>
-  // Its own interfaces are in a /sys of its own.
-  // A node that resets its machine must not reset the one that all of them share.
+  // The machine gets its own /sys for its interfaces. A node that resets itself must not reset the host.
   `[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger; ` +
-  // Its memory is gone with its power.
+  // Shared memory must disappear when the machine loses power.
   (hasOwnRoot ? '' : `[ ! -d /dev/shm ] || mount -t tmpfs -o mode=1777 tmpfs /dev/shm; `) +
   `mount -t sysfs sysfs /sys && mount -t tmpfs -o mode=755 tmpfs /run && mkdir -p /run/lock /run/resource-agents && ${prepare} echo ready; ` +
   'exec 0</dev/null; while :; do sleep 100000 & wait; done';
 
-/** A network as a machine sees it. */
+/** The part of a network that a machine needs to connect to it. */
 export interface Cabling {
   cable(name: string, pid: number): Promise<void>;
 }
@@ -28,8 +27,8 @@ export class Machine {
   #pid = 0;
 
   /**
-   * `prepare` is shell text that runs in the machine before it counts as up, ending in `&&` or `;`. One that gives it a root of
-   * its own brings all that is in there.
+   * `prepare` holds shell commands that run before the machine counts as booted, ending in `&&` or `;`. With
+   * `hasOwnRoot`, they must provide a complete root file system.
    */
   constructor(name: string, prepare = '', hasOwnRoot = false) {
     this.name = name;
@@ -41,16 +40,16 @@ export class Machine {
     return this.#init !== undefined;
   }
 
-  /** What was started in here from outside. */
+  /** The processes that were started in this machine from outside. */
   readonly #entered = new Set<Background>();
 
-  /** Its first process, as seen from here. */
+  /** The PID of the machine's init process in the host's namespace. */
   get pid(): number {
     if (this.#init === undefined) throw new Error(`${this.name} is off`);
     return this.#pid;
   }
 
-  /** Fulfilled when its power is gone. */
+  /** Resolves when the machine loses power. */
   get off(): Promise<unknown> {
     return this.#init?.ended ?? Promise.resolve();
   }
@@ -65,14 +64,14 @@ export class Machine {
     let hasEnded = false;
     void machine.ended.then(() => (hasEnded = true));
     await until(
-      `${this.name} boots (it said: ${said.join(' / ')})`,
+      `${this.name} boots (output: ${said.join(' / ')})`,
       () => said.includes('ready') || hasEnded,
-      60_000, // seconds where many want the processor
+      60_000, // booting takes seconds on a busy host
       5,
     );
     if (!said.includes('ready')) throw new Error(`${this.name} did not boot: ${said.join('\n')}`);
     const [first] = childrenOf(machine.process.pid);
-    if (first === undefined) throw new Error(`${this.name} ended when it had booted`);
+    if (first === undefined) throw new Error(`${this.name} exited right after booting`);
     this.#pid = first;
     this.#init = machine;
     void machine.ended.then(() => {
@@ -81,29 +80,30 @@ export class Machine {
     await this.run('ip', 'link', 'set', 'lo', 'up');
   }
 
-  /** Pulls the plug. */
+  /** Cuts the machine's power. */
   async powerOff(): Promise<void> {
     const machine = this.#init;
     if (machine === undefined) return;
     this.#init = undefined;
     sendSignal(this.#pid, 'SIGKILL');
-    // nsenter stops itself when what it runs is stopped, and would never take note of its end; the namespace waits for that.
+    // nsenter stops itself when its child is stopped. It would then never reap the child, and the namespace could not
+    // terminate.
     for (const { process: entered } of this.#entered) {
-      if (entered.exitCode !== null || entered.signalCode !== null) continue; // its number may be another's by now
-      // It wakes that process too, which the end of the namespace may not have reached yet.
+      if (entered.exitCode !== null || entered.signalCode !== null) continue; // its PID may have been reused
+      // Resuming nsenter also resumes its child, which the namespace's termination may not have killed yet.
       for (const child of childrenOf(entered.pid)) sendSignal(child, 'SIGKILL');
       entered.kill('SIGCONT');
     }
     await machine.ended;
   }
 
-  /** Gets an interface on a network; needed again after each boot. */
+  /** Connects the machine to a network. This must be repeated after each boot. */
   plugIn(network: Cabling): Promise<void> {
     return network.cable(this.name, this.pid);
   }
 
   argv(...command: readonly string[]): readonly string[] {
-    const folder = this.#hasOwnRoot ? [] : ['--wd=/']; // that is the root of the machine outside
+    const folder = this.#hasOwnRoot ? [] : ['--wd=/']; // `--wd` would refer to the host's root
     return ['nsenter', '-t', String(this.pid), '-n', '-m', '-u', '-i', '-p', ...folder, '--', ...command];
   }
 

@@ -1,21 +1,21 @@
 /**
- * The network between machines: a bridge in a machine of its own, one cable to each. Cables can be cut, and single
- * directions between two machines blocked, without either of them being told.
+ * The lab's network: a bridge in a separate machine, with one cable to each machine. Cables can be cut, and traffic can
+ * be blocked in one direction, without either machine noticing.
  */
 import { createHash } from 'node:crypto';
 import { run, tryRun } from './command.ts';
 import { Machine } from './namespaces.ts';
 
 export class Network {
-  /** What each machine calls its end of the cable. */
+  /** The name of the interface in each machine. */
   readonly nic: string;
-  /** The machine that has the bridge. */
+  /** The machine that contains the bridge. */
   readonly switch: Machine;
   readonly #isBeside: boolean;
   #begun: Promise<void> | undefined;
   #blocks = 0;
 
-  /** `beside` another network, whose switch it shares, for machines with several interfaces. */
+  /** For machines with several interfaces, `beside` is an existing network whose switch machine is shared. */
   constructor(nic = 'eth0', beside?: Network) {
     this.nic = nic;
     this.#isBeside = beside !== undefined;
@@ -32,7 +32,7 @@ export class Network {
     await this.#addBridge();
   }
 
-  /** A network beside another begins with its first cable. */
+  /** Creates the bridge. An additional network does this when its first cable is connected. */
   async #begin(): Promise<void> {
     if (this.#isBeside) await (this.#begun ??= this.#addBridge());
   }
@@ -47,7 +47,7 @@ export class Network {
     if (!this.#isBeside) await this.switch.powerOff();
   }
 
-  /** Gives `machine` an interface with `addresses` (with prefix length); needed again after each boot. */
+  /** Gives `machine` an interface with `addresses` in CIDR notation. This must be repeated after each boot. */
   async connect(machine: Machine, ...addresses: readonly string[]): Promise<void> {
     await machine.plugIn(this);
     for (const address of addresses) {
@@ -57,17 +57,17 @@ export class Network {
     await machine.run('ip', 'link', 'set', this.nic, 'up');
   }
 
-  /** A cable whose other end becomes the machine's interface; the namespace is that of its first process. */
+  /** Creates a veth pair whose other end becomes the interface in the network namespace of `pid`. */
   async cable(name: string, pid: number): Promise<void> {
     await this.#begin();
     const port = this.port(name);
-    await tryRun(this.#argv('ip', 'link', 'del', port)); // left from before its plug was pulled, unless it is gone
+    await tryRun(this.#argv('ip', 'link', 'del', port)); // it may be left over from before a power cut
     const peer = ['peer', 'name', this.nic, 'address', this.mac(name), 'netns', String(pid)];
     await this.#run('ip', 'link', 'add', port, 'type', 'veth', ...peer);
     await this.#run('ip', 'link', 'set', port, 'master', this.#bridge, 'up');
   }
 
-  /** A socket for a machine with a kernel of its own, which opens it when it boots; answers with its name. */
+  /** Creates a tap device that a machine with its own kernel opens at boot, and returns its name. */
   async socket(name: string): Promise<string> {
     await this.#begin();
     const port = this.port(name);
@@ -86,12 +86,12 @@ export class Network {
     await this.#run('ip', 'link', 'set', this.port(name), 'up');
   }
 
-  /** Drops what `from` sends to `to`, and nothing else, until `unblock`. */
+  /** Drops only the packets from `from` to `to`, until `unblock` is called. */
   async block(from: string, to: string): Promise<void> {
     await this.#filter(`iifname "${this.port(from)}" oifname "${this.port(to)}" drop`);
   }
 
-  /** Drops a share (0 to 1) of all UDP datagrams on every path, drawn for each path on its own, until `unblock`. */
+  /** Drops a fraction (0 to 1) of all UDP datagrams, independently on each path, until `unblock` is called. */
   async lose(share: number): Promise<void> {
     await this.#filter(`ether type ip meta l4proto udp numgen random mod 1000 < ${Math.round(share * 1000)} drop`);
   }
@@ -105,7 +105,7 @@ export class Network {
     await this.#run('nft', `add rule bridge lab forward ${rule}`);
   }
 
-  /** Takes back all that was blocked or lost. */
+  /** Removes all blocks and packet loss. */
   async unblock(): Promise<void> {
     if (this.#blocks > 0) await this.#run('nft', 'delete table bridge lab');
     this.#blocks = 0;
@@ -115,18 +115,21 @@ export class Network {
     await run(this.#argv(...command));
   }
 
-  // Only the network namespace is entered: process ids keep the meaning that they have here.
+  // Enter only the network namespace, so that PIDs still refer to the host's.
   #argv(...command: readonly string[]): readonly string[] {
     return ['nsenter', '-t', String(this.switch.pid), '-n', '--', ...command];
   }
 
-  /** A machine keeps its hardware address over a boot, as a real one does; else its neighbours would look for the old one. */
+  /**
+   * A machine keeps its MAC address across reboots, as a real one does. Otherwise its neighbours' ARP caches would be
+   * stale.
+   */
   mac(name: string): string {
     const digest = createHash('sha256').update(`${name} ${this.nic}`).digest('hex');
     return `02:${(digest.match(/../gu) ?? []).slice(0, 5).join(':')}`;
   }
 
-  /** The bridge's end of a machine's cable; the kernel allows 15 characters. */
+  /** The name of the bridge's end of a machine's cable. The kernel allows 15 characters. */
   port(name: string): string {
     return `${this.nic.replace('eth', 'p')}-${name}`.slice(0, 15);
   }

@@ -1,14 +1,14 @@
-/** What a client's answers say about an outage. */
+/** Derives an outage from a client's results. */
 import type { Answer } from './probe.ts';
 
 export interface Outage {
-  /** When the last good answer before it was asked for, and when the first good one after it was asked for. */
+  /** The send times of the last successful request before the outage and of the first one after it. */
   readonly lastGood: number;
   readonly firstGood: number;
   readonly durationMs: number;
 }
 
-/** The longest time without a good answer that began after `since`; undefined if every question was answered. */
+/** The longest outage that began after `since`, or undefined if every request succeeded. */
 export function longestOutage(answers: readonly Answer[], since: number): Outage | undefined {
   const sorted = answers.toSorted((a, b) => a.asked - b.asked);
   let lastGood: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Pacemaker and Corosync, as Debian installs them, on machines of a laboratory: for trials of the way from them to here. What
- * they write is each machine's own and lives as long as its power is on.
+ * Runs Debian's Pacemaker and Corosync on lab machines, for migration tests. Their files are private to each machine
+ * and are erased when it loses power.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,15 +10,15 @@ import { until } from './command.ts';
 
 const theirs = ['/usr/sbin/corosync', '/usr/sbin/pacemakerd', '/usr/sbin/cibadmin', '/usr/sbin/crm_simulate'];
 
-/** The first of its programs that this machine lacks. */
+/** The first of Pacemaker's programs that is not installed. */
 export const missingPacemaker: string | undefined = theirs.find((path) => !existsSync(path));
 
 const log = '/var/log/pacemaker/pacemaker.log';
-/** Systole's programs, as the other nodes of laboratories have them. */
+/** The directory of Systole's programs, the same as on other lab nodes. */
 export const programs = process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin');
 const systoled = `PATH=${programs}:$PATH exec systoled --config /etc/systole/systole.yaml`;
 
-/** What the machines start, by the names of their units. */
+/** The command that each unit runs, by unit name. */
 const units: Readonly<Record<string, string>> = {
   corosync: 'exec corosync -f',
   pacemaker: `PCMK_logfacility=none PCMK_logfile=${log} exec pacemakerd`,
@@ -31,13 +31,13 @@ const unit = (name: string, command: string): readonly string[] => [
   `chmod +x /run/units/${name}/command`,
 ];
 
-/** Its changes are the machine's own. */
+/** Mounts an overlay, so that changes to a directory are private to the machine. */
 const ownCopy = (folder: string, name: string): readonly string[] => [
   `mkdir -p /run/own/${name}/upper /run/own/${name}/work`,
   `mount -t overlay -o lowerdir=${folder},upperdir=/run/own/${name}/upper,workdir=/run/own/${name}/work overlay ${folder}`,
 ];
 
-/** What a machine does when it boots; `agents` is a folder with providers of OCF agents, found beside the installed ones. */
+/** Boot commands for Pacemaker. `agents` is a directory of additional OCF providers. */
 export const preparePacemaker = (agents?: string): string =>
   [
     ...ownCopy('/etc', 'etc'),
@@ -51,10 +51,11 @@ export const preparePacemaker = (agents?: string): string =>
     '',
   ].join(' && ');
 
-/** The part of it for a machine whose files are its own already. */
+/** The boot commands for a machine that already has private files. */
 export const installPacemaker = (): string =>
   [
-    // Pacemaker looks for fence agents there; ours finds its parts by its own path.
+    // Pacemaker looks for fence agents in /usr/sbin. A wrapper is needed because the agent finds its files relative to
+    // its own path.
     `printf '#!/bin/sh\\nexec %s "$@"\\n' ${join(root, 'packages', 'stonith', 'agents', 'fence_netns')} >/usr/sbin/fence_netns`,
     'chmod +x /usr/sbin/fence_netns',
     'rm -rf /var/lib/pacemaker /var/lib/corosync/* /etc/corosync/* /etc/systole /var/lib/systole',
@@ -92,7 +93,10 @@ logging {
 `;
 };
 
-/** How long its nodes wait for each other before they elect: 20 s unless its CIB says so when they start. */
+/**
+ * How long Pacemaker's nodes wait for each other before electing a DC. The default of 20 s applies unless the initial
+ * CIB sets it.
+ */
 export const deadtime = { 'dc-deadtime': '3s' };
 
 export const firstCib = `<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.8"><configuration>
@@ -111,7 +115,7 @@ export class PacemakerCluster {
     return [...this.#lab.machines.keys()];
   }
 
-  /** On all machines; fulfilled when all are online. */
+  /** Starts Pacemaker on all machines, and resolves when all are online. */
   async start(cluster?: string): Promise<void> {
     const text = corosyncConf(this.#lab, cluster);
     await Promise.all(this.#nodes.map((node) => this.#startOn(node, text)));
@@ -141,7 +145,7 @@ export class PacemakerCluster {
     await machine.run('systemctl', 'start', 'pacemaker');
   }
 
-  /** On all machines: Pacemaker first, so that quorum lasts until its end. */
+  /** Stops both on all machines, Pacemaker first so that it keeps quorum until it has finished. */
   async stop(): Promise<void> {
     for (const name of ['pacemaker', 'corosync']) {
       await Promise.all(
@@ -150,18 +154,18 @@ export class PacemakerCluster {
           await machine.run('systemctl', 'stop', name);
           const hasEnded = async (): Promise<boolean> =>
             (await machine.tryRun(['systemctl', 'is-active', name])).stdout.trim() === 'inactive';
-          await until(`${name} has ended on ${node}`, hasEnded, 60_000, 100);
+          await until(`${name} has exited on ${node}`, hasEnded, 60_000, 100);
         }),
       );
     }
   }
 
-  /** Runs one of its programs on a node. */
+  /** Runs one of Pacemaker's programs on a node. */
   async run(node: string, ...command: readonly string[]): Promise<string> {
     return (await this.#lab.machine(node).tryRun(command)).stdout;
   }
 
-  /** Replaces sections of the configuration by XML, and waits until that is carried out. */
+  /** Replaces configuration sections with XML, and waits until the cluster has applied them. */
   async configure(sections: Readonly<Record<string, string>>): Promise<void> {
     const [first = ''] = this.#nodes;
     for (const [section, xml] of Object.entries(sections)) {
@@ -178,12 +182,12 @@ export class PacemakerCluster {
     await this.idle();
   }
 
-  /** Waits until no controller has anything left to do. */
+  /** Waits until all controllers are idle. */
   async idle(): Promise<void> {
     const [first = ''] = this.#nodes;
     const wait = ['crm_resource', '--wait', '--timeout=100'];
     const isIdle = async (): Promise<boolean> =>
       (await this.#lab.machine(first).tryRun(wait, { timeoutMs: 110_000 })).code === 0;
-    await until('Pacemaker has nothing left to do', isIdle, 300_000, 500);
+    await until('Pacemaker is idle', isIdle, 300_000, 500);
   }
 }

@@ -1,4 +1,4 @@
-/** Podman on the machines of a laboratory, with images made of this machine's programs: no registry is asked. */
+/** Runs Podman on lab machines. Images are built from the host's programs, so no registry is needed. */
 import { cp, mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,17 +6,17 @@ import { basename, dirname, join } from 'node:path';
 import { run } from './command.ts';
 
 export interface Image {
-  /** Each comes with its libraries. */
+  /** Programs to include, together with their libraries. */
   readonly programs?: readonly string[];
-  /** Files and folders of this machine, in the same place. */
+  /** Files and directories to copy from the host to the same path. */
   readonly copied?: readonly string[];
-  /** Texts by their paths. */
+  /** File contents by path. */
   readonly files?: Readonly<Record<string, string>>;
-  /** Programs of busybox that it lacks. */
+  /** BusyBox applets to leave out. */
   readonly without?: readonly string[];
 }
 
-/** For machines without systemd, on a kernel whose controllers may be in use elsewhere. */
+/** Settings for machines without systemd, on a kernel whose cgroup controllers may be in use elsewhere. */
 const settings = {
   'containers.conf': `[containers]
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
@@ -43,7 +43,7 @@ export class Podman implements AsyncDisposable {
     this.#images = images;
   }
 
-  /** Each image has busybox, and is called `localhost/NAME`. */
+  /** Each image contains BusyBox and is named `localhost/NAME`. */
   static async with(images: Readonly<Record<string, Image>>): Promise<Podman> {
     const folder = await mkdtemp(join(tmpdir(), 'systole-podman-'));
     await writeAll(join(folder, 'etc'), settings);
@@ -52,7 +52,7 @@ export class Podman implements AsyncDisposable {
     return new Podman(folder, Object.keys(images));
   }
 
-  /** Shell text for a machine's boot. All that podman writes is gone with the power, but for control groups. */
+  /** Boot commands for a machine. Everything that Podman writes is erased by a power cut, except cgroups. */
   get prepare(): string {
     const folder = this.#folder;
     return [
@@ -64,7 +64,7 @@ export class Podman implements AsyncDisposable {
     ].join(' && ');
   }
 
-  /** The control group below which all containers have theirs. */
+  /** The parent cgroup of all containers. */
   get #group(): string {
     return join(this.#folder, 'cgroup', basename(this.#folder));
   }
@@ -73,7 +73,7 @@ export class Podman implements AsyncDisposable {
     return `mount -t cgroup2 cgroup2 ${dirname(this.#group)} && mkdir -p ${this.#group}`;
   }
 
-  /** After the machines are off. */
+  /** Call this after the machines are off. */
   async [Symbol.asyncDispose](): Promise<void> {
     await run(['unshare', '--mount', 'sh', '-c', `${this.#mountGroups} && find ${this.#group} -type d -delete`]);
     await rm(this.#folder, { recursive: true });

@@ -1,7 +1,7 @@
 /**
- * A power switch that the nodes of a laboratory can reach without the network, as a management board would be: a Unix
- * socket that takes one command (`off NODE`, `on NODE`, `reboot NODE`, `status NODE`, `monitor`), whether or not a newline ends it,
- * and answers `ok …` or `error …`.
+ * An out-of-band power switch for the lab's nodes, like a BMC. It is a Unix socket that accepts one command (`off
+ * NODE`, `on NODE`, `reboot NODE`, `status NODE`, `monitor`), with or without a newline, and responds with `ok …` or
+ * `error …`.
  */
 import { chmod, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -17,9 +17,9 @@ export interface Outlets {
 export class PowerSwitch {
   readonly socketPath: string;
   readonly #server: Server;
-  /** Every command with its time, for who wants to know when a node was fenced. */
+  /** Every command with its time, so that tests can tell when a node was fenced. */
   readonly log: { readonly at: number; readonly command: string; readonly node: string }[] = [];
-  /** What each outlet is doing: one thing after the other. */
+  /** The operation in progress on each outlet. Operations on one outlet are serialized. */
   readonly #outlets = new Map<string, Promise<unknown>>();
 
   constructor(socketPath: string, outlets: Outlets) {
@@ -41,7 +41,7 @@ export class PowerSwitch {
 
   #serve(socket: Socket, outlets: Outlets): void {
     socket.setEncoding('utf8');
-    socket.on('error', () => socket.destroy()); // the node that asked may just have been switched off
+    socket.on('error', () => socket.destroy()); // the calling node may just have been powered off
     socket.once('data', (line: string) => {
       const [command = '', node = ''] = line.trim().split(/\s+/u);
       this.#carryOut(command, node, outlets).then(
@@ -66,7 +66,7 @@ export class PowerSwitch {
         return 'ok on';
       case 'reboot': {
         const off = this.#inTurn(node, () => outlets.off(node));
-        // Booting takes long; that the node is off is what was wanted.
+        // Respond before the slow boot finishes: fencing only requires that the node was off.
         this.#inTurn(node, () => outlets.on(node)).catch((error: unknown) =>
           process.stderr.write(`power switch: ${node}: ${String(error)}\n`),
         );
@@ -74,7 +74,7 @@ export class PowerSwitch {
         return 'ok rebooted';
       }
       default:
-        return `error no command ${command}`;
+        return `error unknown command ${command}`;
     }
   }
 

@@ -1,4 +1,4 @@
-/** A remote node of a laboratory's cluster: a machine with the executor, as its init system would run it. */
+/** A remote node of a lab cluster: a machine that runs the executor as its init system would. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RemoteKey, routes } from '@systole/api';
@@ -6,7 +6,7 @@ import { root } from '../support/repository.ts';
 import type { Lab } from './cluster.ts';
 import type { Background } from './command.ts';
 
-/** The file of a remote node, beside the key that `n1` gives. @returns its path. */
+/** Writes the remote node's configuration file and the key that `n1` issues, and returns the file's path. */
 export async function writeRemoteFile(lab: Lab, node: string, settings: object): Promise<string> {
   const folder = join(lab.folder, node);
   await mkdir(folder, { recursive: true });
@@ -17,7 +17,7 @@ export async function writeRemoteFile(lab: Lab, node: string, settings: object):
 
 export class RemoteMachine {
   readonly name: string;
-  /** What its executors have said. */
+  /** The output of the node's executors. */
   readonly words: string[] = [];
   readonly #lab: Lab;
   readonly #command: readonly string[];
@@ -29,7 +29,10 @@ export class RemoteMachine {
     this.#command = command;
   }
 
-  /** A new machine at the power switch, whose executor listens. Members are restarted with `restartDaemon` from then on. */
+  /**
+   * Adds a machine to the power switch, and waits until its executor listens. After this, restart members with
+   * `restartDaemon`.
+   */
   static async add(
     lab: Lab,
     name: string,
@@ -42,7 +45,7 @@ export class RemoteMachine {
     return remote;
   }
 
-  /** As the cluster's configuration has it. */
+  /** The connection resource, as a configuration statement. */
   get connection(): string {
     return `primitive ${this.name} ocf:pacemaker:remote params server=${this.#lab.address(this.name)} op monitor interval=10s`;
   }
@@ -54,7 +57,7 @@ export class RemoteMachine {
     await this.#lab.until(`${this.name} listens`, isReady, 60_000, 20);
   }
 
-  /** Its executor is killed, and nothing else. */
+  /** Kills only the executor. */
   async kill(): Promise<void> {
     const { pid } = JSON.parse(this.words.findLast((line) => line.includes('remote.ready')) ?? '') as { pid: number };
     await this.#lab.machine(this.name).run('kill', '-KILL', String(pid));

@@ -1,7 +1,7 @@
 /**
- * A client that asks a web server and a database again and again, each time over a new connection, and writes down what was
- * not answered. Run as a program in the client's machine: `node service-client.ts WEB-ADDRESS DATABASE-ADDRESS EVERY-MS FILE`; when
- * there is a file of that name, it says how it went.
+ * A client that queries a web server and a database repeatedly, each time over a new connection, and records failed
+ * requests. Run it in the client machine as `node service-client.ts WEB-ADDRESS DATABASE-ADDRESS EVERY-MS FILE`. It
+ * prints its report when FILE appears.
  */
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -15,17 +15,17 @@ export interface ServiceReport {
 interface Asked {
   readonly asked: number;
   readonly answered: number;
-  /** When, in milliseconds since 1970, nobody answered, and why. */
+  /** The Unix time in milliseconds and the error of each failed request. */
   readonly missing: readonly { readonly at: number; readonly why: string }[];
   readonly slowestMs: number;
 }
 
-/** On a machine with much else to do an answer may be late; missing is what does not come. */
-const patienceMs = 10_000;
+/** The request timeout. It is generous, because a response may be late on a busy host. */
+const timeoutMs = 10_000;
 
-/** Has Redis count, which only a primary does; the answer is the new number. */
+/** Increments a counter in Redis, which only a primary accepts. */
 function count(host: string, tell: (error?: string) => void): void {
-  const socket = connect({ host, port: 6379, timeout: patienceMs });
+  const socket = connect({ host, port: 6379, timeout: timeoutMs });
   let text = '';
   socket.on('connect', () => socket.write('INCR asked\r\n'));
   socket.on('data', (part) => {
@@ -34,7 +34,7 @@ function count(host: string, tell: (error?: string) => void): void {
     socket.destroy();
     tell(/^:\d+\r\n$/.test(text) ? undefined : text.trim());
   });
-  socket.on('timeout', () => socket.destroy(new Error('no answer')));
+  socket.on('timeout', () => socket.destroy(new Error('no response')));
   socket.on('error', ({ message }) => tell(message));
 }
 
@@ -44,7 +44,7 @@ class Tally {
   slowestMs = 0;
   readonly missing: { at: number; why: string }[] = [];
 
-  /** Begins a question; what it answers with ends it. */
+  /** Records the start of a request, and returns the callback that completes it. */
   begin(): (why?: string) => void {
     const at = Date.now();
     this.asked += 1;
@@ -64,10 +64,10 @@ if (import.meta.main) {
   const [pages, numbers] = [new Tally(), new Tally()];
   const timer = setInterval(() => {
     const page = pages.begin();
-    ask(`http://${web}:8080/`, patienceMs, ({ from }) => page(from === undefined ? 'no page' : undefined));
+    ask(`http://${web}:8080/`, timeoutMs, ({ from }) => page(from === undefined ? 'no page' : undefined));
     count(database, numbers.begin());
   }, Number(everyMs));
-  // The questions that are still open are answered before the end.
+  // Wait for outstanding requests before reporting.
   const look = setInterval(() => {
     if (!existsSync(end)) return;
     clearInterval(timer);

@@ -1,4 +1,4 @@
-/** A disk that all machines of a laboratory can reach: a file with a file system in it, on a loop device while mounted. */
+/** A disk that all lab machines can reach: a file system image that is attached to a loop device while mounted. */
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,10 +8,10 @@ export interface SharedDisk extends AsyncDisposable {
   readonly image: string;
 }
 
-/** `fill` is shell text that runs in the mounted disk's folder, once. */
+/** `fill` is a shell command that runs once in the root of the mounted disk. */
 export async function makeSharedDisk(fill: string, size = '512M'): Promise<SharedDisk> {
   const work = await mkdtemp(join(tmpdir(), 'systole-disk-'));
-  await chmod(work, 0o755); // a service's own user passes through it
+  await chmod(work, 0o755); // a service's user must be able to traverse it
   const image = join(work, 'disk.img');
   const mounted = join(work, 'mounted');
   await run(['truncate', '-s', size, image]);

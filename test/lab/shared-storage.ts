@@ -1,4 +1,7 @@
-/** Two machines with kernels of their own and one disk, `n1` and `n2`; a third member, `vote`, has no way to the disk. */
+/**
+ * Two machines, `n1` and `n2`, with their own kernels and a shared disk. A third member, `vote`, has no access to the
+ * disk.
+ */
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +21,7 @@ const needed = [
   '/usr/lib/ocf/resource.d/heartbeat/Filesystem',
 ];
 
-/** Why a test that needs these programs as well is skipped. */
+/** The reason to skip a test that also needs these programs, or undefined if it can run. */
 export function whyNoStorage(...programs: readonly string[]): string | undefined {
   const missing = [...needed, ...programs].find((path) => !existsSync(path));
   if (missing !== undefined) return `${missing} is not installed`;
@@ -32,7 +35,7 @@ export const makeGfs2 = ['mkfs.gfs2', '-O', '-q', '-p', 'lock_dlm', '-t', 'lab:s
 
 export const slowOperations = 'op start timeout=120s op stop timeout=120s op monitor interval=20s timeout=60s';
 
-/** The lock manager, and `member` after it, on both machines. */
+/** A clone of the lock manager followed by `member`, on both machines. */
 export const lockedClone = (member: string): string => `
 primitive dlm ocf:pacemaker:controld ${slowOperations}
 group shared dlm ${member}
@@ -40,14 +43,14 @@ clone everywhere shared meta interleave=true
 location not-on-vote everywhere resource-discovery=never -inf: vote
 `;
 
-/** `data` mounts the disk at /srv. */
+/** A clone whose `data` resource mounts the disk at /srv. */
 export const fileSystemClone = (type: string): string => `
 primitive data ocf:heartbeat:Filesystem params device=/dev/ubda directory=/srv fstype=${type} ${slowOperations}
 ${lockedClone('data')}`;
 
 export class SharedStorage implements AsyncDisposable {
   readonly lab: Lab;
-  /** The file that is /dev/ubda there. */
+  /** The file that the machines see as /dev/ubda. */
   readonly disk: string;
 
   private constructor(lab: Lab, disk: string) {
@@ -55,13 +58,13 @@ export class SharedStorage implements AsyncDisposable {
     this.disk = disk;
   }
 
-  /** With all machines on, an empty disk, and no cluster manager running. */
+  /** Opens the lab with all machines on, an empty disk, and no cluster manager running. */
   static async open(options: Partial<LabOptions> = {}): Promise<SharedStorage> {
     const disk = join(await mkdtemp(join(tmpdir(), 'systole-disk-')), 'disk.img');
     await run(['truncate', '-s', '256M', disk]);
     const lab = await Lab.open({
       nodes,
-      // Kernels that share processors with other work stand still now and then.
+      // Guest kernels stall occasionally on a busy host.
       timing: { profile: 'wan', suspect: '6s', suspect_max: '8s' },
       agents: ['/usr/lib/ocf'],
       build: (node, { network, folder, power }) => {
@@ -75,7 +78,7 @@ export class SharedStorage implements AsyncDisposable {
     return new SharedStorage(lab, disk);
   }
 
-  /** Starts the daemons, and gives them fencing and these resources. */
+  /** Starts the daemons, and configures fencing and these resources. */
   async start(resources: string): Promise<void> {
     const { lab } = this;
     await Promise.all(nodes.map((node) => lab.startDaemon(node)));
@@ -83,7 +86,7 @@ export class SharedStorage implements AsyncDisposable {
     await this.configure(this.fencing + resources);
   }
 
-  /** A machine that is fenced stays off. */
+  /** The fencing configuration. A fenced machine stays off. */
   get fencing(): string {
     return `
 primitive power stonith:fence_netns params socket=${this.lab.power.socketPath} pcmk_reboot_action=off \\
@@ -96,7 +99,7 @@ property fencing-enabled=true no-quorum-policy=freeze fencing-timeout=120s
     await this.lab.systole('vote', 'configure', 'load', 'update', await this.lab.file('cluster.crm', text));
   }
 
-  /** Waits until the cluster is idle, and the resource runs on just these nodes. */
+  /** Waits until the cluster is idle and the resource runs on exactly these nodes. */
   async runsOn(resource: string, ...wanted: readonly string[]): Promise<void> {
     const isThere = async (): Promise<boolean> => {
       const status = await this.lab.status('vote');
@@ -107,7 +110,7 @@ property fencing-enabled=true no-quorum-policy=freeze fencing-timeout=120s
     await this.lab.until(`${resource} runs on [${wanted.join(', ')}]`, isThere, 180_000, 200);
   }
 
-  /** When the power switch was first told to switch it off; Infinity if never. */
+  /** The time of the first power-off command for the machine, or Infinity if there was none. */
   fencedAt(name: string): number {
     return this.lab.power.log.find(({ command, node }) => command === 'off' && node === name)?.at ?? Infinity;
   }
@@ -118,7 +121,7 @@ property fencing-enabled=true no-quorum-policy=freeze fencing-timeout=120s
   }
 }
 
-/** A machine that writes into a file of its own in the shared folder. */
+/** A machine that writes to its own file in the shared directory. */
 export class Writer {
   readonly written: { readonly count: number; readonly at: number }[] = [];
 
@@ -135,7 +138,7 @@ export class Writer {
     await until('it writes', () => this.written.some(({ at }) => at > since), 60_000);
   }
 
-  /** The lines that were acknowledged, and are not in their place in this content of its file. */
+  /** The acknowledged lines that are missing or misplaced in `content`. */
   missingIn(content: string): readonly number[] {
     const lines = content.split('\n').map(Number);
     return this.written.map(({ count }) => count).filter((count) => lines[count - 1] !== count);

@@ -1,11 +1,11 @@
-/** What the processes of a laboratory's machine have cost since it was switched on, as its kernel counts it. */
+/** Reads from /proc the CPU time and memory that a lab machine's processes have used since it booted. */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Machine } from './namespaces.ts';
 
-/** Clock ticks of the system, by which `/proc` counts: the same on all of Linux's usual machines. */
+/** The length of a /proc clock tick, which is the same on all common Linux platforms. */
 const tickMs = 10;
 
-/** Of a process and of its children that have ended; 0: it has just ended itself. */
+/** The ticks of a process and its reaped children, or 0 if it has just exited. */
 function ticksOf(proc: string, pid: string): number {
   try {
     const stat = readFileSync(`${proc}/${pid}/stat`, 'latin1');
@@ -17,8 +17,8 @@ function ticksOf(proc: string, pid: string): number {
 }
 
 /**
- * Milliseconds of processor time of everything that runs or ran in the machine. What was entered from outside and has ended
- * is not in it, unless it left something running.
+ * The CPU milliseconds of everything that has run in the machine. Processes that were started from outside and have
+ * exited are not included, unless they left children behind.
  */
 export function spentMs(machine: Machine): number {
   const proc = `/proc/${machine.pid}/root/proc`;
@@ -27,8 +27,8 @@ export function spentMs(machine: Machine): number {
 }
 
 /**
- * Megabytes that processes of a machine have in memory. What several of them share counts once: of each file as much as the
- * process has that has most of it, programs and libraries above all.
+ * The memory of a machine's selected processes, in megabytes. Shared pages count once: each mapped file contributes the
+ * largest resident size that any of the processes has for it.
  */
 export function memoryMB(machine: Machine, isMeant: (command: string) => boolean): number {
   const proc = `/proc/${machine.pid}/root/proc`;
@@ -79,7 +79,7 @@ export const peakMB = (machine: Machine, isSelected: (command: string) => boolea
 
 interface Mapping {
   readonly file: string;
-  /** In kilobytes: all that is in memory, and what of it is the process's alone. */
+  /** In kilobytes: the resident size, and the part of it that is private to the process. */
   readonly rss: number;
   readonly anonymous: number;
 }
@@ -94,6 +94,6 @@ function mappings(process: string, isMeant: (command: string) => boolean): reado
       anonymous: Number(/^Anonymous: +(\d+)/mu.exec(part)?.[1] ?? 0),
     }));
   } catch {
-    return []; // it has just ended
+    return []; // the process has just exited
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Appends numbered lines to a file, each on disk before the next, and prints each number with the time when it was there: whoever
- * reads the file later can tell whether anything is missing.
+ * Appends numbered lines to a file, flushing each before the next, and prints each number with the time of its flush. A
+ * later reader can then tell whether a write was lost.
  *
  *     node steady-writer.ts FILE
  */

@@ -1,10 +1,10 @@
-/** Where the time of a recovery goes, by the daemons' logs. */
+/** Breaks a recovery down into steps, using the daemons' logs. */
 import type { Lab } from './cluster.ts';
 
-/** A line for each thing that happened between two instants, with the milliseconds since the first. */
+/** One line for each event between two times, with the milliseconds since the first. */
 export function stepsBetween(lab: Lab, since: number, until: number): readonly string[] {
   const lines = lab.log.filter(({ time }) => time >= since && time <= until).toSorted((a, b) => a.time - b.time);
-  // Most things are told by every member.
+  // Most events are logged by every member.
   const firstToTell = new Map(lines.toReversed().map(({ msg, node }) => [msg, node]));
   return lines
     .filter(({ msg, node }) => firstToTell.get(msg) === node)

@@ -1,6 +1,6 @@
 /**
- * A machine whose first process is systemd, for what administrators do with one: installing packages, enabling units, rebooting.
- * It keeps its files over its boots. A machine that reboots is to be switched on again by whoever has its network cable.
+ * A machine with systemd as its init process, for tests that install packages, enable units or reboot. Its files
+ * persist across boots. After a reboot, the owner of its network must power it on again.
  */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -9,14 +9,17 @@ import { Machine } from './namespaces.ts';
 
 const script = join(import.meta.dirname, 'boot-systemd');
 
-/** Where machines keep their files: in memory, since packages are unpacked there. `shared` in it is the same for all of them. */
+/**
+ * A directory for the machines' files, in memory because packages are unpacked there. All machines share its `shared`
+ * subdirectory.
+ */
 export async function machineFolder(): Promise<AsyncDisposable & { readonly path: string }> {
   const path = (await run(['mktemp', '-d', '/dev/shm/systole-guests-XXXXXX'])).trim();
   await mkdir(join(path, 'shared'));
   return { path, [Symbol.asyncDispose]: () => removeAll(path) };
 }
 
-/** Control groups outlive what was in them. */
+/** Removes cgroups, which outlive their processes. */
 async function removeAll(path: string): Promise<void> {
   const folder = (await run(['mktemp', '-d'])).trim();
   await run(['mount', '-t', 'cgroup2', 'cgroup2', folder]);
@@ -34,7 +37,7 @@ async function removeAll(path: string): Promise<void> {
 export class SystemdMachine extends Machine {
   readonly #rebooted: (machine: SystemdMachine) => Promise<void>;
 
-  /** `rebooted`: it wants to boot again, and is off. */
+  /** `rebooted` is called when the machine has shut down in order to reboot. */
   constructor(name: string, folder: string, rebooted: (machine: SystemdMachine) => Promise<void>) {
     super(name, `exec ${script} ${folder};`, true);
     this.#rebooted = rebooted;
@@ -43,12 +46,12 @@ export class SystemdMachine extends Machine {
   override async boot(): Promise<void> {
     await super.boot();
     void this.off.then(async (how) => {
-      // The kernel ends a namespace that reboots with this signal, and one that is switched off with another.
+      // The kernel terminates a rebooting PID namespace with SIGHUP, and one that powers off with SIGINT.
       if ((how as { readonly signal?: NodeJS.Signals }).signal === 'SIGHUP') await this.#rebooted(this);
     });
   }
 
-  /** Fulfilled when systemd has started all that it is to start. */
+  /** Resolves when systemd has finished booting. */
   async hasBooted(): Promise<void> {
     for (;;) {
       const { stdout } = await tryRun(this.argv('systemctl', 'is-system-running', '--wait'), { timeoutMs: 60_000 });

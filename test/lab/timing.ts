@@ -1,4 +1,4 @@
-/** The flags by which a benchmark chooses `timing` of the nodes' files: `[--profile lan] [--heartbeat MS] [--suspect MS]`. */
+/** The benchmark flags that select the nodes' `timing` settings: `[--profile lan] [--heartbeat MS] [--suspect MS]`. */
 
 export const timingFlags = {
   profile: { type: 'string', default: 'lan' },

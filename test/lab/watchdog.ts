@@ -1,7 +1,7 @@
 /**
- * A hardware watchdog for a machine made of namespaces, whose kernel is not its own: a device that has to be fed, and pulls the
- * machine's plug when it has not been for as long as its countdown. It stands outside the machine, so that nothing in there
- * can hang it. How the kernel's own watchdog behaves is for guests to show; here a whole cluster can have one each.
+ * A simulated hardware watchdog for a namespace machine, which has no kernel of its own. It cuts the machine's power if
+ * it is not fed within its timeout. It runs outside the machine, so nothing inside can hang it. The kernel's real
+ * watchdog is tested in guests; this one lets every node of a cluster have a watchdog.
  */
 import { spawn } from 'node:child_process';
 import type { Machine } from './namespaces.ts';
@@ -9,17 +9,17 @@ import type { Machine } from './namespaces.ts';
 export const watchdogDevice = '/run/watchdog';
 
 /**
- * Shell text for the machine's boot. A pipe stands for the device; it has no countdown that could be asked for, so that it is
- * told where the kernel keeps those of real ones.
+ * Boot commands that create the device as a named pipe. A pipe has no timeout ioctl, so the timeout is published in
+ * sysfs.
  */
 export const makeWatchdog = (countdownS: number): string =>
   `mkfifo ${watchdogDevice} && mount -t tmpfs tmpfs /sys/dev/char && mkdir /sys/dev/char/0:0 && ` +
   `echo ${countdownS} >/sys/dev/char/0:0/timeout &&`;
 
-/** Watches until the machine's power is gone; `bite` pulls the plug. */
+/** Runs the watchdog until the machine loses power. `bite` cuts the power. */
 export function armWatchdog(machine: Machine, countdownS: number, bite: () => void): void {
   const path = `/proc/${machine.pid}/root${watchdogDevice}`;
-  // Open for reading and writing, the pipe does not end when a daemon closes it.
+  // Opened for reading and writing, the pipe does not reach EOF when a daemon closes it.
   const reader = spawn('sh', ['-c', `exec 3<>${path}; exec setpriv --pdeathsig KILL cat <&3`], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -27,7 +27,7 @@ export function armWatchdog(machine: Machine, countdownS: number, bite: () => vo
   reader.stdout.on('data', (fed: Buffer) => {
     clearTimeout(countdown);
     countdown = undefined;
-    // Its driver can be stopped, as softdog with nowayout=0.
+    // The magic close character disarms it, like softdog with nowayout=0.
     if (!fed.toString().endsWith('V')) countdown = setTimeout(bite, countdownS * 1000);
   });
   void machine.off.then(() => {

@@ -1,7 +1,7 @@
 /**
- * Agents of others, unmodified, under our executor: the cases of the resource-agents project and recorded runs from the
- * agents suite, each group in a sandbox of its own. What a case expects is what was seen with Pacemaker's executor on
- * the same distribution. Groups whose programs are not installed here are skipped.
+ * Runs unmodified third-party agents under Systole's executor: the test cases of the resource-agents project and the
+ * recorded runs of the agents suite, each group in its own sandbox. The expected results are those of Pacemaker's
+ * executor on the same distribution. Groups whose programs are not installed are skipped.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { root, shared, sharedMissing } from '../support/repository.ts';
 
-// Agents mostly wait: for daemons to come and go, for addresses to settle.
+// Agents spend most of their time waiting for daemons and addresses.
 vi.setConfig({ maxConcurrency: 4 });
 
 interface Case {
@@ -28,7 +28,7 @@ const recorded = read('sequences.json');
 
 const agentsFolder = '/usr/lib/ocf/resource.d/heartbeat';
 
-/** Groups of cases by agent, with the program that the agent drives. */
+/** The groups of cases by agent, with the program that the agent controls. */
 const groups: readonly (readonly [agent: string, program: string])[] = [
   ['IPaddr2', '/usr/sbin/ip'],
   ['IPv6addr', `${agentsFolder}/IPv6addr`],
@@ -44,7 +44,7 @@ const groups: readonly (readonly [agent: string, program: string])[] = [
   ['Xinetd', '/usr/sbin/xinetd'],
 ];
 
-/** Agents whose cases are left out, with the reason. */
+/** The agents whose cases are not run, with the reason. */
 const leftOut: Readonly<Record<string, string>> = {
   IPsrcaddr: 'its cases expect routes that the sandbox does not have',
   named: 'needs bind9 and bind9-host; its cases have not been tried here',
@@ -52,7 +52,7 @@ const leftOut: Readonly<Record<string, string>> = {
   tomcat: 'a Java machine takes minutes to come and go on two processors',
 };
 
-/** Recorded runs that need nothing else than these packages. */
+/** The recorded runs that need only these programs. */
 const runs: readonly (readonly [program: string, ...ids: string[]])[] = [
   [
     `${agentsFolder}/Dummy`,
@@ -115,7 +115,7 @@ interface Outcome {
   readonly problems: readonly string[];
 }
 
-/** Runs cases in a sandbox; fails if it does not answer for each. */
+/** Runs cases in a sandbox, and fails unless each of them reports a result. */
 async function outcomes(file: string, ids: readonly string[]): Promise<readonly Outcome[]> {
   const argv = [
     process.execPath,
@@ -142,7 +142,7 @@ const why = isRoot ? sharedMissing('agents-suite/agents.json') : 'needs root';
 
 const failed = (all: readonly Outcome[]): readonly Outcome[] => all.filter(({ problems }) => problems.length > 0);
 
-/** Recorded runs that are left out, by how their names begin or what they are. */
+/** The recorded runs that are not replayed, by name pattern, with the reason. */
 const runsLeftOut: readonly (readonly [names: RegExp, why: string])[] = [
   [/^seq-fence-/, 'fence agents are the fencer’s; packages/stonith/contract and ipmi.test.ts run them'],
   [
@@ -157,32 +157,35 @@ const runsLeftOut: readonly (readonly [names: RegExp, why: string])[] = [
   [/-(fio|logd|smartmontools|virtualdomain|zabbix-agent|zabbixserver|varnish)$/, 'depends on what else is installed'],
 ];
 
-describe.skipIf(why !== undefined)(`agents of others under our executor${why === undefined ? '' : ` (${why})`}`, () => {
-  for (const [agent, program] of groups) {
-    const ids = scripted.filter((one) => one.agent === `ocf:heartbeat:${agent}`).map(({ id }) => id);
-    test.skipIf(!existsSync(program))(
-      `${agent}: ${ids.length} cases end as they do elsewhere`,
-      { timeout: 400_000, concurrent: true },
-      async () => {
-        expect(failed(await outcomes('agents.json', ids))).toEqual([]);
-      },
-    );
-  }
+describe.skipIf(why !== undefined)(
+  `third-party agents under Systole's executor${why === undefined ? '' : ` (${why})`}`,
+  () => {
+    for (const [agent, program] of groups) {
+      const ids = scripted.filter((one) => one.agent === `ocf:heartbeat:${agent}`).map(({ id }) => id);
+      test.skipIf(!existsSync(program))(
+        `${agent}: ${ids.length} cases have the same results as under Pacemaker`,
+        { timeout: 400_000, concurrent: true },
+        async () => {
+          expect(failed(await outcomes('agents.json', ids))).toEqual([]);
+        },
+      );
+    }
 
-  for (const [program, ...ids] of runs) {
-    const names = ids.map((id) => id.replace(/^seq-/, '')).join(', ');
-    test.skipIf(!existsSync(program))(`recorded runs: ${names}`, { timeout: 400_000, concurrent: true }, async () => {
-      expect(recorded.map(({ id }) => id)).toEqual(expect.arrayContaining(ids));
-      expect(failed(await outcomes('sequences.json', ids))).toEqual([]);
+    for (const [program, ...ids] of runs) {
+      const names = ids.map((id) => id.replace(/^seq-/, '')).join(', ');
+      test.skipIf(!existsSync(program))(`recorded runs: ${names}`, { timeout: 400_000, concurrent: true }, async () => {
+        expect(recorded.map(({ id }) => id)).toEqual(expect.arrayContaining(ids));
+        expect(failed(await outcomes('sequences.json', ids))).toEqual([]);
+      });
+    }
+
+    test('every case is either run or excluded with a reason', () => {
+      const names = new Set(scripted.map(({ agent }) => agent.replace('ocf:heartbeat:', '')));
+      expect(new Set([...groups.map(([agent]) => agent), ...Object.keys(leftOut)])).toEqual(names);
+      const run = new Set(runs.flatMap(([, ...ids]) => ids));
+      const rest = recorded.filter(({ id }) => !run.has(id));
+      const unexplained = rest.filter(({ id }) => !runsLeftOut.some(([names]) => names.test(id)));
+      expect(unexplained.map(({ id }) => id)).toEqual([]);
     });
-  }
-
-  test('every case is run, or is left out for a reason', () => {
-    const names = new Set(scripted.map(({ agent }) => agent.replace('ocf:heartbeat:', '')));
-    expect(new Set([...groups.map(([agent]) => agent), ...Object.keys(leftOut)])).toEqual(names);
-    const run = new Set(runs.flatMap(([, ...ids]) => ids));
-    const rest = recorded.filter(({ id }) => !run.has(id));
-    const unexplained = rest.filter(({ id }) => !runsLeftOut.some(([names]) => names.test(id)));
-    expect(unexplained.map(({ id }) => id)).toEqual([]);
-  });
-});
+  },
+);

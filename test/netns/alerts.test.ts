@@ -1,4 +1,4 @@
-/** Alerts on real daemons: Debian's sample agents as they are installed, and messages to receivers in the client's machine. */
+/** Alerts on real daemons: Debian's unmodified sample agents, and messages to receivers on the client machine. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
@@ -15,11 +15,11 @@ const noSamples = existsSync(`${samples}/alert_file.sh.sample`)
   : `${samples} is not there: it comes with Pacemaker's packages`;
 
 /**
- * Programs that the samples call, in a folder of the machine's own that comes first on their PATH: what they are told is
- * appended to files that everybody may write.
+ * Stubs for the programs that the samples call, first on each machine's PATH. They append their input to world-writable
+ * files.
  */
 const programs = [
-  'mkdir -m 755 /run/systole', // as the unit file has it
+  'mkdir -m 755 /run/systole', // the same mode as in the unit file
   'mkdir -m 1777 /run/told',
   'mount -t tmpfs -o mode=755 tmpfs /usr/local/sbin',
   String.raw`printf '#!/bin/sh\n{ echo "arguments: $*"; cat; echo; } >> /run/told/sendmail\n' > /usr/local/sbin/sendmail`,
@@ -36,7 +36,7 @@ alert snmp ${samples}/alert_snmp.sh.sample attributes trap_binary=/usr/local/sbi
 `;
 
 describe.skipIf(noSamples !== undefined)('Pacemaker’s sample agents', () => {
-  test('tell of a failure, of a lost node and of its fencing', async () => {
+  test('report a failure, a lost node and its fencing', async () => {
     await using cluster = await openCluster(alerts, { prepare: programs });
     const { lab } = cluster;
     const told = (node: string, file: string): Promise<string> =>
@@ -81,8 +81,8 @@ alert ops systole:mail attributes server=${receivers}:2525 from=cluster@example.
 alert dead systole:webhook to http://${receivers}:9/nobody
 `;
 
-describe.skipIf(notHere !== undefined)('messages to people', () => {
-  test('tell once of a lost node, though it was the one that told', async () => {
+describe.skipIf(notHere !== undefined)('webhook and email alerts', () => {
+  test('report a lost node exactly once, even if it was the sender', async () => {
     let told: readonly Told[] = [];
     const beforeDaemons = async (lab: Lab): Promise<void> => {
       let isReady = false;
@@ -109,7 +109,7 @@ describe.skipIf(notHere !== undefined)('messages to people', () => {
       /^chat +http:\S+ +delivered in .*\nops +ops@example.com +delivered in .*\ndead +.*delivery failed: .*ECONNREFUSED/m,
     );
 
-    // Whoever has told until now.
+    // Power off the node that has sent the alerts so far.
     await lab.powerOff(first.node);
     const [survivor = ''] = ['n1', 'n2', 'n3'].filter((name) => name !== first.node);
     await lab.until('its fencing is told', () =>
@@ -126,7 +126,7 @@ describe.skipIf(notHere !== undefined)('messages to people', () => {
     const lost = told.filter(({ text }) => text.includes(`${first.node} is lost: heartbeat timeout`));
     expect(lost.map(({ by }) => by).toSorted()).toEqual(['post', 'webhook']);
     expect(lost.find(({ by }) => by === 'post')?.text).toMatch(/^To: ops@example.com$/m);
-    // Nobody listens there: the cluster goes on, and says so.
+    // Nothing listens at that address. The cluster keeps working and reports the failed delivery.
     const status = await lab.ask<StatusReport>(survivor, 'GET', '/v1/status');
     expect(status.transition.state).toBe('idle');
     const failures = lab.log.filter(({ event, alert }) => event === 'alert.failed' && alert === 'dead');

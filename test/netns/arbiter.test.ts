@@ -14,7 +14,7 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true
 `;
 
-/** The arbiter's machine is the caller's to switch off. */
+/** The caller must power off the arbiter's machine. */
 function openWith(arbiter: Machine, options: ClusterOptions = {}): Promise<TestCluster> {
   return openCluster(service, {
     nodes: ['n1', 'n2'],
@@ -45,13 +45,13 @@ function openWith(arbiter: Machine, options: ClusterOptions = {}): Promise<TestC
 }
 
 describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site', () => {
-  test('go on when one of them is lost, for the arbiter gives its vote to the other', async () => {
+  test('keep running when one is lost, because the arbiter votes for the other', async () => {
     const arbiter = new Machine('arbiter');
     await using cluster = await openWith(arbiter);
     try {
       const first = await cluster.runsOn('address');
       const survivor = first === 'n1' ? 'n2' : 'n1';
-      // The survivor has been away once, with the same daemon, and has caught up since.
+      // The survivor was disconnected once without restarting its daemon, and has caught up since.
       const { lab } = cluster;
       await lab.systole(first, 'configure', 'property', 'fencing-enabled=false');
       await lab.network.cut(survivor);
@@ -61,12 +61,12 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
       await lab.network.mend(survivor);
       await lab.settled([survivor, first]);
       await lab.systole(first, 'configure', 'property', 'fencing-enabled=true');
-      await sleep(3000); // the arbiter has heard both
+      await sleep(3000); // let both nodes report to the arbiter
       await cluster.lab.powerOff(first);
       expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
       expect(cluster.watch.overlaps()).toEqual([]);
 
-      // Without the arbiter as well, one of two is no majority any more.
+      // Without the arbiter, one of two nodes is not a majority.
       await arbiter.powerOff();
       await until('quorum is lost', async () => (await cluster.lab.status(survivor))?.quorate === false, 30_000);
     } finally {
@@ -106,7 +106,7 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
     }
   });
 
-  test('keep what the one acknowledged that had the vote last, though the other had counted its views higher', async () => {
+  test('keep the changes of the node that had the vote last, even if the other has higher view numbers', async () => {
     const arbiter = new Machine('arbiter');
     await using cluster = await openWith(arbiter);
     try {

@@ -16,10 +16,13 @@ interface Messaging {
 
 const messaging = (lab: Lab, node: string): Promise<Messaging> => lab.ask<Messaging>(node, 'GET', '/v1/messaging');
 
-/** So long the flood lasts. While it does, real-time threads read it, and a machine has little left for anything else. */
+/** The duration of the flood. Real-time threads read it, which leaves little CPU time for anything else. */
 const floodMs = 15_000;
 
-/** Joins the group, plays everything that it hears again from its own address, twice, and floods with garbage between. */
+/**
+ * Joins the multicast group, replays every datagram twice from its own address, and floods the group with garbage in
+ * between.
+ */
 const intruder = `
 setTimeout(() => process.exit(0), ${floodMs});
 const { createSocket } = require('node:dgram');
@@ -46,8 +49,8 @@ setInterval(() => {
 }, 5);
 `;
 
-describe.skipIf(notHere !== undefined)('a cluster among strangers', () => {
-  test('stands replays, floods and another cluster on its group, and lets a machine wait whose name is taken', async () => {
+describe.skipIf(notHere !== undefined)('a cluster on a hostile network', () => {
+  test('tolerates replays, floods and another cluster on its group, and keeps a duplicate node waiting', async () => {
     const lab = await Lab.open({ nodes });
     try {
       await Promise.all(nodes.map((node) => lab.startDaemon(node)));
@@ -55,7 +58,7 @@ describe.skipIf(notHere !== undefined)('a cluster among strangers', () => {
       const before = (await messaging(lab, 'n1')).view.tag.number;
 
       const flood = lab.client.start([process.execPath, '-e', intruder], () => undefined);
-      // Another cluster, with a key of its own, on the same group and port.
+      // Another cluster with its own key, on the same group and port.
       const folder = join(lab.folder, 'stranger');
       await mkdir(folder);
       const links = [{ address: '10.77.0.250', multicast: '239.255.77.1', port: 5405 }];
@@ -84,7 +87,7 @@ describe.skipIf(notHere !== undefined)('a cluster among strangers', () => {
 
       await flood.ended;
 
-      // A second n2, with the right key: it is the one that waits, and it says why.
+      // A second n2 with the correct key must wait, and report why.
       await lab.client.run('ip', 'address', 'add', '10.77.0.251/24', 'dev', 'eth0');
       const twin = {
         ...stranger,

@@ -1,8 +1,9 @@
 /**
- * Debian's booth, unmodified, between two clusters and an arbitrator: it moves a ticket, and a boothd that died keeps none.
+ * Runs Debian's unmodified booth between two clusters and an arbitrator. It moves a ticket, and a site whose boothd has
+ * died loses the ticket.
  *
- * The three run on a kernel of Debian's own: those of 6.9 and later answer in a way that this booth waits for ever for the
- * end of (ClusterLabs/booth, pull request 139). Each site's boothd reaches its cluster's daemon through that one's socket.
+ * All three run on Debian's own kernel, because this booth waits forever for the end of a netlink response on Linux 6.9
+ * and later (ClusterLabs/booth, pull request 139). Each boothd reaches its cluster through the daemon's socket.
  */
 import { existsSync } from 'node:fs';
 import { symlink } from 'node:fs/promises';
@@ -27,7 +28,7 @@ type Place = keyof typeof addresses;
 type Site = Exclude<Place, 'judge'>;
 const other = { berlin: 'paris', paris: 'berlin' } as const;
 
-/** The shortest times that booth takes. */
+/** The shortest timeouts that booth accepts. */
 const configuration = `
 transport = UDP
 port = 9929
@@ -45,7 +46,7 @@ ticket = "T"
 const helpers = join(root, 'packages', 'ra', 'helpers');
 const path = `${helpers}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
 
-/** A network between the three, each in a namespace of the guest. */
+/** Creates a network between the three, each in its own namespace in the guest. */
 const layOut = (folder: string): string => `set -e
 modprobe -a veth bridge
 ip link add sites type bridge
@@ -68,7 +69,7 @@ for site in berlin paris; do
   chmod 660 ${folder}/$site.sock
 done`;
 
-/** booth's programs, each place with a network of its own, and with a way to its cluster's daemon. */
+/** The booth daemons, each with its own network namespace and a connection to its cluster's daemon. */
 class Booths {
   readonly #guest: KernelMachine;
   readonly #folder: string;
@@ -109,7 +110,7 @@ class Booths {
     await this.#guest.run('ip', 'link', 'set', `to-${site}`, state);
   }
 
-  /** Asks until it is so; an error tells what boothd said. */
+  /** Polls until the condition holds. A timeout error includes boothd's output. */
   async #until(...wait: Parameters<typeof until>): Promise<void> {
     try {
       await until(...wait);
@@ -118,7 +119,7 @@ class Booths {
     }
   }
 
-  /** Waits until the service runs at a site, and sees to it that it never runs at both. */
+  /** Waits until the service runs at a site, and checks that it never runs at both. */
   async moved(clusters: Readonly<Record<Site, TestCluster>>, to: Site): Promise<void> {
     const runsAt = async (site: Site): Promise<boolean> => {
       const status = await clusters[site].lab.status(site);
@@ -139,7 +140,7 @@ class Booths {
 }
 
 test.skipIf(reason !== undefined)(
-  'booth moves a ticket between two clusters, and what needs it runs at one',
+  'booth moves a ticket between two clusters, and the dependent service runs at only one',
   async () => {
     const settings = { api: { socket: '/run/systole/systole.sock', group: 'haclient' } };
     await using berlin = await openCluster(service, { nodes: ['berlin'], settings });
@@ -173,11 +174,11 @@ test.skipIf(reason !== undefined)(
       await booths.moved(clusters, 'paris');
       await booths.link('berlin', 'up');
 
-      // Nobody revokes the ticket there any more: its time ends.
+      // Nothing at that site can revoke the ticket any more, so it expires.
       await booths.kill('paris');
       await booths.moved(clusters, 'berlin');
 
-      // boothd runs as this user where it stands beside the daemon.
+      // boothd runs as this user when it is installed next to the daemon.
       const asUser = ['setpriv', '--reuid=hacluster', '--regid=haclient', '--clear-groups'];
       const read = [...asUser, join(helpers, 'crm_ticket'), '-t', 'T', '-G', 'granted'];
       expect(await berlin.lab.machine('berlin').run(...read)).toBe('true\n');

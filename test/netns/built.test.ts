@@ -12,11 +12,11 @@ primitive d1 ocf:systole:dummy op monitor interval=10s
 property fencing-enabled=false
 `;
 
-/** Leaving moves resources away or stops them first; dummies take no time. */
+/** A graceful shutdown first moves or stops the resources, and dummy resources stop immediately. */
 const LEAVE_MAX_MS = 15_000;
 
 describe.skipIf(notHere !== undefined)('the built programs', () => {
-  test('run by the names that npm links to them', async () => {
+  test('run under the names that npm links to them', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'systole-npm-'));
     try {
       for (const [name, answer] of [
@@ -33,14 +33,14 @@ describe.skipIf(notHere !== undefined)('the built programs', () => {
     }
   });
 
-  test('plan, start a resource, and leave in order when they are told to', async () => {
+  test('plan, start a resource, and shut down gracefully on request', async () => {
     const nodes = ['n1', 'n2', 'n3'];
     const lab = await Lab.open({ nodes });
     try {
       await Promise.all(nodes.map((node) => lab.startDaemon(node)));
       await lab.settled(nodes);
       await lab.systole('n1', 'configure', 'load', 'update', await lab.file('d.crm', dummy));
-      // The shell's code lies elsewhere in a build, and has to find the agents all the same.
+      // The build puts the shell's code in a different place, and it must still find the agents.
       expect(await lab.systole('n1', 'ra', 'info', 'ocf:systole:dummy')).toContain('dummy');
       const runsOn = (): Promise<string> =>
         until('d1 runs', async () => {

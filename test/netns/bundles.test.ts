@@ -1,4 +1,4 @@
-/** Services inside podman's containers, run by Debian's agents. The images have neither Node nor anything of Systole. */
+/** Services in Podman containers, managed by Debian's agents. The images contain neither Node.js nor Systole. */
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
@@ -48,7 +48,7 @@ op_defaults timeout=60s
 property fencing-enabled=true fencing-action=off
 `;
 
-/** The replica and the process that answer, once that is another answer than `before`. */
+/** Waits for a response that differs from `before`, and returns the replica and process that sent it. */
 const page = (lab: Lab, at: string, before?: string): Promise<string> =>
   lab.until(
     `${at} answers`,
@@ -60,7 +60,7 @@ const page = (lab: Lab, at: string, before?: string): Promise<string> =>
     200,
   );
 
-/** Does something, and waits until the replica is connected again and the cluster is idle. */
+/** Runs `act`, and waits until the replica has reconnected and the cluster is idle. */
 async function reconnected(lab: Lab, replica: string, act: () => Promise<unknown>): Promise<void> {
   const since = lab.log.length;
   await act();
@@ -74,7 +74,7 @@ const containers = (lab: Lab, host: string): Promise<string> => lab.machine(host
 const otherThan = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
 describe.skipIf(missing !== undefined)('a bundle', () => {
-  test('has its web server restarted inside, and its replica started elsewhere once the host is fenced', async () => {
+  test('restarts its web server in the container, and starts its replica elsewhere after the host is fenced', async () => {
     await using podman = await Podman.with({ web });
     await using cluster = await openCluster(await example('bundle/web.crm'), { prepare: podman.prepare });
     const { lab } = cluster;
@@ -99,7 +99,7 @@ describe.skipIf(missing !== undefined)('a bundle', () => {
     expect(await page(lab, '10.77.0.101')).toBe(second);
   });
 
-  test.runIf(isThorough)('keeps its service while executor and daemon die, and goes in order', async () => {
+  test.runIf(isThorough)('keeps its service when the executor and the daemon crash, and stops gracefully', async () => {
     await using podman = await Podman.with({ web, bare: { without: ['sh'] } });
     const text = await example('bundle/web.crm', {
       'replicas=2': 'replicas=1',
@@ -135,30 +135,26 @@ describe.skipIf(missing !== undefined)('a bundle', () => {
     expect((await lab.trySystole('n1', ['status'])).stdout).toContain('it needs /bin/sh');
   });
 
-  test.runIf(isThorough)(
-    'promotes another Redis when the host of the primary dies, and where it is told to',
-    async () => {
-      await using podman = await Podman.with({ redis });
-      await using cluster = await openCluster(store, { prepare: podman.prepare });
-      const { lab } = cluster;
-      const ask = (...words: readonly string[]): Promise<string> =>
-        lab.client.run('redis-cli', '-h', address, ...words);
-      const primary = await cluster.runsOn('address');
-      expect(await ask('set', 'colour', 'green')).toBe('OK\n');
-      for (const node of ['n1', 'n2', 'n3']) {
-        const hasIt = async (): Promise<boolean> =>
-          (await lab.machine(node).run('redis-cli', 'get', 'colour')) === 'green\n';
-        await lab.until(`${node} has the value`, hasIt, 60_000, 200);
-      }
+  test.runIf(isThorough)("promotes another Redis when the primary's host dies, and on request", async () => {
+    await using podman = await Podman.with({ redis });
+    await using cluster = await openCluster(store, { prepare: podman.prepare });
+    const { lab } = cluster;
+    const ask = (...words: readonly string[]): Promise<string> => lab.client.run('redis-cli', '-h', address, ...words);
+    const primary = await cluster.runsOn('address');
+    expect(await ask('set', 'colour', 'green')).toBe('OK\n');
+    for (const node of ['n1', 'n2', 'n3']) {
+      const hasIt = async (): Promise<boolean> =>
+        (await lab.machine(node).run('redis-cli', 'get', 'colour')) === 'green\n';
+      await lab.until(`${node} has the value`, hasIt, 60_000, 200);
+    }
 
-      await lab.powerOff(primary);
-      await cluster.runsOn('address', otherThan(primary), primary);
-      expect(await ask('getset', 'colour', 'blue')).toBe('green\n');
+    await lab.powerOff(primary);
+    await cluster.runsOn('address', otherThan(primary), primary);
+    expect(await ask('getset', 'colour', 'blue')).toBe('green\n');
 
-      const second = await cluster.runsOn('address', otherThan(primary));
-      const third = ['n1', 'n2', 'n3'].find((node) => node !== primary && node !== second) ?? '';
-      await lab.systole(third, '--wait', 'resource', 'move', 'store', third);
-      expect(await cluster.runsOn('address', third)).toBe(third);
-    },
-  );
+    const second = await cluster.runsOn('address', otherThan(primary));
+    const third = ['n1', 'n2', 'n3'].find((node) => node !== primary && node !== second) ?? '';
+    await lab.systole(third, '--wait', 'resource', 'move', 'store', third);
+    expect(await cluster.runsOn('address', third)).toBe(third);
+  });
 });

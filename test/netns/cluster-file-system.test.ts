@@ -6,7 +6,7 @@ import { notHere } from './cluster.ts';
 
 const reason = notHere ?? whyNoStorage('/usr/sbin/mkfs.gfs2', '/usr/sbin/mkfs.ocfs2');
 
-/** How each is made on a disk for two machines, and looked through when nobody has it mounted. */
+/** How to create each file system for two machines, and how to check it while it is unmounted. */
 const kinds = [
   {
     type: 'gfs2',
@@ -22,7 +22,10 @@ const kinds = [
 
 const minutes = 60_000;
 
-/** Locks a file as databases do, for itself and for as long as it runs; `wait` says whether it waits for others. */
+/**
+ * A command that takes an exclusive lock on a file, as databases do, and holds it until it exits. With `wait`, it
+ * blocks until the lock is free.
+ */
 const lockFile = (path: string, wait: boolean): readonly string[] => [
   'perl',
   '-e',
@@ -30,7 +33,7 @@ const lockFile = (path: string, wait: boolean): readonly string[] => [
    fcntl(F, ${wait ? 'F_SETLKW' : 'F_SETLK'}, $l) or do { print "refused\\n"; exit 1 }; print "locked\\n"; sleep 1000`,
 ];
 
-describe.skipIf(reason !== undefined).each(kinds)('$type that is mounted on two machines', ({ type, make, check }) => {
+describe.skipIf(reason !== undefined).each(kinds)('$type mounted on two machines', ({ type, make, check }) => {
   let lab: Lab;
   let storage: SharedStorage;
 
@@ -47,7 +50,7 @@ describe.skipIf(reason !== undefined).each(kinds)('$type that is mounted on two 
   afterAll(() => storage[Symbol.asyncDispose]());
 
   test(
-    'keeps what a lost machine has locked until that is off, and all that it has written',
+    "keeps a lost machine's locks until it is fenced, and keeps all of its writes",
     { timeout: 5 * minutes },
     async () => {
       const [first, second] = [new Writer(lab.machine('n1')), new Writer(lab.machine('n2'))];
@@ -72,7 +75,7 @@ describe.skipIf(reason !== undefined).each(kinds)('$type that is mounted on two 
     },
   );
 
-  test('is shared again when the machine is back, and whole in the end', { timeout: 5 * minutes }, async () => {
+  test('is shared again when the machine returns, and is consistent in the end', { timeout: 5 * minutes }, async () => {
     await lab.network.mend('n2');
     await lab.boot('n2');
     await storage.runsOn('data', 'n1', 'n2');

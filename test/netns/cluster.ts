@@ -1,4 +1,7 @@
-/** What the rooted tests share: a cluster of three real daemons with fencing, and a client that never stops asking. */
+/**
+ * Shared by the tests that need root: a cluster of three real daemons with fencing, and a client that sends requests
+ * continuously.
+ */
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { AddressWatch } from '../lab/address-watch.ts';
@@ -8,7 +11,7 @@ import type { Machine } from '../lab/namespaces.ts';
 import type { Answer } from '../lab/probe.ts';
 import { root } from '../support/repository.ts';
 
-/** Where all that the daemons say is kept, for whoever has to find out why a test failed. */
+/** An optional file that receives all daemon logs, for debugging a failed test. */
 const logFile = process.env['LAB_LOG'];
 
 export const address = '10.77.0.100';
@@ -16,40 +19,46 @@ export const address = '10.77.0.100';
 /** Why these tests cannot run here, or undefined if they can. */
 export const notHere: string | undefined =
   process.getuid?.() !== 0
-    ? 'these tests make network namespaces and need root'
+    ? 'these tests create network namespaces and need root'
     : ['/usr/sbin/nft', '/usr/bin/nsenter'].find((path) => !existsSync(path));
 
 export interface TestCluster extends AsyncDisposable {
   readonly lab: Lab;
   readonly watch: AddressWatch;
-  /** The node, other than `notOn`, on which a resource runs once the cluster has nothing left to do; `ask` is who is asked. */
+  /**
+   * Waits until the cluster is idle and the resource runs on a node other than `notOn`, and returns that node. `ask` is
+   * the node to query.
+   */
   runsOn(resource: string, ask?: string, notOn?: string): Promise<string>;
   status(ask?: string): Promise<NodeStatus>;
-  /** Starts a client that asks for the page every 10 ms; its answers appear in the list. */
+  /** Starts a client that requests the page every 10 ms. Its results are appended to the returned list. */
   probe(): Promise<readonly Answer[]>;
-  /** Boots a machine again, if it is off. */
+  /** Boots a machine if it is off. */
   boot(node: string): Promise<void>;
 }
 
 export interface ClusterOptions {
   readonly nodes?: readonly string[];
-  /** Shell text that every machine runs when it boots, ending in `&&`. */
+  /** Shell commands that every machine runs at boot, ending in `&&`. */
   readonly prepare?: string;
-  /** The quorum section of the nodes' files. */
+  /** The `quorum` section of every node's configuration file. */
   readonly quorum?: object;
-  /** More of every node's file. */
+  /** Further settings for every node's configuration file. */
   readonly settings?: object;
-  /** More of a machine's hardware, each time it is switched on. */
+  /** Adds hardware to a machine each time it is powered on. */
   readonly wire?: (machine: Machine, lab: () => Lab) => void;
-  /** More folders where agents are looked for. */
+  /** Additional directories to search for agents. */
   readonly agents?: readonly string[];
-  /** The folder of the programs that the nodes run; else those of the present build. */
+  /** The directory of the programs that the nodes run. Defaults to the current build. */
   readonly programs?: string;
-  /** What must be there before the daemons start. */
+  /** Prepares anything that must exist before the daemons start. */
   readonly beforeDaemons?: (lab: Lab) => Promise<void>;
 }
 
-/** `configuration` is crm text; `POWER` in it stands for the power switch's socket, `FOLDER` for the laboratory's folder. */
+/**
+ * `configuration` is in the shell's language. `POWER` is replaced with the power switch's socket, and `FOLDER` with the
+ * lab's directory.
+ */
 export async function openCluster(configuration: string, options: ClusterOptions = {}): Promise<TestCluster> {
   const {
     nodes = ['n1', 'n2', 'n3'],
@@ -69,7 +78,7 @@ export async function openCluster(configuration: string, options: ClusterOptions
     quorum,
     settings,
     ...(programs === undefined ? {} : { programs }),
-    // However it was booted: by a test, by the power switch, by its watchdog.
+    // This runs for every boot, whether a test, the power switch or a watchdog caused it.
     wire: async (machine) => {
       watch.watch(machine);
       wire?.(machine, () => lab);
@@ -94,7 +103,7 @@ export async function openCluster(configuration: string, options: ClusterOptions
 
   const status = async (ask = nodes[0] ?? ''): Promise<NodeStatus> => {
     const answer = await lab.status(ask);
-    if (answer === undefined) throw new Error(`${ask} gives no status`);
+    if (answer === undefined) throw new Error(`${ask} returns no status`);
     return answer;
   };
 
@@ -112,12 +121,12 @@ export async function openCluster(configuration: string, options: ClusterOptions
             const node = answer?.transition.state === 'idle' ? row?.nodes[0] : undefined;
             return node === notOn ? undefined : node;
           },
-          150_000, // an agent may look several times, ten seconds apart, before it lets itself be promoted
+          150_000, // an agent may run several monitors, ten seconds apart, before it allows a promotion
           100,
         );
       } catch (error) {
         const told = lab.log.filter((line) => line['level'] !== 'info').map((line) => `${line.node}: ${line.msg}`);
-        throw new Error(`${String(error)}; the cluster said:\n${told.slice(-20).join('\n')}`, { cause: error });
+        throw new Error(`${String(error)}; cluster log:\n${told.slice(-20).join('\n')}`, { cause: error });
       }
     },
     probe: async () => {
@@ -128,7 +137,7 @@ export async function openCluster(configuration: string, options: ClusterOptions
           if (stream === 'stdout') answers.push(JSON.parse(line) as Answer);
         },
       );
-      await until('the client is answered', () => answers.some(({ from }) => from !== undefined), 20_000);
+      await until('the client gets responses', () => answers.some(({ from }) => from !== undefined), 20_000);
       return answers;
     },
     boot: async (node) => {

@@ -1,6 +1,6 @@
 /**
- * Commits, one after the other in one shell, while a member dies in the middle of one of them. What the shell says of
- * each is held against what all members have afterwards.
+ * One shell makes a series of commits while a member dies during one of them. The result that the shell reports for
+ * each commit is compared with what all members have afterwards.
  */
 import { expect, test } from 'vitest';
 import type { Lab, NodeStatus } from '../lab/cluster.ts';
@@ -8,11 +8,11 @@ import { sleep, until } from '../lab/command.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
-/** Of one shell; the fault comes after one of the first. */
+/** The number of commits per shell. The fault follows one of the first. */
 const COMMITS = 6;
 
 const faults = {
-  /** The daemon alone; its machine goes on. */
+  /** Kills only the daemon; the machine keeps running. */
   killed: (lab: Lab, victim: string) => lab.signalDaemon(victim, 'KILL'),
   paused: (lab: Lab, victim: string) => lab.signalDaemon(victim, 'STOP'),
   cutOff: (lab: Lab, victim: string) => lab.network.cut(victim),
@@ -21,14 +21,14 @@ const faults = {
 
 interface Trial {
   readonly fault: keyof typeof faults;
-  /** The node that leads, the one that the shell talks to, or the third. */
+  /** The DC, the node that the shell is connected to, or the third node. */
   readonly victim: 'dc' | 'asked' | 'other';
-  /** So long after the shell's first commits. A commit takes some ten to thirty milliseconds. */
+  /** The fault is injected after this many commits. A commit takes 10 to 30 ms. */
   readonly afterCommits: number;
   readonly delayMs: number;
 }
 
-/** Every fault to everybody; more, at other moments, with `SYSTOLE_TRIALS=N`. */
+/** Every fault on every kind of victim. `SYSTOLE_TRIALS=N` adds trials with different timing. */
 const trials: readonly Trial[] = Array.from({ length: Number(process.env['SYSTOLE_TRIALS'] ?? 12) }, (_, index) => ({
   fault: (['killed', 'paused', 'cutOff', 'off'] as const)[index % 4] ?? 'off',
   victim: (['dc', 'asked', 'other'] as const)[index % 3] ?? 'dc',
@@ -37,7 +37,7 @@ const trials: readonly Trial[] = Array.from({ length: Number(process.env['SYSTOL
 }));
 
 test.skipIf(notHere !== undefined)(
-  'a commit is on all nodes or on none, and the shell says which, whoever dies in the middle of it',
+  'a commit is on all nodes or on none, and the shell reports which, whichever node dies during it',
   async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;
@@ -67,14 +67,14 @@ test.skipIf(notHere !== undefined)(
 );
 
 interface Said {
-  /** So many commits were acknowledged. */
+  /** The number of acknowledged commits. */
   readonly committed: number;
-  /** Undefined if the shell went with its machine. */
+  /** The shell's exit status, or undefined if it died with its machine. */
   readonly code: number | undefined;
   readonly text: string;
 }
 
-/** Runs the commits in one shell, and `strike` after the first `after` of them. */
+/** Runs the commits in one shell, and calls `strike` after the first `after` of them. */
 async function commitUntil(
   lab: Lab,
   node: string,
@@ -103,7 +103,7 @@ async function commitUntil(
   return { committed, code: code === null || (code ?? 0) > 128 ? undefined : code, text: lines.join('\n') };
 }
 
-/** The others fence who is silent, and the switch puts it on again; one that was not fenced is mended. */
+/** Waits until the victim has rejoined. A fenced node is rebooted by the power switch; any other is repaired here. */
 async function recover(lab: Lab, victim: string): Promise<void> {
   await lab.until(
     `${victim} is back`,
@@ -133,7 +133,7 @@ async function expectTruth(lab: Lab, prefix: string, { committed, code, text }: 
     expect(new Set(parts).size, `${about}: ${id} is there as a whole or not at all`).toBe(1);
     const isThere = parts[0];
     if (number < committed) expect(isThere, `${about}: ${id} was acknowledged; ${text}`).toBe(true);
-    // Not told of the shell that went with its machine, nor where it said that it does not know.
+    // The commit in flight may have either outcome if the shell died with its machine, or reported an unknown outcome.
     else if (number > committed || (code !== undefined && code !== 6))
       expect(isThere, `${about}: ${id} was not acknowledged (${code}); ${text}`).toBe(false);
   }

@@ -1,11 +1,13 @@
-/** A cluster whose messages go through Corosync as Debian installs it: three machines, and what can happen to Corosync. */
+/**
+ * A cluster of three machines that uses Debian's Corosync as its transport, and the failures that Corosync can have.
+ */
 import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
 import { missingCorosync, prepareCorosync, signalCorosync, startCorosync } from '../lab/corosync.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
-/** A ring that stands for 4.4 s at most, and peers that may be silent for longer. */
+/** The ring stalls for at most 4.4 s, which is less than the heartbeat timeout. */
 const totem = { token: 2000, token_coefficient: 0, consensus: 2400 };
 const settings = {
   links: undefined,
@@ -17,7 +19,7 @@ const viewOf = async ({ lab }: TestCluster, node: string): Promise<number | unde
   (await lab.ask<{ view?: { tag?: { number?: number } } }>(node, 'GET', '/v1/messaging')).view?.tag?.number;
 
 describe.skipIf(notHere !== undefined || missingCorosync !== undefined)('a cluster over Corosync', () => {
-  test('goes on when the token is found again, and without a node that is cut off or has lost its Corosync', async () => {
+  test('continues after a token loss, and without a node that is isolated or has lost its Corosync', async () => {
     await using cluster = await openCluster(web, {
       prepare: prepareCorosync,
       settings,
@@ -32,7 +34,7 @@ describe.skipIf(notHere !== undefined || missingCorosync !== undefined)('a clust
     const view = await viewOf(cluster, other);
     expect(view).toBeGreaterThan(0);
     await signalCorosync(lab, first, 'STOP');
-    await sleep(300); // the ring stands meanwhile
+    await sleep(300); // the ring is stalled during this time
     await signalCorosync(lab, first, 'CONT');
     await lab.settled(nodes);
     expect(await viewOf(cluster, other)).toBe(view);
@@ -42,7 +44,7 @@ describe.skipIf(notHere !== undefined || missingCorosync !== undefined)('a clust
     expect(isFenced(first)).toBe(true);
     expect(cluster.watch.holds.at(-1)?.node).toBe(second);
 
-    // The machine that was fenced boots, and its daemon waits for Corosync.
+    // The fenced machine boots, and its daemon waits for Corosync.
     await until('the daemon is back', async () => (await lab.status(first))?.quorate === false, 60_000);
     await startCorosync(lab, first, totem);
     await lab.settled(nodes);

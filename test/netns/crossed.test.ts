@@ -16,7 +16,7 @@ const nodes = ['n1', 'n2'] as const;
 const web = '10.77.0.101';
 const cache = '10.77.0.102';
 
-/** Each machine has a disk of its own for the cache, and a configuration that lets others ask it. */
+/** Each machine gets its own disk for the cache, and a configuration that accepts remote clients. */
 const prepare = [
   'mount -t tmpfs tmpfs /var/lib/redis',
   String.raw`printf 'bind 0.0.0.0\nprotected-mode no\ndir /var/lib/redis\n' >/run/redis.conf`,
@@ -27,9 +27,9 @@ const prepare = [
   '',
 ].join(' && ');
 
-describe.skipIf(reason !== undefined)('two services that cross over two nodes, as in examples/crossed-pair', () => {
-  test('are apart while both nodes are there, together on the one that is left, and apart again', async () => {
-    // The clock decides whether services go home by themselves; this is about where they go.
+describe.skipIf(reason !== undefined)('two services on opposite nodes, as in examples/crossed-pair', () => {
+  test('run apart while both nodes are online, together on the survivor, and apart again', async () => {
+    // Remove the time-based failback rule: this test is only about placement.
     const text = (await example('crossed-pair/crossed.crm')).replace(/^rsc_defaults .*\n/gmu, '');
     await using cluster = await openCluster(`${text}rsc_defaults resource-stickiness=0\n`, {
       nodes,
@@ -58,7 +58,7 @@ describe.skipIf(reason !== undefined)('two services that cross over two nodes, a
     expect(await places('n1')).toEqual(['n1', 'n1']);
     await serve();
 
-    // The power switch has switched it on again, and the web server goes home.
+    // The power switch has rebooted n2, and the web server fails back.
     await until('n2 is a member again', async () => (await lab.status('n2'))?.quorate === true, 60_000, 200);
     await cluster.runsOn('web-server', 'n1', 'n1');
     expect(await places('n1')).toEqual(['n2', 'n1']);

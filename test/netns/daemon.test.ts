@@ -4,7 +4,7 @@ import { notHere, openCluster, web } from './cluster.ts';
 
 const others = (node: string): readonly string[] => ['n1', 'n2', 'n3'].filter((name) => name !== node);
 
-describe.skipIf(notHere !== undefined)('a daemon in trouble', () => {
+describe.skipIf(notHere !== undefined)('a failing daemon', () => {
   test('that hangs is fenced before its services start elsewhere', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
@@ -15,12 +15,12 @@ describe.skipIf(notHere !== undefined)('a daemon in trouble', () => {
     expect(cluster.watch.overlaps()).toEqual([]);
   });
 
-  test('that is killed leaves its services running: they are fenced away or taken over, never started twice', async () => {
+  test('that is killed leaves its services running: they are fenced or adopted, and never started twice', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
     await cluster.lab.signalDaemon(first, 'KILL');
     await cluster.lab.daemon(first).ended;
-    await cluster.lab.startDaemon(first); // as its unit file would
+    await cluster.lab.startDaemon(first); // as systemd would
     const [survivor = ''] = others(first);
     await until(
       'the service runs and the cluster is idle',

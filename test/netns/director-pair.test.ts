@@ -11,15 +11,15 @@ const reason = notHere ?? (missing === undefined ? undefined : `${missing} is no
 
 const minutes = 60_000;
 
-/** As docs/reference/configuration.md has it for machines that are slow, or share their processors with others: these are both. */
+/** The profile that the manual recommends for slow or overcommitted machines. These are both. */
 const timing = { profile: 'wan' };
 
-/** Tunnels need four kernels of their own, as the host's may not know them; the others need two. */
+/** Tunnels need four guest kernels, because the host's may lack IPIP. The other methods need two. */
 const canTunnel = availableParallelism() >= 4;
 
 describe.skipIf(reason !== undefined)('a pair of directors, as in examples/lvs-pair', () => {
   test.for(['dr', 'nat', 'tun'] as const)(
-    '%s: clients are served through the other director when the active one goes, and their connections go on',
+    '%s: the other director serves clients when the active one fails, and their connections survive',
     { timeout: 6 * minutes },
     async (method, { skip }) => {
       if (method === 'tun' && !canTunnel) skip('four kernels at once stand still for too long on so few processors');
@@ -29,7 +29,7 @@ describe.skipIf(reason !== undefined)('a pair of directors, as in examples/lvs-p
       const told = { connectionsAlive: openConnections, isNeighbourTold: true };
       expect(standby).toMatchObject({ fault: 'standby', from: activeAtFirst, to: other, ...told });
       expect(power).toMatchObject({ fault: 'power', from: other, to: activeAtFirst, ...told });
-      // Once a dead server is out, nobody is sent to it.
+      // No request goes to a dead server once it has been removed.
       expect(deadServer?.refusedOnceOut).toBe(0);
       if (method === 'tun') expect(deadServer?.sorry).toMatch(/^lb[12]$/u);
     },

@@ -15,7 +15,9 @@ const reason = notHere ?? (missing === undefined ? undefined : `${missing} is mi
 const nodes = ['n1', 'n2', 'n3'];
 const times = { watchdogS: 3, allocateS: 1, loopS: 1, msgwaitS: 6 };
 
-/** A disk that all machines reach through a program that can be stopped: then every access hangs, and no signal ends it. */
+/**
+ * A shared disk that is served by a process which can be stopped. Every access then hangs, and no signal interrupts it.
+ */
 function storage() {
   const folder = diskFolder('storage');
   const [inside, outside] = [join(folder, 'inside'), join(folder, 'outside')];
@@ -40,7 +42,7 @@ function storage() {
 }
 
 describe.skipIf(reason !== undefined)('a cluster that fences through a shared disk', () => {
-  test('starts a service elsewhere only when the disk has proved that its node is dead', async () => {
+  test('starts a service elsewhere only after disk fencing has confirmed that its node is dead', async () => {
     await using san = storage();
     await expect.poll(san.isThere).toBe(true);
     const text = `
@@ -75,7 +77,7 @@ property fencing-enabled=true
       expect(taken).toBeGreaterThan(since + times.msgwaitS * 1000);
       expect(taken).toBeGreaterThan(fencedAt(first) - 1000);
       expect(cluster.watch.overlaps()).toEqual([]);
-      // A machine takes longer to boot than others need to be sure of its death.
+      // Booting takes longer than the other nodes need to confirm the fencing.
       await cluster.boot(first);
       await lab.settled(nodes, 120_000);
     };
@@ -92,7 +94,7 @@ property fencing-enabled=true
         90_000,
         500,
       );
-      // It is dead by now, for it had neither quorum nor disk; but nobody can know.
+      // The node has reset itself, because it had neither quorum nor its disk, but the others cannot confirm that.
       expect(cluster.watch.holders().filter((name) => name !== node)).toEqual([]);
       await san.goOn();
     });

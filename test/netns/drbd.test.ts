@@ -17,14 +17,14 @@ const missing = [
   '/usr/lib/ocf/resource.d/linbit/drbd',
   '/usr/lib/ocf/resource.d/heartbeat/Filesystem',
 ].find((path) => !existsSync(path));
-/** Two kernels that copy a disk: by hand, as CONTRIBUTING.md says. */
+/** This test replicates a disk between two guest kernels. It is run manually; see CONTRIBUTING.md. */
 const byHand = process.env['LAB_STORAGE'] === undefined ? 'it takes minutes: LAB_STORAGE=1 runs it' : undefined;
 const reason = notHere ?? (missing === undefined ? byHand : `${missing} is not installed`);
 
 const users = ['n1', 'n2'];
 const minutes = 60_000;
 
-/** The kernel of user-mode Linux has DRBD 8.4. Its handlers call programs of Pacemaker by name. */
+/** User-Mode Linux has DRBD 8.4, whose handlers call Pacemaker's programs by name. */
 const handler = (name: string): string =>
   `"env PATH=${join(root, 'packages/ra/helpers')}:/usr/sbin:/usr/bin:/sbin:/bin /usr/lib/drbd/${name}"`;
 const resource = `resource db {
@@ -37,7 +37,7 @@ const resource = `resource db {
 `;
 
 test.skipIf(reason !== undefined)(
-  'a device that is copied has all that was written when its machine is lost, as in examples/drbd',
+  'a replicated device keeps all writes when its machine is lost, as in examples/drbd',
   { timeout: 10 * minutes },
   async () => {
     const disks = await mkdtemp(join(tmpdir(), 'systole-disks-'));

@@ -6,7 +6,7 @@ import { address, notHere, openCluster, web } from './cluster.ts';
 const others = (node: string): readonly string[] => ['n1', 'n2', 'n3'].filter((name) => name !== node);
 
 describe.skipIf(notHere !== undefined)('a service on three machines', () => {
-  test('survives the loss of its machine: it is fenced, the address moves, and the client learns the new one', async () => {
+  test('survives the loss of its machine: the node is fenced, the address moves, and the client follows', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
     expect(first).toBe('n1');
@@ -19,7 +19,7 @@ describe.skipIf(notHere !== undefined)('a service on three machines', () => {
     const [survivor = ''] = others(first);
     const second = await cluster.runsOn('www', survivor, first);
     await until(
-      'the client is answered',
+      'the client gets responses',
       () => answers.some((one) => one.asked > fault && one.from === second),
       10_000,
     );
@@ -31,13 +31,13 @@ describe.skipIf(notHere !== undefined)('a service on three machines', () => {
     expect(outage?.durationMs).toBeGreaterThan(0);
     expect(cluster.watch.overlaps()).toEqual([]);
 
-    // It comes back, and the service stays: stickiness is more than the preference.
+    // The node returns, and the service stays because its stickiness exceeds the preference.
     await cluster.boot(first);
     await cluster.lab.settled(['n1', 'n2', 'n3']);
     expect(await cluster.runsOn('www', survivor)).toBe(second);
   });
 
-  test('moves at once and in order when its node goes to standby, and may come back', async () => {
+  test('moves immediately and gracefully when its node enters standby, and can move back', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
     const answers = await cluster.probe();
@@ -45,7 +45,7 @@ describe.skipIf(notHere !== undefined)('a service on three machines', () => {
     await cluster.lab.systole(first, '--wait=30', 'node', 'standby', first);
     const second = await cluster.runsOn('www', first, first);
     await until(
-      'the client is answered',
+      'the client gets responses',
       () => answers.some((one) => one.asked > since && one.from === second),
       10_000,
     );
@@ -55,7 +55,7 @@ describe.skipIf(notHere !== undefined)('a service on three machines', () => {
     expect(await cluster.runsOn('www')).toBe(second);
   });
 
-  test('is left alone when the daemon leaves in order: its resources move first', async () => {
+  test('is moved first when its daemon shuts down gracefully, and the node is not fenced', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
     const daemon = cluster.lab.daemon(first);

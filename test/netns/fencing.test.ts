@@ -6,7 +6,7 @@ import { address, notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 
-/** Two devices of `agents/fence_trial`, which behave as a test says; the second is for when the first has failed. */
+/** Two `agents/fence_trial` devices, whose behaviour each test controls. The second is the fallback for the first. */
 const configuration = `
 primitive power1 stonith:fence_trial params socket=POWER conduct=FOLDER/power1 pcmk_host_list="n1 n2 n3" pcmk_reboot_timeout=4s
 primitive power2 stonith:fence_trial params socket=POWER conduct=FOLDER/power2 pcmk_host_list="n1 n2 n3" pcmk_reboot_timeout=4s
@@ -26,17 +26,17 @@ async function behave({ lab }: TestCluster, power1: Conduct, power2: Conduct = '
   await writeFile(join(lab.folder, 'power2'), power2);
 }
 
-/** What the power switch was really asked for since. */
+/** The commands that the power switch has received after `since`. */
 const switched = ({ lab }: TestCluster, since: number): readonly string[] =>
   lab.power.log.filter(({ at }) => at >= since).map(({ command, node }) => `${command} ${node}`);
 
 describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be trusted', () => {
-  test('believes none that lies, hangs or dies, takes the next one, and says so', async () => {
+  test('trusts none that lies, hangs or crashes, uses the next one, and reports that', async () => {
     await using cluster = await open();
     const { lab } = cluster;
     const others = (node: string): readonly string[] => nodes.filter((name) => name !== node);
 
-    /** Something befalls the node that has the address; answers with another one that can be asked. */
+    /** Injects a fault on the node that has the address, and returns another node to query. */
     const strike = async (conduct: Conduct, fault: (node: string, rest: readonly string[]) => Promise<unknown>) => {
       const first = await cluster.runsOn('address');
       const rest = others(first);
@@ -52,12 +52,12 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
       const status = await lab.systole(survivor, 'status');
       await lab.network.unblock();
       await lab.settled(nodes, 120_000);
-      // Of two requests for the same one is carried out; the other stands there as well.
+      // Only one of two identical requests is executed, but both appear in the history.
       const done = history.split('\n').find((line) => !line.includes(' skipped '));
       return { first, resets, history: done ?? '', status };
     };
 
-    // It can speak and cannot hear: it is no member any more, but lives.
+    // The node can send but not receive, so it is no longer a member but is still alive.
     const deaf = await strike('lies', async (node, rest) => {
       for (const other of rest) await lab.network.block(other, node);
     });
@@ -69,7 +69,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
     const stopped = await strike('hangs', (node) => lab.signalDaemon(node, 'STOP'));
     expect(stopped.history).toContain('timed out after 4000 ms');
 
-    // Two people at once, and the node is well.
+    // Two operators fence a healthy node at the same time.
     const asked = await strike('dies', (node, rest) =>
       Promise.all(rest.map((other) => lab.systole(other, 'node', 'fence', node))),
     );
@@ -77,7 +77,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
     expect(asked.resets).toBe(1);
   }, 300_000);
 
-  test('starts nothing while all of them fail, until a person says that the node is down, and it is', async () => {
+  test('starts nothing while all devices fail, until an operator confirms that the node is down', async () => {
     await using cluster = await open();
     const { lab } = cluster;
     const first = await cluster.runsOn('address');
@@ -105,8 +105,8 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
   });
 });
 
-describe.skipIf(notHere !== undefined)('a cluster that relies on watchdogs which its nodes do not have', () => {
-  test('takes the silence of a killed daemon for no reset, and leaves its services to it', async () => {
+describe.skipIf(notHere !== undefined)('a cluster that relies on watchdogs which its nodes lack', () => {
+  test("does not assume that a killed daemon's node has reset, and does not recover its services", async () => {
     await using cluster = await openCluster(
       `primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=5s timeout=10s
       property fencing-enabled=true fencing-watchdog-timeout=2s`,

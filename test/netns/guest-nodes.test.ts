@@ -1,4 +1,4 @@
-/** A container that the cluster runs, and whose services it runs as well. */
+/** A container that the cluster manages, together with the services inside it. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -34,14 +34,14 @@ describe.skipIf(notHere !== undefined)('a guest node', () => {
     const text = configuration
       .replaceAll('POWER', lab.power.socketPath)
       .replaceAll('FOLDER', lab.folder)
-      // The agent's PATH would find the system's Node, which may be too old.
+      // The agent's PATH would find the system's Node.js, which may be too old.
       .replaceAll('PROGRAM', `${process.execPath} ${join(programs(), 'systole-remote')}`);
     try {
       await lab.systole('n1', 'configure', 'load', 'update', await lab.file('guest.crm', text));
       expect(await cluster.runsOn('count')).toBe('g1');
       expect(await cluster.runsOn('container')).toBe('n1');
       expect(await log()).toEqual(['start g1']);
-      // An agent in there has asked the cluster.
+      // An agent inside the container has queried the cluster.
       expect(await readFile(join(lab.folder, 'count', 'count.node'), 'utf8')).toBe('g1\n');
 
       const isConnected = (since: number): Promise<unknown> =>
@@ -51,7 +51,7 @@ describe.skipIf(notHere !== undefined)('a guest node', () => {
           60_000,
           50,
         );
-      // The host's daemon dies, and is back before the host is fenced.
+      // The host's daemon crashes, and restarts before the host is fenced.
       const killedAt = lab.log.length;
       await lab.signalDaemon('n1', 'KILL');
       await lab.daemon('n1').ended;
@@ -59,7 +59,7 @@ describe.skipIf(notHere !== undefined)('a guest node', () => {
       await isConnected(killedAt);
       expect(await cluster.runsOn('count', 'n2')).toBe('g1');
 
-      // So does the executor in the container.
+      // The executor in the container crashes and restarts too.
       const lostAt = lab.log.length;
       await lab.machine('n1').run('pkill', '-KILL', '-f', '^[^ ]*node .*remote');
       await isConnected(lostAt);
@@ -67,7 +67,7 @@ describe.skipIf(notHere !== undefined)('a guest node', () => {
       expect(await log()).toEqual(['start g1']);
 
       await lab.systole('n2', 'resource', 'param', 'power', 'delete', 'pcmk_delay_base');
-      // The host loses its power, and the container with it.
+      // The host loses power, and the container with it.
       await lab.powerOff('n1');
       expect(await cluster.runsOn('container', 'n2', 'n1')).toMatch(/^n[23]$/);
       expect(await cluster.runsOn('count', 'n2')).toBe('g1');

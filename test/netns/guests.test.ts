@@ -1,6 +1,6 @@
 /**
- * Two machines with systemd and our Debian package, and what administrators do with them. Nobody who obeys is fenced, and the
- * service answers as long as there is a machine for it.
+ * Routine administration on two machines with systemd and the Debian package. No well-behaved node is fenced, and the
+ * service responds as long as a machine can run it.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true
 `;
 
-describe.skipIf(reason !== undefined)('two machines with systemd and our package', () => {
+describe.skipIf(reason !== undefined)('two machines with systemd and the Debian package', () => {
   let folder: Awaited<ReturnType<typeof machineFolder>>;
   let lab: Lab;
   let debianPackage = '';
@@ -43,7 +43,7 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
   const machine = (node: string): SystemdMachine => lab.machine(node) as SystemdMachine;
   const other = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
-  /** The node that runs the web server, once these are online and nothing is left to do. */
+  /** Waits until these nodes are online and idle, and returns the node that runs the web server. */
   const settled = (...online: readonly string[]): Promise<string> =>
     lab.until(
       `${online.join(' and ')} online, www running`,
@@ -58,13 +58,20 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
       200,
     );
 
-  /** Who was fenced, who answered the client, and where the service is when the cluster has settled after something was done. */
+  /**
+   * Runs an action and waits for the cluster to settle. Returns the fenced nodes, the nodes that served the client, and
+   * where the service runs.
+   */
   async function after(doIt: () => Promise<unknown>, ...online: readonly string[]) {
     const since = Date.now();
     await doIt();
     const node = await settled(...online);
     const at = Date.now();
-    await until('the client is answered', () => answers.some(({ asked, from }) => asked > at && from === node), 30_000);
+    await until(
+      'the client gets responses',
+      () => answers.some(({ asked, from }) => asked > at && from === node),
+      30_000,
+    );
     const fenced = lab.power.log.filter((one) => one.at >= since && one.command !== 'status').map((one) => one.node);
     const answeredBy = new Set(
       answers.flatMap(({ asked, from }) => (asked >= since && from !== undefined ? [from] : [])),
@@ -114,7 +121,7 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
     await folder?.[Symbol.asyncDispose]();
   });
 
-  test('a reinstalled package, a restarted daemon and a systemd that executes itself anew stop nothing', async () => {
+  test('reinstalling the package, restarting the daemon and re-executing systemd stop nothing', async () => {
     const first = await settled(...nodes);
     const pid = (): Promise<string> => machine(first).run('systemctl', 'show', '--value', '--property=MainPID', 'www');
     const before = await pid();
@@ -126,7 +133,7 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
     expect(await pid()).toBe(before);
   }, 180_000);
 
-  test('a machine that reboots gives its service away and comes back', async () => {
+  test('a machine that reboots hands over its service and rejoins', async () => {
     const first = await settled(...nodes);
     const reboot = async (): Promise<void> => {
       await machine(first).tryRun(['systemctl', 'reboot']);
@@ -136,7 +143,7 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
     expect(await settled(...nodes)).toBe(other(first));
   }, 180_000);
 
-  test('a machine that is switched off in order is not fenced, nor when it is on again', async () => {
+  test('a machine that powers off gracefully is not fenced, nor when it returns', async () => {
     const first = await settled(...nodes);
     const powerOff = async (): Promise<void> => {
       await machine(first).tryRun(['systemctl', 'poweroff']);
@@ -147,7 +154,7 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
     expect(await after(() => lab.switchOn(first), ...nodes)).toMatchObject({ node: other(first), fenced: [] });
   }, 240_000);
 
-  test('both that reboot at once come back with their service, and none is fenced', async () => {
+  test('both machines reboot at the same time and restart their service, and neither is fenced', async () => {
     const reboot = async (): Promise<void> => {
       const off = nodes.map((node) => machine(node).off);
       await Promise.all(nodes.map((node) => machine(node).tryRun(['systemctl', 'reboot'])));
@@ -156,7 +163,7 @@ describe.skipIf(reason !== undefined)('two machines with systemd and our package
     expect(await after(reboot, ...nodes)).toMatchObject({ fenced: [] });
   }, 240_000);
 
-  test('one that boots while its peer is off waits for it, and says so', async () => {
+  test('a machine that boots while its peer is off waits for it, and reports that', async () => {
     for (const node of nodes) {
       await machine(node).tryRun(['systemctl', 'poweroff']);
       await machine(node).off;

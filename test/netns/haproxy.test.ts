@@ -31,7 +31,7 @@ backend servers
 `;
 
 describe.skipIf(reason !== undefined)('HAProxy on every node and the address on one, as in examples/haproxy', () => {
-  test('answers through another node when a proxy, a node in order, or a node without power goes', async () => {
+  test('serves through another node after a proxy crash, a graceful shutdown or a power cut', async () => {
     const apps = [new Machine('app1'), new Machine('app2')];
     let configuration = '';
     await using cluster = await openCluster(await example('haproxy/haproxy.crm'), {
@@ -43,7 +43,7 @@ describe.skipIf(reason !== undefined)('HAProxy on every node and the address on 
           await lab.network.connect(app, `10.77.0.${31 + index}/24`);
           app.start([process.execPath, join(root, 'test', 'lab', 'real-server.ts'), '8080'], () => undefined);
         }
-        // Debian's configuration file, for each machine alone.
+        // Give each machine a private copy of Debian's configuration file.
         for (const machine of lab.machines.values()) {
           await machine.run('mount', '--bind', configuration, '/etc/haproxy/haproxy.cfg');
         }
@@ -64,7 +64,7 @@ describe.skipIf(reason !== undefined)('HAProxy on every node and the address on 
         );
       await answeredSince(0);
 
-      // The proxy dies: it is started again where it is.
+      // A crashed proxy is restarted in place.
       const killed = Date.now();
       await lab.machine(first).run('pkill', '-KILL', '-x', 'haproxy');
       await until(
@@ -75,7 +75,7 @@ describe.skipIf(reason !== undefined)('HAProxy on every node and the address on 
       await answeredSince(Date.now());
       expect(longestOutage(answers, killed)?.durationMs).toBeGreaterThan(0);
 
-      // In order: only the address moves, to a proxy that runs already.
+      // In a planned move only the address moves, to a proxy that is already running.
       const now = await cluster.runsOn('address');
       await lab.systole(now, 'node', 'standby', now);
       const second = await cluster.runsOn('address', now, now);

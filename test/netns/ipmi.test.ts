@@ -14,7 +14,7 @@ property fencing-enabled=false
 `;
 
 describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
-  test('cuts the power of a lost node through its management board before its address moves', async () => {
+  test('cuts the power of a lost node through its BMC before the address moves', async () => {
     await using cluster = await openCluster(service);
     const { lab } = cluster;
     const boards = new ManagementBoards(lab);

@@ -9,7 +9,7 @@ const missing = ['/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/bin/arping', '
 );
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
-/** Runs a program of ours in a kernel of its own; answers with what it found out. */
+/** Runs a test program in a guest kernel, and returns its results. */
 async function inGuest(program: string): Promise<ReadonlyMap<string, unknown>> {
   await using guest = startGuest([program], { seconds: 400 });
   const code = await guest.ended;
@@ -21,7 +21,7 @@ const minutes = 60_000;
 
 describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on a kernel with IPVS', () => {
   test(
-    'balance real packets in every way of forwarding, follow the health of servers, and survive the director',
+    'balance real packets with every forwarding method, follow server health, and survive the loss of the director',
     async () => {
       const found = await inGuest('test/netns/guest/ipvs.ts');
       const evenly = { r1: 3, r2: 3, r3: 3 };
@@ -38,7 +38,7 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
   );
 
   test(
-    'load rulesets of every kind as they are written, refuse those that cannot be, and leave the services of others alone',
+    "load every valid ruleset as written, reject invalid ones, and leave other resources' services alone",
     async () => {
       const found = await inGuest('test/netns/guest/rulesets.ts');
       const others = '-A -t 10.9.9.9:99 -s rr';
@@ -47,7 +47,7 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
         const { codes, said, loaded, changed, left } = found.get(name) as LoadedRuleset;
         expect({ name, codes, said, left }).toEqual({ name, codes: [7, 0, 0, 0, 0, 0, 7], said: [], left: others });
         if (wanted.length > 0) expect(loaded.map(plainRule).toSorted(), name).toEqual(wanted.map(plainRule).toSorted());
-        // What is missing is named.
+        // The monitor names what is missing.
         expect(changed.code, name).toBeGreaterThan(0);
         if (changed.code === 1)
           expect(changed.said).toMatch(/^ocf-exit-reason:the kernel's rules are not the wanted ones: missing: -/u);

@@ -30,7 +30,7 @@ async function open(): Promise<Lab> {
 const keyFile = (lab: Lab, node: string): Promise<string> => readFile(join(lab.folder, node, 'key'), 'utf8');
 
 describe.skipIf(notHere !== undefined)('the key of a running cluster', () => {
-  test('changes under traffic without a change of view; each file has the new key alone, and no log shows one', async () => {
+  test('rotates under traffic without a membership change; each file has only the new key, and no log contains a key', async () => {
     const lab = await open();
     try {
       const before = await viewOf(lab, 'n1');
@@ -64,13 +64,13 @@ describe.skipIf(notHere !== undefined)('the key of a running cluster', () => {
     }
   });
 
-  test('changes around a node that is killed on the way: it comes back with the new key', async () => {
+  test('rotates although a node is killed midway, and that node returns with the new key', async () => {
     const lab = await open();
     try {
       const rotating = lab.systole('n1', 'key', 'rotate');
       await sleep(50);
       await lab.signalDaemon('n3', 'SIGKILL');
-      await rotating.catch(() => undefined); // the view ended under it, or it waits for n3: both are allowed
+      await rotating.catch(() => undefined); // the rotation may fail with the view or wait for n3; both are correct
       lab.restartDaemon('n3');
       await lab.settled(nodes);
       await until('no change is under way', async () => {
@@ -83,7 +83,7 @@ describe.skipIf(notHere !== undefined)('the key of a running cluster', () => {
     }
   });
 
-  test('changes without a node that is off; that one and the others say what to do, and the copied file helps', async () => {
+  test('rotates without an offline node; all nodes log what to do, and copying the key file fixes it', async () => {
     const lab = await open();
     try {
       await lab.powerOff('n3');

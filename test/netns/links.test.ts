@@ -13,7 +13,7 @@ const viewOf = async (lab: Lab, node: string): Promise<Messaging['view']> =>
   (await lab.ask<Messaging>(node, 'GET', '/v1/messaging')).view;
 
 describe.skipIf(notHere !== undefined)('the link of a node', () => {
-  test('may be missing when the daemon starts, and may go and come back', async () => {
+  test('may be missing when the daemon starts, and may go down and come back', async () => {
     const lab = await Lab.open({ nodes });
     try {
       await lab.machine('n3').run('ip', 'address', 'del', '10.77.0.3/24', 'dev', 'eth0');
@@ -42,7 +42,7 @@ describe.skipIf(notHere !== undefined)('the link of a node', () => {
     }
   });
 
-  test('is added, and another removed, in a running cluster: no view changes; what cannot work is refused whole', async () => {
+  test('can be added and removed without a membership change, and an invalid change is rejected as a whole', async () => {
     const lab = await Lab.open({ nodes });
     const view = async (): Promise<number> => (await viewOf(lab, 'n1')).tag.number;
     const addresses = nodes.map((node, index) => `${node}=10.88.0.${index + 1}`);
@@ -78,7 +78,7 @@ describe.skipIf(notHere !== undefined)('the link of a node', () => {
       expect((await lab.systole('n1', 'net', 'get', 'timing.suspect')).trim()).toBe('500');
       expect(await view()).toBe(before);
 
-      // The files say it too: a node that starts again comes back over the new link.
+      // The configuration files were updated too, so a restarted node rejoins over the new link.
       await lab.signalDaemon('n2', 'SIGKILL');
       lab.restartDaemon('n2');
       await lab.settled(nodes);

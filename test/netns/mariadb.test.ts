@@ -20,10 +20,10 @@ const minutes = 60_000;
 
 describe.skipIf(reason !== undefined)('MariaDB on a shared disk', () => {
   test(
-    'has every row that it acknowledged when the power is pulled in the middle of writing',
+    'keeps every acknowledged row when the power is cut during writes',
     async () => {
       const work = await mkdtemp(join(tmpdir(), 'systole-mariadb-'));
-      await chmod(work, 0o755); // the database's user passes through it
+      await chmod(work, 0o755); // the database user must be able to traverse it
       try {
         const image = await makeDisk(work);
         await using cluster = await openCluster(mariadb(image), {
@@ -33,7 +33,7 @@ describe.skipIf(reason !== undefined)('MariaDB on a shared disk', () => {
         const first = await cluster.runsOn('address');
         await lab.machine(first).run('mariadb', '--socket=/run/mysqld/mysqld.sock', '-e', setUp);
 
-        // One insert after the other; a number is printed only when its row was acknowledged.
+        // Inserts rows sequentially, and prints a number only when its row was acknowledged.
         const acknowledged: number[] = [];
         const client = 'mariadb --connect-timeout=1 -h 10.77.0.100 -u client shop -e';
         const writer = `i=0; while :; do i=$((i + 1)); ${client} "INSERT INTO orders VALUES ($i)" 2>/dev/null && echo $i; done`;

@@ -1,10 +1,10 @@
-/** MariaDB on a disk that all machines reach, for whoever wants a cluster with it. */
+/** MariaDB on a shared disk, for tests and benchmarks. */
 import { join } from 'node:path';
 import { run } from '../lab/command.ts';
 
 const folder = '/run/mariadb-data';
 
-/** `examples/mariadb/mariadb.crm` for this laboratory: the disk is a file with a file system in it. */
+/** `examples/mariadb/mariadb.crm`, adapted to the lab, where the disk is a file system image. */
 export const mariadb = (image: string): string => `
 primitive power stonith:fence_netns params socket=POWER op monitor interval=60s
 primitive disk ocf:heartbeat:Filesystem \\
@@ -20,7 +20,7 @@ rsc_defaults resource-stickiness=100 migration-threshold=3
 property fencing-enabled=true
 `;
 
-/** Makes a disk with an empty database on it. */
+/** Creates a disk with an empty database. */
 export async function makeDisk(work: string): Promise<string> {
   const image = join(work, 'disk.img');
   const mounted = join(work, 'mounted');
@@ -33,10 +33,10 @@ export async function makeDisk(work: string): Promise<string> {
   return image;
 }
 
-/** What a machine does when it boots. */
+/** Boot commands for a machine that can run MariaDB. */
 export const prepareMariadb = `mkdir -p ${folder} /run/mysqld && chown mysql ${folder} /run/mysqld &&`;
 
-/** A table, and a user for clients elsewhere. */
+/** SQL that creates a table and a user for remote clients. */
 export const setUp = [
   'CREATE DATABASE shop',
   'CREATE TABLE shop.orders (number INT PRIMARY KEY) ENGINE=InnoDB',

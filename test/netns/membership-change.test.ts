@@ -4,7 +4,7 @@ import { notHere, openCluster } from './cluster.ts';
 const clients = 16;
 const rounds = 3;
 
-describe.skipIf(notHere !== undefined)('a request that meets a membership change', () => {
+describe.skipIf(notHere !== undefined)('a request during a membership change', () => {
   test('is answered without waiting for the next one', async () => {
     await using cluster = await openCluster('property fencing-enabled=false');
     const { lab } = cluster;

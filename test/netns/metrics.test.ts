@@ -1,6 +1,6 @@
 /**
- * Three real daemons that monitoring may ask, and a real Prometheus that does, set up with nothing but what the shell says.
- * Each metric that the alert rules and the dashboard name is there.
+ * Three real daemons with metrics enabled, scraped by a real Prometheus that is configured only from the shell's
+ * output. Every metric that the alert rules and the dashboard use must exist.
  */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -23,7 +23,7 @@ property fencing-enabled=false
 const nodes = ['n1', 'n2', 'n3'];
 const programs = process.env['LAB_PROGRAMS'] ?? '';
 
-/** Switches monitoring on, and starts the process by the words that the shell says. */
+/** Enables metrics, and starts the process with the command that the shell prints. */
 async function open({ lab }: TestCluster, node: string): Promise<MetricsAccess> {
   const access = JSON.parse(await lab.systole(node, 'metrics', 'enable', '--json')) as MetricsAccess;
   expect(access.isUp).toBe(false);
@@ -37,7 +37,10 @@ interface Monitoring {
   readonly api: (path: string) => Promise<unknown>;
 }
 
-/** A Prometheus on the client's machine, made by pasting what `metrics enable` prints; it looks each second. */
+/**
+ * Starts a Prometheus on the client machine with the configuration that `metrics enable` prints. It scrapes every
+ * second.
+ */
 async function startPrometheus({ lab }: TestCluster): Promise<Monitoring> {
   const folder = join(lab.folder, 'prometheus');
   await mkdir(folder);
@@ -67,7 +70,7 @@ async function startPrometheus({ lab }: TestCluster): Promise<Monitoring> {
 }
 
 test.skipIf(reason !== undefined)(
-  `Prometheus scrapes all nodes, and its rules see a service that runs nowhere${reason === undefined ? '' : ` (${reason})`}`,
+  `Prometheus scrapes all nodes, and its rules detect a service that is down${reason === undefined ? '' : ` (${reason})`}`,
   async () => {
     await using cluster = await openCluster(configuration, { prepare: withConsoleUser });
     const { lab } = cluster;
@@ -105,7 +108,7 @@ test.skipIf(reason !== undefined)(
     for (const node of nodes) await lab.systole('n1', 'configure', 'location', `not-${node}`, 'www', '-inf:', node);
     await until('Prometheus sees that www runs nowhere', async () => (await query(isDown)).length === 1);
 
-    // Browsers have a port of their own, which the same process opens.
+    // The console has its own port, although the same process serves it.
     expect((await lab.trySystole('n1', ['console', 'link'])).stderr).toContain('the console is disabled on this node');
     const opened = JSON.parse(await lab.systole('n1', 'console', 'enable', '--json')) as ConsoleLink;
     expect(opened).toMatchObject({

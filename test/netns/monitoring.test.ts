@@ -1,6 +1,5 @@
 /**
- * What watches over Pacemaker's clusters and works on them does so with ours, unmodified: the exporter for Prometheus, and
- * the commands of scripts with their exit statuses.
+ * Unmodified tools for Pacemaker work with Systole: the Prometheus exporter, and scripts that rely on exit statuses.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

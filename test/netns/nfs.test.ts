@@ -17,7 +17,7 @@ const missing = [
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
 describe.skipIf(reason !== undefined)('an NFS server on a shared disk, as in examples/nfs', () => {
-  test('has the files that were written when it moves, in order or after a loss of power', async () => {
+  test('keeps all written files after a planned move and after a power cut', async () => {
     await using disk = await makeSharedDisk('mkdir data .ganesha && chmod 777 data');
     const configuration = await example('nfs/ganesha.crm', {
       'device=/dev/disk/by-label/export': `device=${disk.image} options=loop`,
@@ -37,7 +37,7 @@ describe.skipIf(reason !== undefined)('an NFS server on a shared disk, as in exa
     const url = (name: string): string => `nfs://${address}/data/${name}?version=4&uid=0&gid=0`;
     const write = async (name: string): Promise<void> => {
       const local = await lab.file(name, `this is ${name}\n`);
-      // A server that has just taken over lets nobody open anything new until clients had time to ask for what was theirs.
+      // After a takeover, the server refuses new opens until its grace period for reclaiming locks has ended.
       await until(
         `${name} is written`,
         async () => (await lab.client.tryRun(['timeout', '5', 'nfs-cp', local, url(name)])).code === 0,

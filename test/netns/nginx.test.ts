@@ -12,7 +12,7 @@ property fencing-enabled=false
 const reason = notHere ?? (existsSync('/etc/init.d/nginx') ? undefined : "Debian's nginx is not installed");
 
 describe.skipIf(reason !== undefined)("Debian's nginx, through its own init script", () => {
-  test('is restarted where it is when it dies, and moves once it has died as often as the threshold says', async () => {
+  test('is restarted in place after a crash, and moves when it reaches its migration threshold', async () => {
     await using cluster = await openCluster(nginx);
     const first = await cluster.runsOn('www');
     const machine = cluster.lab.machine(first);

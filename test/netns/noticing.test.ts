@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { notHere, openCluster } from './cluster.ts';
 
-/** Their monitors come too late for this test: what is noticed is noticed by itself. */
+/** The monitor intervals are too long for this test, so any detection comes from kernel events. */
 const resources = `
 primitive www lsb:nginx op monitor interval=1h timeout=20s
 primitive address ocf:heartbeat:IPaddr2 params ip=10.77.0.100 cidr_netmask=24 op monitor interval=1h timeout=20s
@@ -14,14 +14,14 @@ property fencing-enabled=false
 const missing = ['/etc/init.d/nginx', '/usr/lib/ocf/resource.d/heartbeat/IPaddr2'].find((path) => !existsSync(path));
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
-describe.skipIf(reason !== undefined)('what a resource consists of', () => {
-  test('is missed when it is gone, long before the next monitor, also by a daemon that found it running', async () => {
+describe.skipIf(reason !== undefined)("the loss of a resource's process or address", () => {
+  test('is detected long before the next monitor, also by a daemon that adopted the resource', async () => {
     await using cluster = await openCluster(resources, { nodes: ['n1'], prepare: 'mkdir /run/disk &&' });
     const { lab } = cluster;
     const machine = lab.machine('n1');
     for (const resource of ['www', 'address', 'disk']) await cluster.runsOn(resource);
 
-    /** Answers with what the cluster says of the failure, once the resource runs again. */
+    /** Causes a failure, waits until the resource runs again, and returns the cluster's report of the failure. */
     const noticed = async (resource: string, ...loss: readonly string[]): Promise<string> => {
       const before = lab.log.length;
       await machine.run(...loss);

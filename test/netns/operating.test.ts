@@ -1,4 +1,4 @@
-/** What an operator does seldom, and then has to rely on: making a cluster, losing most of it, breaking it on purpose. */
+/** Rare operations that must work when they are needed: creating a cluster, losing most of it, and crash-testing it. */
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { root } from '../support/repository.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 describe.skipIf(notHere !== undefined)('an operator', () => {
-  test('makes a cluster of two by init, and by join with the token', async () => {
+  test('creates a two-node cluster with init and join', async () => {
     const lab = await Lab.open({ nodes: ['n1', 'n2'] });
     try {
       const folder = (node: string): string => join(lab.folder, node);
@@ -19,7 +19,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
         '--dir',
         folder(node),
       ];
-      // No file says yet where a daemon listens.
+      // No configuration file exists yet to name the daemon's socket.
       const systole = (node: string, ...words: readonly string[]) =>
         lab.machine(node).tryRun([join(root, 'node_modules', '.bin', 'systole'), ...words, ...options(node)]);
       const init = ['--format=json', 'cluster', 'init', '--name=harbour', '--nodes=n1,n2', '--two-node'];
@@ -28,7 +28,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
       const again = await systole('n2', 'cluster', 'join', token);
       expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining('is already a cluster node') as string });
       for (const node of ['n1', 'n2']) {
-        // Where the machines keep their state: they share a file system.
+        // The machines share a file system, so each needs its own state directory.
         await lab.machine(node).run('sh', '-c', `echo 'state: ${folder(node)}/state' >>${folder(node)}/systole.yaml`);
         lab.restartDaemon(node);
       }
@@ -39,7 +39,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     }
   }, 120_000);
 
-  test('goes on with one node of three when the others are gone for good, and takes them out', async () => {
+  test('continues with one of three nodes after losing the others permanently, and removes them', async () => {
     await using cluster = await openCluster(`${web}property fencing-action=off\n`);
     const { lab } = cluster;
     await cluster.runsOn('www');
@@ -54,7 +54,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     expect(await cluster.runsOn('www')).toBe('n1');
     expect((await lab.trySystole('n1', ['cluster', 'rename', 'harbour'])).stderr).toMatch(/n2, n3 are offline/);
 
-    // The files named them, too: they must not come back with the next look, nor with the next start.
+    // The nodes were also removed from the configuration files, so neither a recheck nor a restart brings them back.
     for (const gone of ['n2', 'n3']) await lab.systole('n1', '--force', 'cluster', 'remove', gone);
     const isAlone = async (): Promise<boolean> =>
       /1 of 1 votes/.test((await lab.trySystole('n1', ['quorum', 'status'])).stdout) &&
@@ -66,7 +66,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     expect(await isAlone()).toBe(true);
   }, 180_000);
 
-  test('breaks a node on purpose, and reads afterwards what became of it', async () => {
+  test('crash-tests a node, and reads the result afterwards', async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;
     await cluster.runsOn('www');
@@ -74,7 +74,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
       ['n2', 'kill-daemon'],
       ['n3', 'split-brain', '20'],
     ] as const) {
-      // The victim is reset under the shell, as it would be under the operator's.
+      // The victim resets while the shell is running on it, as it would for an operator.
       const done = await lab.trySystole(victim, ['--force', 'cluster', 'crash_test', ...words]);
       expect(done.stderr).toMatch(/if this machine now reboots, fencing works|cluster traffic is blocked/);
       await lab.settled(['n1', 'n2', 'n3'], 90_000);
@@ -82,7 +82,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     }
   }, 240_000);
 
-  test('is told whose disks are full, and what ran twice, until it is over or has been seen', async () => {
+  test('is warned about full disks until they have space, and about a resource that ran twice until it is cleaned up', async () => {
     await using cluster = await openCluster(
       'primitive a ocf:systole:dummy op monitor interval=5s\nlocation on-n1 a 50: n1\nproperty fencing-enabled=false\n',
       {
@@ -95,7 +95,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     const told = async (): Promise<StatusReport> => (await cluster.status('n2')) as unknown as StatusReport;
     const setOption = (value: string) => lab.trySystole('n2', ['configure', 'property', `batch-limit=${value}`]);
 
-    // Two of three disks cannot keep a change: it is refused, and holds nothing up.
+    // With two of three disks full, a change is refused without blocking anything else.
     const fill = ['sh', '-c', 'cat /dev/zero >/run/state/filler; true'];
     await Promise.all(['n1', 'n3'].map((node) => lab.machine(node).run(...fill)));
     await lab.until('all know it', async () => (await told()).changesRefused !== undefined, 20_000);
@@ -107,7 +107,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     expect(await lab.systole('n2', 'status')).toMatch(/warning node n1 cannot store configuration changes/);
     await lab.machine('n1').run('rm', '/run/state/filler');
 
-    // Without fencing a daemon that stands still leaves its service behind.
+    // Without fencing, a frozen daemon leaves its service running.
     await lab.signalDaemon('n1', 'SIGSTOP');
     expect(await cluster.runsOn('a', 'n2', 'n1')).not.toBe('n1');
     await lab.signalDaemon('n1', 'SIGCONT');

@@ -15,10 +15,10 @@ const minutes = 60_000;
 
 describe.skipIf(reason !== undefined)('PostgreSQL under PAF, as in examples/postgresql', () => {
   test(
-    'has every row that it acknowledged after a switch-over and after a loss of power, and takes the lost node back',
+    'keeps every acknowledged row after a switchover and a power cut, and reintegrates the lost node',
     async () => {
       const work = await mkdtemp(join(tmpdir(), 'systole-paf-'));
-      await chmod(work, 0o755); // the database's user passes through it
+      await chmod(work, 0o755); // the database user must be able to traverse it
       try {
         const disks = pafDisks(work);
         const { nodes } = disks;
@@ -53,7 +53,7 @@ describe.skipIf(reason !== undefined)('PostgreSQL under PAF, as in examples/post
         expect(await lost()).toEqual([]);
         expect(cluster.watch.overlaps()).toEqual([]);
 
-        // Its data may be ahead of the new primary's: it gets a copy.
+        // The old primary's data may be ahead of the new primary's, so it gets a fresh copy.
         const data = join(work, second, 'main');
         await run(['sh', '-c', `rm -r ${data} && install -d -o postgres -m 700 ${data}`]);
         const copy = `${programs}/pg_basebackup -h ${address} -U postgres -X stream -R -D ${data}`;

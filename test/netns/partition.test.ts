@@ -8,8 +8,8 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=false
 `;
 
-describe.skipIf(notHere !== undefined)('a cluster whose network breaks', () => {
-  test('fences the node that is cut off before its services start elsewhere', async () => {
+describe.skipIf(notHere !== undefined)('a cluster with a network partition', () => {
+  test('fences the isolated node before its services start elsewhere', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
     await cluster.lab.network.cut(first);
@@ -20,7 +20,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose network breaks', () => {
     expect(cluster.watch.overlaps()).toEqual([]);
   });
 
-  test('without quorum stops what runs, and takes part again when the network is mended', async () => {
+  test('stops its resources without quorum, and rejoins when the network is repaired', async () => {
     await using cluster = await openCluster(withoutFencing);
     const first = await cluster.runsOn('address');
     await cluster.lab.network.cut(first);
@@ -32,7 +32,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose network breaks', () => {
     expect(cluster.watch.holders()).toHaveLength(1);
   });
 
-  test('is not disturbed by one deaf direction for long: one side is left out, and nothing runs twice', async () => {
+  test('resolves a one-way link failure by excluding one side, and runs nothing twice', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');
     const [a = '', b = ''] = ['n1', 'n2', 'n3'].filter((node) => node !== first);

@@ -16,10 +16,10 @@ const minutes = 60_000;
 
 describe.skipIf(reason !== undefined)('PostgreSQL with synchronous replication, as in examples/postgresql', () => {
   test(
-    'has every row that it acknowledged on the node that is promoted, in order or after a loss of power',
+    'has every acknowledged row on the promoted node, after a switchover and after a power cut',
     async () => {
       const work = await mkdtemp(join(tmpdir(), 'systole-pgsql-'));
-      await chmod(work, 0o755); // the database's user passes through it
+      await chmod(work, 0o755); // the database user must be able to traverse it
       try {
         await makeDisks(pgsqlDisks(work));
         await using cluster = await openCluster(await example('postgresql/postgresql.crm'), {
@@ -28,7 +28,10 @@ describe.skipIf(reason !== undefined)('PostgreSQL with synchronous replication, 
           prepare: prepare(work),
         });
         const { lab } = cluster;
-        /** As the agent sees it: only then may the node be promoted. It looks every few seconds. */
+        /**
+         * Whether the agent considers the node synchronized, and so eligible for promotion. It checks every few
+         * seconds.
+         */
         const isReplicated = async (node: string): Promise<boolean> => {
           const words = ['node', 'attribute', node, 'show', 'pgsql-data-status'];
           return (await lab.trySystole(node, words)).stdout.includes('STREAMING|SYNC');
@@ -40,19 +43,20 @@ describe.skipIf(reason !== undefined)('PostgreSQL with synchronous replication, 
         const { more, lost } = await startWriter(cluster);
         await more(20);
 
-        // In order: the other is promoted, and the one before follows it when it is back.
+        // Switchover: the other node is promoted, and the old primary becomes its standby when it returns.
         await lab.systole(first, 'node', 'standby', first);
         const second = await cluster.runsOn('address', other(first), first);
         expect(second).toBe(other(first));
         await more(20);
         expect(await lost()).toEqual([]);
-        // The agent leaves a note on the previous primary, which an operator takes away after a look; it has left in order.
+        // The agent leaves a lock file on the old primary. An operator removes it after checking; here the shutdown was
+        // clean.
         await run(['rm', join(work, first, 'pgsql', 'tmp', 'PGSQL.lock')]);
         await lab.systole(second, 'node', 'online', first);
         await until('the previous primary follows', () => isReplicated(first), 60_000, 1000);
         await more(20);
 
-        // In the middle of writing.
+        // Cut the power during writes.
         await lab.powerOff(second);
         expect(await cluster.runsOn('address', first, second)).toBe(first);
         await more(20);

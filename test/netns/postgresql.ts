@@ -1,4 +1,6 @@
-/** What the tests of PostgreSQL's agents share: the same new database on each node's disk, and a client that never stops writing. */
+/**
+ * Shared by the PostgreSQL tests: an identical new database on each node's disk, and a client that writes continuously.
+ */
 import { join } from 'node:path';
 import { run, until } from '../lab/command.ts';
 import { address, type TestCluster } from './cluster.ts';
@@ -6,18 +8,18 @@ import { address, type TestCluster } from './cluster.ts';
 export const programs = '/usr/lib/postgresql/15/bin';
 
 export interface Disks {
-  /** A folder that the database's user passes through. */
+  /** A directory that the database user can traverse. */
   readonly work: string;
   readonly nodes: readonly string[];
-  /** Lines of every `postgresql.conf`. */
+  /** Lines for every node's `postgresql.conf`. */
   readonly settings: readonly string[];
-  /** More of one node's, who is `node` at `address`. */
+  /** Additional lines for one node. */
   readonly own?: (node: string, address: string) => readonly string[];
   /** The first lines of a node's `pg_hba.conf`. */
   readonly refused?: (address: string) => readonly string[];
 }
 
-/** For `ocf:heartbeat:pgsql`: what its description demands of the server's own configuration. */
+/** The server settings that `ocf:heartbeat:pgsql` requires. */
 export const pgsqlDisks = (work: string): Disks => ({
   work,
   nodes: ['n1', 'n2'],
@@ -32,7 +34,7 @@ export const pgsqlDisks = (work: string): Disks => ({
   ],
 });
 
-/** For PAF, as examples/postgresql/README.md has it. */
+/** The server settings for PAF, as in examples/postgresql/README.md. */
 export const pafDisks = (work: string): Disks => ({
   work,
   nodes: ['n1', 'n2', 'n3'],
@@ -51,7 +53,10 @@ const access = ['local all all trust', 'host all all 10.77.0.0/24 trust', 'host 
 
 const lines = (texts: readonly string[]): string => texts.map((text) => `'${text.replaceAll("'", `'\\''`)}'`).join(' ');
 
-/** Shell text that gives a node's data what is the node's own; needed again when they were copied from another. */
+/**
+ * Shell commands that write a node's own settings into its data directory. Run them again after copying the data from
+ * another node.
+ */
 export function personalise({ work, nodes, settings, own, refused }: Disks, node: string): string {
   const data = join(work, node, 'main');
   const at = `10.77.0.${nodes.indexOf(node) + 1}`;
@@ -61,7 +66,7 @@ export function personalise({ work, nodes, settings, own, refused }: Disks, node
   ].join('\n');
 }
 
-/** The same new database on the disk of each node; all but the first are to follow where `follows` is set. */
+/** Creates the same new database on each node's disk. With `follows`, all nodes but the first are standbys. */
 export async function makeDisks(disks: Disks, follows = false): Promise<void> {
   const { work, nodes } = disks;
   const [first = '', ...others] = nodes;
@@ -78,7 +83,7 @@ export async function makeDisks(disks: Disks, follows = false): Promise<void> {
   await run(['sh', '-c', script.join('\n')], { timeoutMs: 120_000 });
 }
 
-/** What a machine does when it boots: its own disk is where Debian has the database. */
+/** Boot commands that mount the machine's disk at Debian's data directory. */
 export const prepare = (work: string): string =>
   [
     'mkdir -p /run/postgresql /var/lib/postgresql/15/main /var/lib/pgsql',
@@ -95,13 +100,13 @@ export async function query({ lab }: TestCluster, text: string): Promise<string>
 }
 
 export interface Writer {
-  /** Waits until so many more rows were acknowledged. */
+  /** Waits until `count` more rows have been acknowledged. */
   readonly more: (count: number) => Promise<void>;
-  /** Rows that were acknowledged and are not there. */
+  /** Returns the rows that were acknowledged but are missing. */
   readonly lost: () => Promise<readonly number[]>;
 }
 
-/** Inserts one row after the other. */
+/** Starts inserting rows sequentially. */
 export async function startWriter(cluster: TestCluster): Promise<Writer> {
   await query(cluster, 'CREATE TABLE orders (number INT PRIMARY KEY)');
   // A number is printed only when its row was acknowledged.

@@ -4,7 +4,7 @@ import { notHere, openCluster, web } from './cluster.ts';
 const nodes = ['n1', 'n2', 'n3'];
 
 describe.skipIf(notHere !== undefined)('a cluster', () => {
-  test('keeps every acknowledged change over a cut of all power', async () => {
+  test('keeps every acknowledged change when all nodes lose power', async () => {
     await using cluster = await openCluster(web);
     await cluster.runsOn('www');
     await cluster.lab.systole('n2', 'configure', 'property', 'cluster-recheck-interval=7min');
@@ -16,7 +16,7 @@ describe.skipIf(notHere !== undefined)('a cluster', () => {
     expect(cluster.watch.overlaps()).toEqual([]);
   });
 
-  test('takes in a fourth node that learns the configuration from the others', async () => {
+  test('accepts a fourth node, which receives the configuration from the others', async () => {
     await using cluster = await openCluster(web);
     await cluster.runsOn('www');
     await cluster.lab.addMachine('n4');

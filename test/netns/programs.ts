@@ -1,4 +1,7 @@
-/** Before rooted tests: they run the programs that users run, built once for all of them. LAB_PROGRAMS names other ones. */
+/**
+ * Builds the programs once before the tests that need root, so that they run what users run. `LAB_PROGRAMS` selects
+ * other programs.
+ */
 import process from 'node:process';
 import { buildPrograms } from '../support/build.ts';
 

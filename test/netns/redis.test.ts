@@ -10,13 +10,13 @@ const missing = ['/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/lib/ocf/re
 );
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
-describe.skipIf(reason !== undefined)('Redis with a primary and followers, as in examples/redis', () => {
-  test('keeps what its followers had when a follower is promoted, in order and after a loss of power, and the previous primary follows', async () => {
+describe.skipIf(reason !== undefined)('Redis with a primary and replicas, as in examples/redis', () => {
+  test('keeps replicated data after a switchover and a power cut, and the old primary becomes a replica', async () => {
     await using cluster = await openCluster(await example('redis/redis.crm'), { prepare: prepareRedis });
     const { lab } = cluster;
     const redis = async (...words: readonly string[]): Promise<string> =>
       (await lab.client.tryRun(['timeout', '3', 'redis-cli', '-h', address, ...words])).stdout.trim();
-    /** Written, and had by so many followers. */
+    /** Writes a key, and waits until this many replicas have it. */
     const write = async (key: string, followers: number): Promise<void> => {
       await until('the primary answers', async () => (await redis('PING')) === 'PONG', 30_000);
       await until(
@@ -24,7 +24,8 @@ describe.skipIf(reason !== undefined)('Redis with a primary and followers, as in
         async () => (await redis('INFO', 'replication')).includes(`connected_slaves:${followers}`),
         30_000,
       );
-      // WAIT is for the writes of its own connection. A follower that has just come gets them up to a second later.
+      // WAIT covers only the writes of its own connection. A replica that has just connected gets them up to a second
+      // later.
       const commands = [`SET ${key} "value of ${key}"`, `WAIT ${followers} 10000`];
       const script = `printf '%s\\n' "$@" | timeout 15 redis-cli -h ${address}`;
       const { stdout } = await lab.client.tryRun(['sh', '-c', script, 'sh', ...commands]);
@@ -41,7 +42,7 @@ describe.skipIf(reason !== undefined)('Redis with a primary and followers, as in
     await lab.settled(['n1', 'n2', 'n3']);
     await write('two', 2);
 
-    // Its disk is a new one when it comes back: what it has then is what it was given by the others.
+    // The node returns with an empty disk, so any data that it has afterwards was replicated to it.
     await lab.powerOff(second);
     const third = await cluster.runsOn('address', first, second);
     await until('the primary answers', async () => (await redis('PING')) === 'PONG', 30_000);

@@ -1,4 +1,4 @@
-/** What a machine does when it boots, so that Redis runs there: it has a disk of its own, and knows the others by name. */
+/** Boot commands for Redis: each machine gets its own data directory, and can resolve the other nodes' names. */
 export const prepareRedis = [
   'mount -t tmpfs tmpfs /var/lib/redis',
   'mkdir -p /run/redis /run/etc',

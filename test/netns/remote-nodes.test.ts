@@ -16,7 +16,7 @@ property fencing-enabled=true
 `;
 
 describe.skipIf(notHere !== undefined)('a remote node', () => {
-  test('keeps its services while members, links and its executor are lost, and is recovered when it dies', async () => {
+  test('keeps its services when members, links and its executor fail, and is recovered when it dies', async () => {
     await using cluster = await openCluster('', { agents: [agents] });
     const { lab } = cluster;
     const folder = join(lab.folder, 'count');
@@ -49,13 +49,13 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
           100,
         );
 
-      // The way from the holder alone is cut.
+      // Cut only the path from the member that holds the connection.
       const first = await holder();
       await lab.network.block(first, 'r1');
       const second = await holder(first);
       await lab.network.unblock();
 
-      // The executor dies, and is started again.
+      // The executor crashes and is restarted.
       await remote.kill();
       const lostAt = lab.log.length;
       await remote.start();
@@ -67,7 +67,7 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
       );
       await holder();
 
-      // The holder loses its power; then the member that leads.
+      // The member that holds the connection loses power, and then the DC does.
       const third = await holder();
       await lab.powerOff(third);
       const fourth = await holder(third);
@@ -81,7 +81,7 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
       expect(await log()).toEqual(['start r1']);
       expect(second).not.toBe(first);
 
-      // The machine itself dies.
+      // The remote node itself loses power.
       await lab.powerOff('r1');
       const member = on();
       expect(await cluster.runsOn('count', member, 'r1')).toMatch(/^n\d$/);
@@ -94,7 +94,7 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
   });
 
   test.runIf(process.env['LAB_REMOTES'] === '1')(
-    'is one of 30 whose services go on while each member dies in turn',
+    'is one of 30 whose services keep running while each member dies in turn',
     { timeout: 600_000 },
     async () => {
       await using cluster = await openCluster('', { agents: [agents] });

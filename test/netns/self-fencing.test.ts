@@ -12,15 +12,15 @@ const missing = ['/usr/bin/linux.uml', '/usr/sbin/sbd'].find((path) => !existsSy
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
 const minutes = 60_000;
-/** As the guest sets it. */
+/** The watchdog timeout that the guest sets. */
 const countdownMs = 2000;
-/** As the guest sets it where it runs two daemons. */
+/** The watchdog timeout that the guest sets when it runs two daemons. */
 const busyCountdownMs = 10_000;
-/** softdog and the guest's clock are coarse, and the machine may be busy. */
+/** softdog and the guest's clock are coarse, and the host may be busy. */
 const slackMs = 6000;
 
 let folder = '';
-/** The guest's disk. Programs outside have it as a loop device, past all caches. */
+/** The guest's disk. Programs on the host access it through a loop device, bypassing all caches. */
 let disk = '';
 let loop = '';
 
@@ -42,7 +42,7 @@ const program = 'test/netns/guest/self-fencing.ts';
 const scene = (name: string, ...disks: readonly string[]): Guest =>
   startGuest([program, name], { seconds: 300, ...(disks[0] === undefined ? {} : { disk: disks[0] }) });
 
-/** How long the guest lives on, at most `limitMs`. */
+/** How long the guest keeps running, up to `limitMs`. */
 async function livesOn(guest: Guest, limitMs: number): Promise<number> {
   const begin = performance.now();
   const code = await Promise.race([
@@ -61,7 +61,7 @@ async function fenceDisk(action: string, watcher: 'known' | 'assumed' = 'known')
 
 describe.skipIf(reason !== undefined)('a machine with a real watchdog', () => {
   test(
-    'lives while its daemon does, and after it has left in order; and resets when its daemon stands still',
+    'keeps running while its daemon does and after a graceful shutdown, and resets when the daemon freezes',
     async () => {
       await using guest = scene('stopped');
       await guest.found('alive for three countdowns');
@@ -74,22 +74,22 @@ describe.skipIf(reason !== undefined)('a machine with a real watchdog', () => {
   );
 
   test(
-    'resets when it has lost quorum and cannot stop what it runs',
+    'resets when it has lost quorum and cannot stop its resources',
     async () => {
       await using guest = scene('unquorate');
       await guest.found('alive with quorum');
       await guest.found('alone');
-      // Losing the others takes half a second; then nothing is fed any more.
+      // Detecting the loss takes half a second, after which the watchdog is no longer fed.
       await livesOn(guest, 1000 + busyCountdownMs + slackMs);
     },
     5 * minutes,
   );
 
   test(
-    'reads what the program sbd writes to its disk, and dies of a message; that is proof for who wrote it',
+    'reads the messages that sbd writes to its disk, and resets on a poison pill, which confirms the fencing',
     async () => {
       await run(['sbd', '-d', loop, '-1', '2', '-4', '4', 'create']);
-      expect((await fenceDisk('off')).code).toBe(1); // it has no slot
+      expect((await fenceDisk('off')).code).toBe(1); // the node has no slot
       await using guest = scene('watches', disk);
       await guest.found('watches');
       await run(['sbd', '-d', loop, '-n', 'host', 'message', 'n1', 'test']);
@@ -100,7 +100,7 @@ describe.skipIf(reason !== undefined)('a machine with a real watchdog', () => {
       const lived = await livesOn(guest, 5000 + slackMs);
       const { code, stderr } = await fencing;
       expect({ code, stderr }).toMatchObject({ code: 0 });
-      // The claim comes after the death, and not before the time that it may take.
+      // Success is reported only after the reset, and not before the wait time has passed.
       expect(performance.now() - begin).toBeGreaterThan(Math.max(lived, 4000));
       expect((await fenceDisk('status')).code).toBe(2);
     },
@@ -108,10 +108,10 @@ describe.skipIf(reason !== undefined)('a machine with a real watchdog', () => {
   );
 
   test(
-    'whose disk the program sbd watches dies of our message, which proves nothing unless the watcher is vouched for',
+    "whose disk sbd watches resets on Systole's message, which confirms the fencing only with watcher=assumed",
     async () => {
       await run(['sbd', '-d', loop, '-1', '2', '-4', '4', 'create']);
-      // Taking a slot takes as long as its watchdog's time, and then it would give up.
+      // Allocating a slot takes as long as sbd's watchdog timeout, after which it would give up.
       await run(['sbd', '-d', loop, 'allocate', 'n1']);
       await using guest = scene('sbd', disk);
       await guest.found('watches');

@@ -1,4 +1,4 @@
-/** `lvmlockd` and `LVM-activate` as Debian has them, with a volume that must never be active on two machines. */
+/** Debian's `lvmlockd` and `LVM-activate`, with a volume that must never be active on two machines. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { lockedClone, SharedStorage, slowOperations, whyNoStorage, Writer } from '../lab/shared-storage.ts';
@@ -36,7 +36,7 @@ describe.skipIf(reason !== undefined)(
 
     beforeAll(async () => {
       storage = await SharedStorage.open({
-        // What systemd does at a boot.
+        // What systemd would do at boot.
         wire: async (machine) => {
           if (machine.name !== 'vote') await machine.run('sh', '-ec', 'modprobe dm-mod; mkdir /run/lvm');
         },
@@ -60,7 +60,7 @@ describe.skipIf(reason !== undefined)(
 
     afterAll(() => storage[Symbol.asyncDispose]());
 
-    test('gives the volume of a machine that is cut off to nobody until that is off', async () => {
+    test("activates an isolated machine's volume nowhere else until that machine is fenced", async () => {
       const activate = 'lvchange --activate ey san/db';
       await expect(shell('n1', activate)).rejects.toThrow('locked by other host');
       const writer = new Writer(lab.machine('n2'));
@@ -72,7 +72,7 @@ describe.skipIf(reason !== undefined)(
       expect(writer.missingIn(await shell('n1', 'cat /srv/n2'))).toEqual([]);
     });
 
-    test('is shared again when the machine is back, and is left by one while the other goes on', async () => {
+    test('is shared again when the machine returns, and one machine can leave while the other continues', async () => {
       await lab.network.mend('n2');
       await lab.boot('n2');
       await storage.runsOn('data', 'n2');

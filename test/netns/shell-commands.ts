@@ -1,14 +1,16 @@
 /**
- * Commands of the shell with the exit status that each promises on a live cluster, in an order in which each finds what
- * it needs. The tables of docs/reference/shell.md and the help of every word are held to what this list says.
+ * Shell commands with their expected exit statuses on a live cluster, ordered so that each one's prerequisites exist.
+ * The reference and the help of every command are checked against this list.
  */
 
 export interface LiveCommand {
   readonly words: readonly string[];
   readonly status?: number;
-  /** What it must say, on either stream. */
+  /** A pattern that the output or error stream must match. */
   readonly says?: RegExp;
-  /** With `--format json` it answers one JSON value, and has the same status. Only for what changes nothing. */
+  /**
+   * With `--format json`, the command prints one JSON value and has the same exit status. Only for read-only commands.
+   */
   readonly json?: true;
   readonly input?: string;
 }
@@ -51,6 +53,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('status query web get-nodes', /n1/),
   fails('status query nosuch is-state started', 3),
   of('status wait 30'),
+  asks('resilience', /Survives the loss of any one node/),
   asks('verify'),
   fails('takeover check /nosuch', 3, /cannot read/),
   fails('verify /nosuch', 3),
@@ -226,7 +229,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('configure commit', { says: /nothing to commit/ }),
   of('--dry-run configure delete address', { says: /stop address on n1, because it is no longer configured/ }),
   asks('configure show web', /group web/),
-  // As a script, with levels.
+  // A script that changes levels.
   {
     words: [],
     input:
@@ -265,7 +268,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('history peinputs 1:99999 v', /because|complete|changed/),
   of('history peinputs soon', { status: 2, says: /expected a number or a range/ }),
   asks('history transition', /calculated from CIB [\d.]+ at .*(?:.|\n)*Changes:(?:.|\n)*Steps:/),
-  // What was decided then is decided again, to the byte.
+  // Replaying a stored decision gives a byte-identical result.
   of('--format json history transition last', { says: /"isSame":true/ }),
   of('--format json history transition -3', { says: /"isSame":true/ }),
   asks('history transition -1 scores', /Scores:/),
@@ -298,7 +301,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('history restore 5', { says: /restored configuration 5/ }),
   of('configure undo', { says: /undone/ }),
   asks('history fencing'),
-  // What is looked at holds for the rest of a script.
+  // History filters apply to the rest of a script.
   {
     words: [],
     input: 'history\nlimit 2h\nsetnodes n2\nexclude cib\\.changed\nevents\n',
@@ -352,7 +355,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of(`site key ${folder}/another-key-sites`),
   of(`key generate ${folder}/another-key`, { status: 1, says: /refusing to overwrite/ }),
 
-  // --- this node's watchdog and disks: its file only, since the daemon runs
+  // --- this node's watchdog and disks: only its configuration file changes, because the daemon is running
   asks('sbd status', /watchdog: none/),
   of('sbd configure watchdog-timeout=5s', { says: /wrote .*restart the daemon/ }),
   of(`--force sbd device add ${folder}/disk`, { says: /wrote .*restart the daemon/ }),
@@ -385,7 +388,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('completion bash', { says: /complete -F/ }),
   of('complete resource mo', { says: /^move/ }),
   asks('cluster token', /systole1\./),
-  // Forcing is for what is absent; here nobody is, so it changes nothing.
+  // No node is absent, so forcing quorum changes nothing.
   of('--force quorum force'),
   of('cluster stop', { says: /leaving the cluster/ }),
 ];

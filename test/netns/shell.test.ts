@@ -1,4 +1,4 @@
-/** The operator's shell against three real daemons: every command, and changes while the cluster breaks. */
+/** The shell against three real daemons: every command, and changes made while nodes fail. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -8,12 +8,12 @@ import { notHere, openCluster, web } from './cluster.ts';
 import { commands, shellConfiguration } from './shell-commands.ts';
 
 test.skipIf(notHere !== undefined)(
-  'every command works on a live cluster, with the status and the words it promises',
+  'every command works on a live cluster, with the documented exit status and output',
   async () => {
     await using cluster = await openCluster(web + shellConfiguration);
     const { lab } = cluster;
     await cluster.runsOn('www');
-    await writeFile(join(lab.folder, 'disk'), Buffer.alloc(1024 * 1024)); // for slots, as a shared disk has them
+    await writeFile(join(lab.folder, 'disk'), Buffer.alloc(1024 * 1024)); // a stand-in for a shared fencing disk
     const wrong: string[] = [];
     for (const { words, status = 0, says, json, input } of commands(lab.folder)) {
       const line = `systole ${words.join(' ')}`;
@@ -43,13 +43,13 @@ function isJson(text: string): boolean {
 }
 
 test.skipIf(notHere !== undefined)(
-  'a change is made, or is said not to be, whatever dies meanwhile',
+  'a change is applied or reported as not applied, whichever node dies',
   async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;
     await cluster.runsOn('www');
 
-    // The node that leads loses its power while another one is told of changes.
+    // The DC loses power while another node receives changes.
     const { dc = 'n1' } = await cluster.status();
     const [asked = '', other = ''] = ['n1', 'n2', 'n3'].filter((name) => name !== dc);
     const first = changeAllTheWhile(lab, asked, 'a', 12);
@@ -59,7 +59,7 @@ test.skipIf(notHere !== undefined)(
     await expectTruth(lab, other, first.told);
     expect(first.told.filter(({ code }) => code === 0).length).toBeGreaterThan(8);
 
-    // The node that is told is cut off: it may not act, and says so.
+    // The node that receives the changes is isolated, and must refuse them.
     await lab.settled(['n1', 'n2', 'n3']);
     const second = changeAllTheWhile(lab, asked, 'b', 4);
     await until('the first is made', () => second.told.length > 0, 20_000);
@@ -68,7 +68,7 @@ test.skipIf(notHere !== undefined)(
     await lab.network.mend(asked);
     await expectTruth(lab, other, second.told);
     for (const { code, text } of second.told) {
-      if (code === 0 || code > 128) continue; // made; or the node was fenced under the shell
+      if (code === 0 || code > 128) continue; // the change was applied, or the node was fenced while the shell was running
       expect([1, 5, 6, 7]).toContain(code);
       expect(text).toMatch(
         /nothing was changed|cannot be changed|was not applied|unknown whether|cannot connect to the daemon|No such file/,
@@ -84,7 +84,7 @@ interface Told {
   readonly text: string;
 }
 
-/** One change after the other, each of a resource of its own. */
+/** Makes sequential changes, each adding its own resource. */
 function changeAllTheWhile(lab: Lab, node: string, prefix: string, count: number) {
   const told: Told[] = [];
   const run = async (): Promise<void> => {
@@ -102,7 +102,7 @@ function changeAllTheWhile(lab: Lab, node: string, prefix: string, count: number
   return { told, done: run() };
 }
 
-/** What was acknowledged is there; what was refused is not. */
+/** Checks that every acknowledged change is present and that every refused one is absent. */
 async function expectTruth(lab: Lab, ask: string, told: readonly Told[]): Promise<void> {
   await until('somebody leads with a quorum', async () => (await lab.status(ask))?.quorate === true, 30_000);
   const text = await lab.systole(ask, 'configure', 'show', 'type:primitive');
@@ -113,7 +113,7 @@ async function expectTruth(lab: Lab, ask: string, told: readonly Told[]): Promis
 }
 
 test.skipIf(notHere !== undefined)(
-  'the history is one for all nodes, and outlives them',
+  'the history is the same on all nodes, and survives their restarts',
   async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;
@@ -123,7 +123,7 @@ test.skipIf(notHere !== undefined)(
     await cluster.boot('n1');
     await lab.settled(['n1', 'n2', 'n3']);
 
-    // n1 was dead while it happened, and knows all of it, what the others alone saw as well.
+    // n1 was down during the incident, but shows all of it, including events that only the others saw.
     const story = await lab.systole('n1', 'history');
     expect(story).toMatch(/fencing\.ok|node\.fenced/);
     expect(story).toMatch(/n1 +daemon\.started +.*after a reboot; it was last alive/);

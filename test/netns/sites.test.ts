@@ -1,4 +1,7 @@
-/** Two clusters and an arbiter that lend a ticket among themselves: it is moved in order, and taken over where its site is cut off. */
+/**
+ * Two clusters and an arbiter that lease a ticket. It can be moved gracefully, and fails over when its site is
+ * isolated.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -12,7 +15,7 @@ import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
 
-/** A section of one of the example's files, with the key where this machine has it. */
+/** A section of one of the example's configuration files, with the key path replaced. */
 async function section(file: string, name: string, key: string): Promise<object> {
   const written = parse(await readFile(join(root, 'examples', 'two-sites', `${file}.yaml`), 'utf8')) as Record<
     string,
@@ -34,7 +37,7 @@ async function openSite(name: Site, key: string): Promise<TestCluster> {
   return openCluster(text, { nodes: [name], settings: await section(name, 'site', key) });
 }
 
-test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and what needs it runs at one', async () => {
+test.skipIf(notHere !== undefined)('sites lease a ticket, and the dependent service runs at only one', async () => {
   const arbiter = new Machine('arbiter');
   const key = join(await run(['mktemp', '-d']).then((folder) => folder.trim()), 'site-key');
   await run([join(binaries, 'systole'), 'site', 'key', key]);
@@ -81,7 +84,7 @@ test.skipIf(notHere !== undefined)('sites lend a ticket among themselves, and wh
     expect(waiting.stdout).toMatch(/waiting for ticket T/);
     expect(waiting.stdout).not.toContain('nowhere');
 
-    // An update of the holder outlasts the lease.
+    // Maintenance at the holding site may last longer than the lease.
     expect((await systole('south', 'maintenance', 'on')).stderr).toContain('ticket T is pinned to this site');
     expect((await systole('south', '--wait', 'cluster', 'stop')).stderr).toContain('ticket T is pinned to this site');
     await south.lab.daemon('south').ended;

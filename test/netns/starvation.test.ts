@@ -4,10 +4,10 @@ import { withBusyLoops } from '../lab/busy-loops.ts';
 import { sleep, until } from '../lab/command.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
-/** How long the machine is kept busy; a node that is suspected falsely is so within its first second. */
+/** How long the host is kept busy. A false failure would occur within the first second. */
 const BUSY_MS = 20_000;
 
-/** Views that were made since, on any node. */
+/** The views that any node has installed after `since`. */
 const viewsSince = ({ lab }: TestCluster, since: number): readonly string[] =>
   lab.log.filter(({ event, time }) => event === 'node.lost' && time >= since).map(({ node, msg }) => `${node}: ${msg}`);
 
@@ -15,7 +15,7 @@ const fenced = ({ lab }: TestCluster): readonly string[] =>
   lab.power.log.filter(({ command }) => command !== 'status').map(({ node }) => node);
 
 describe.skipIf(notHere !== undefined)('a healthy cluster', () => {
-  test('expels nobody while every core runs two busy loops', async () => {
+  test('evicts no node while every core runs two busy loops', async () => {
     await using cluster = await openCluster(web);
     const before = await cluster.runsOn('www');
     const since = Date.now();
@@ -25,7 +25,7 @@ describe.skipIf(notHere !== undefined)('a healthy cluster', () => {
     expect(await cluster.runsOn('www')).toBe(before);
   });
 
-  test.for([0.05, 0.2])('expels nobody while %d of all datagrams are lost', async (share) => {
+  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', async (share) => {
     await using cluster = await openCluster(web);
     const before = await cluster.runsOn('www');
     const since = Date.now();
@@ -37,7 +37,7 @@ describe.skipIf(notHere !== undefined)('a healthy cluster', () => {
     expect(await cluster.runsOn('www')).toBe(before);
   });
 
-  test('goes on working under loss: a change is accepted', async () => {
+  test('accepts a change under packet loss', async () => {
     await using cluster = await openCluster(web);
     await cluster.runsOn('www');
     await cluster.lab.network.lose(0.2);

@@ -1,4 +1,6 @@
-/** Units under our executor and our daemon under its unit file, with a real systemd: the first process of a sandbox. */
+/**
+ * Systemd units as resources, and the daemon under its own unit, with a real systemd as the init process of a sandbox.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +14,7 @@ const missing = ['/lib/systemd/systemd', '/usr/lib/ocf/resource.d/heartbeat/anyt
 );
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
-/** What the cases of units have found out, or those of our package. */
+/** The results of the unit cases, or of the package cases if a package is given. */
 function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string, unknown>> {
   const sandbox = join(root, 'test', 'netns', 'sandbox');
   const argv = [process.execPath, join(sandbox, 'systemd-cases.ts'), ...debianPackage];
@@ -32,7 +34,7 @@ function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string,
 }
 
 describe.skipIf(reason !== undefined)('with a real systemd', () => {
-  test('units start, stop and are watched as resources', { timeout: 120_000 }, async () => {
+  test('units are started, stopped and monitored as resources', { timeout: 120_000 }, async () => {
     const all = await found();
     expect(Object.fromEntries(all)).toEqual({
       'a template: probe, start, again, monitor': '7 0, 0 0, 0 0, 0 0',
@@ -56,7 +58,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
       'a unit on its way is waited for': { probe: '0 0', start: '0 0' },
       'one that stays on its way has failed': {
         result: expect.stringMatching(/^1 /) as string,
-        // Whoever is first: the driver, or the executor that ends it.
+        // Either the driver or the executor times out first.
         reason: expect.stringMatching(/still activating|did not finish within/) as string,
       },
       'monitors while systemd executes itself anew': ['0 0'],
@@ -69,7 +71,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
   });
 
   test(
-    'the Debian package brings a daemon that its unit starts, restarts and stops, and that services outlive',
+    'the Debian package installs a daemon that systemd starts, restarts and stops, and whose services outlive it',
     { timeout: 240_000 },
     async () => {
       const all = await found(await buildDebianPackage());

@@ -1,6 +1,6 @@
 /**
- * The way from Pacemaker and back on machines as users have them: systemd, with the units of Debian enabled, sbd with a watchdog,
- * and our package beside it.
+ * Migration from Pacemaker and back on realistic machines: systemd with Debian's units enabled, sbd with a watchdog,
+ * and the Systole package installed alongside.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const missing =
   ['/lib/systemd/systemd', '/usr/sbin/sbd', '/lib/systemd/system/nginx.service', '/usr/bin/redis-server'].find(
     (path) => !existsSync(path),
   );
-/** Three machines with two cluster managers each: by hand, as CONTRIBUTING.md says. */
+/** This test runs two cluster managers on each of three machines. It is run manually; see CONTRIBUTING.md. */
 const byHand = process.env['LAB_TAKEOVER'] === undefined ? 'it takes minutes: LAB_TAKEOVER=1 runs it' : undefined;
 const reason = notHere ?? (missing === undefined ? byHand : `${missing} is not installed`);
 
@@ -28,7 +28,7 @@ const [webAddress, dataAddress] = ['10.77.0.100', '10.77.0.101'];
 const minutes = 60_000;
 const countdownS = 15;
 
-/** What an administrator has set up on each machine before. */
+/** The administrator's existing setup on each machine. */
 const prepare = `
 cd /
 printf 'server { listen 8080; access_log off; location / { return 200 $hostname; } }\\n' >/etc/nginx/sites-enabled/default
@@ -99,7 +99,7 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
   const systole = (node: string, ...words: readonly string[]): Promise<Finished> =>
     machine(node).tryRun(['systole', '--force', 'takeover', ...words], { timeoutMs: 10 * minutes });
 
-  /** Each process of a service, by its machine: whoever started one anew changed this. */
+  /** The PIDs of the services by machine. A restart changes them. */
   const processes = async (): Promise<Readonly<Record<string, string>>> => {
     const found = nodes.map(async (node) => {
       const { stdout } = await machine(node).tryRun(['pgrep', '-x', 'redis-server|nginx']);
@@ -147,11 +147,11 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
               bitten.push(one.name);
               void lab.powerOff(one.name);
             }),
-          () => undefined, // no sbd: the machine was lost, or has another manager
+          () => undefined, // sbd is not running: the machine was lost, or uses the other manager
         );
       },
     });
-    // Unpacked once for all of them: that takes its time.
+    // Unpack the package once for all machines, because that is slow.
     const unpacked = join(folder.path, 'shared', 'package');
     await run(['dpkg-deb', '--extract', debianPackage, unpacked]);
     const words = [corosyncConf(lab), firstCib, unpacked];
@@ -190,7 +190,7 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
   });
 
   test(
-    'stay with Pacemaker, or come back to it, from each step; a daemon that is killed holds nothing up',
+    'stay with Pacemaker or return to it after each step, and a killed daemon blocks nothing',
     { timeout: 20 * minutes, retry: 0 },
     async () => {
       const before = await processes();
@@ -223,14 +223,14 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
   );
 
   test(
-    'run on where they are while another machine reboots in the middle of the switch',
+    'keep running while another machine reboots during the switch',
     { timeout: 20 * minutes, retry: 0 },
     async () => {
       const { n1, n2 } = await processes();
       const switching = systole('n2', 'switch');
       await until('Pacemaker stops', isStopping, 5 * minutes, 50);
       await lab.powerOff('n3');
-      // Longer than a watchdog that is not fed any more leaves the others.
+      // Wait longer than an unfed watchdog would take to reset the other nodes.
       await sleep((countdownS + 10) * 1000);
       expect((await systole('n1', 'back')).stderr).toContain('another systole takeover command is running on n2');
       await lab.switchOn('n3');
@@ -243,7 +243,7 @@ describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', 
       expect(await systole('n1', 'switch')).toMatchObject({ code: 0 });
       for (const node of nodes) expect(await units(node)).toEqual(withSystole);
 
-      // The watchdog goes from sbd to the daemons, and back.
+      // The watchdog passes from sbd to the daemons, and back.
       const restartAfter = async (...words: readonly string[]): Promise<void> => {
         for (const node of nodes) {
           await machine(node).run('systole', '--force', 'sbd', ...words);

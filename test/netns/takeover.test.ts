@@ -1,4 +1,7 @@
-/** Services that Pacemaker has started go on under Systole: nothing is started, stopped, promoted or demoted on the way. */
+/**
+ * Services that Pacemaker has started keep running under Systole. Nothing is started, stopped, promoted or demoted by
+ * the migration.
+ */
 import { chmod, writeFile } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +21,7 @@ const missing =
     (path) => !existsSync(path),
   );
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
-/** The whole way is gone each time; what else may happen on it by hand, as CONTRIBUTING.md says. */
+/** The full migration always runs. The failure scenarios are run manually; see CONTRIBUTING.md. */
 const byHand = process.env['LAB_TAKEOVER'] === undefined;
 const nodes = ['n1', 'n2', 'n3'];
 const [webAddress, dataAddress] = ['10.77.0.100', '10.77.0.101'];
@@ -63,12 +66,12 @@ const powerSwitch = (lab: Lab): string =>
 interface Machines extends AsyncDisposable {
   readonly lab: Lab;
   readonly old: PacemakerCluster;
-  /** What was done to services since the last look, monitors and notifications aside. */
+  /** The operations on services since the last call, except monitors and notifications. */
   readonly doneToServices: () => Promise<readonly string[]>;
   readonly systole: (node: string, ...words: readonly string[]) => Promise<Finished>;
 }
 
-/** Debian's nginx and its init script, with the same diary as the agents. */
+/** Debian's nginx and its init script, logging to the same file as the agents. */
 const www = [
   String.raw`printf 'server { listen 8080; access_log off; location / { return 200 $hostname; } }\n' >/etc/nginx/sites-enabled/default`,
   String.raw`printf '#!/bin/sh\necho "www $1" >>/run/resource-agents/diary\nexec /etc/init.d/nginx "$@"\n' >/etc/init.d/www`,
@@ -82,7 +85,7 @@ async function openMachines(): Promise<Machines> {
     prepare: preparePacemaker(join(root, 'test', 'netns', 'agents', 'resource.d')) + prepareRedis + www,
     agents: ['/usr/lib/ocf'],
   });
-  await chmod(lab.folder, 0o755); // Pacemaker's daemons run as a user of their own
+  await chmod(lab.folder, 0o755); // Pacemaker's daemons run as their own user
   const diary = '/run/resource-agents/diary';
   return {
     lab,
@@ -105,7 +108,7 @@ async function openMachines(): Promise<Machines> {
   };
 }
 
-/** The new cluster is formed while the old one serves. */
+/** Forms the new cluster while the old one keeps running. */
 async function begin({ lab, systole }: Machines): Promise<void> {
   const first = await systole('n1', '--json', 'takeover', 'begin');
   const { token } = JSON.parse(first.stdout) as { readonly token: string };
@@ -115,7 +118,7 @@ async function begin({ lab, systole }: Machines): Promise<void> {
 
 describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
   test.skipIf(byHand)(
-    'are adopted by hand, with promotion scores and tickets, and nobody touches them when maintenance ends',
+    'are adopted manually, with promotion scores and tickets, and are not touched when maintenance ends',
     async () => {
       await using machines = await openMachines();
       const { lab, old, doneToServices } = machines;
@@ -162,7 +165,7 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
     400_000,
   );
 
-  test('answer every question while Pacemaker becomes Systole and goes back', async () => {
+  test('serve every request during the switch to Systole and back', async () => {
     await using machines = await openMachines();
     const { lab, old, doneToServices, systole } = machines;
     await old.start();
@@ -240,7 +243,7 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
   }, 600_000);
 
   test.skipIf(byHand)(
-    'go on where a machine loses its power in the middle, and start elsewhere only when it is fenced',
+    'keep running when a machine loses power during the switch, and start elsewhere only after it is fenced',
     async () => {
       await using machines = await openMachines();
       const { lab, old, doneToServices, systole } = machines;

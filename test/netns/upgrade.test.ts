@@ -1,4 +1,7 @@
-/** A cluster of the first release is upgraded node by node while a client asks for a page and an operator changes things. */
+/**
+ * A cluster of the latest release is upgraded node by node, while a client requests a page and an operator makes
+ * changes.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +11,7 @@ import { longestOutage } from '../lab/outage.ts';
 import { buildReleased, isCommitHere } from '../support/build.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
-/** Main as it was first released. */
+/** The commit of the latest release. */
 const released = 'c1a1eec8';
 const reason = notHere ?? ((await isCommitHere(released)) ? undefined : `the history here ends after ${released}`);
 
@@ -23,7 +26,7 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  test('keeps services, configuration and what is acknowledged, whoever leads and whoever joins', async () => {
+  test('keeps services, configuration and acknowledged changes, whichever release is the DC or joins', async () => {
     await using cluster = await openCluster(web, { programs: before });
     const { lab } = cluster;
     const answers = await cluster.probe();
@@ -45,10 +48,10 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
 
     await cluster.runsOn('www');
     await change('n1');
-    // The one that leads first: a later release joins under an earlier one, and is led by it.
+    // Upgrade the DC first, so that the newer release joins under a DC of the older one.
     await restartWith('n1', after());
     await restartWith('n2', after());
-    // Back again: an earlier release joins later ones.
+    // Downgrade a node, so that the older release joins nodes of the newer one.
     await restartWith('n2', before);
     await restartWith('n2', after());
     await restartWith('n3', after());
@@ -59,7 +62,7 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
       expect(acknowledged.filter((name) => !shown.includes(name))).toEqual([]);
     }
     expect(lab.log.filter(({ event }) => event === 'fencing.requested')).toEqual([]);
-    // A planned move each time; a fencing, or a service that is started anew for nothing, takes much longer.
+    // Each outage is a planned move. Fencing or a needless restart would take much longer.
     process.stdout.write(`longest time without an answer: ${longestOutage(answers, 0)?.durationMs ?? 0} ms\n`);
     expect(cluster.watch.overlaps()).toEqual([]);
   }, 300_000);

@@ -11,19 +11,22 @@ import { notHere, openCluster } from './cluster.ts';
 const missing = ['/usr/bin/rsync', '/usr/bin/inotifywait'].find((path) => !existsSync(path));
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
 
-/** What was there so long before the writer was lost must be everywhere; a round takes a second, and busy machines more. */
+/**
+ * Files written this long before the writer was lost must exist on all nodes. One round takes a second, or longer on a
+ * busy host.
+ */
 const copiedWithinMs = 5000;
 const lineCount = 20_000;
-/** Files are as long as this: one that is cut short shows. */
+/** The content is long enough for a truncated file to be detected. */
 const content = (name: string): string => `${name}\n`.repeat(lineCount);
 
 describe.skipIf(reason !== undefined)('the same files on all nodes, as in examples/web-content', () => {
   test(
-    'go on from the newest copy when the writer is lost, whole and with all that it had copied',
+    'continue from the newest copy when the writer is lost, complete and with everything that it had replicated',
     { timeout: 300_000 },
     async () => {
       const disks = await mkdtemp(join(tmpdir(), 'systole-content-'));
-      // Each machine has a disk of its own, which outlives its power.
+      // Each machine has its own disk, which survives a power cut.
       const ownDisk = `mkdir -p ${disks}/$(hostname)/www && mount --bind ${disks}/$(hostname) /srv &&`;
       try {
         const configuration = await example('web-content/web-content.crm', { 'lsb:nginx': 'ocf:systole:dummy' });
@@ -39,7 +42,7 @@ describe.skipIf(reason !== undefined)('the same files on all nodes, as in exampl
 
         for (const round of [1, 2, 3]) {
           const writer = await cluster.runsOn('address');
-          // As an upload does it: under another name, until it is whole.
+          // Write like an upload does: under a temporary name until the file is complete.
           for (const part of ['a', 'b', 'c', 'd']) {
             const name = `${round}${part}`;
             const write = `cat >/srv/www/.new && mv /srv/www/.new /srv/www/${name}`;
@@ -83,7 +86,7 @@ describe.skipIf(reason !== undefined)('the same files on all nodes, as in exampl
     },
   );
 
-  test('are not taken from a folder that is not there', async () => {
+  test('are not replicated from a directory that does not exist', async () => {
     const agent = join(root, 'examples', 'web-content', 'resource.d', 'example', 'content');
     const helpers = join(root, 'packages', 'ra', 'helpers');
     const { code, stderr } = await tryRun([agent, 'start'], {

@@ -12,8 +12,8 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('two nodes and a disk that both share', () => {
-  test('go on when one of them is lost, for the disk gives its vote to the other', async () => {
+describe.skipIf(notHere !== undefined)('two nodes with a disk witness', () => {
+  test('keep running when one is lost, because the disk votes for the other', async () => {
     const systoled = join(root, 'node_modules', '.bin', 'systoled');
     await using cluster = await openCluster(service, {
       nodes: ['n1', 'n2'],

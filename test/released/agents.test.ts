@@ -1,4 +1,4 @@
-/** Our own agents: their names, actions and parameters stand in the configurations of users. */
+/** The names, actions and parameters of the bundled agents, which appear in users' configurations. */
 import { execFile } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * What stands on disks byte by byte, and datagrams to the arbiter. The frames between members have their bytes in
- * `packages/messaging/test/codec.test.ts`.
+ * The exact bytes of on-disk formats and of datagrams to the arbiter. `packages/messaging/test/codec.test.ts` covers
+ * the frames between members.
  */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ import { encodeRecord, encodeSlot } from '../../packages/node/src/index.ts';
 import { expect, test } from 'vitest';
 import { expectKept } from './compare.ts';
 
-/** Hexadecimal digits, long runs of zeros counted. */
+/** Formats bytes as hexadecimal, abbreviating long runs of zeros. */
 const hex = (bytes: Uint8Array): string =>
   Buffer.from(bytes)
     .toString('hex')
@@ -24,7 +24,7 @@ const hex = (bytes: Uint8Array): string =>
 
 const key = { id: 5, key: new Uint8Array(32).fill(9), primary: true };
 
-test('what is kept on disks keeps its bytes', () => {
+test('on-disk formats keep their bytes', () => {
   const times = { watchdogS: 5, allocateS: 2, loopS: 1, msgwaitS: 10 };
   const slot = {
     node: 1,
@@ -57,7 +57,7 @@ test('a datagram to the arbiter keeps its bytes', () => {
   expectKept('arbiter-datagram', { datagram: hex(datagram) }, 'arbiters of another release than their clusters');
 });
 
-test('files of a node keep their names and their text', async () => {
+test("a node's files keep their names and contents", async () => {
   const folder = await mkdtemp(join(tmpdir(), 'systole-released-'));
   try {
     const rotation = { to: 5, print: '0a1b2c3d', number: 7, without: ['n3'] };

@@ -1,4 +1,4 @@
-/** What counts as an addition, and what breaks. */
+/** Which changes count as additions, and which as breaking. */
 import { expect, test } from 'vitest';
 import { compare } from './compare.ts';
 
@@ -19,7 +19,7 @@ test.for([
   expect(compare(before, now)).toEqual({ broken, added });
 });
 
-test('what others write may lack a new field, and need not lack one that was required', () => {
+test('a new input field must be optional, and a required one may become optional', () => {
   const now = { 'name?': 'string', 'size?': 'number', list: before.list, more: 'string', 'other?': 'string' };
   expect(compare(before, now, { isInput: true })).toEqual({
     broken: ['/more is new and required: "string"'],

@@ -1,6 +1,7 @@
 /**
- * What users and other releases rely on, recorded as JSON in `recorded/`: fields, types, words, bytes. A release may add
- * to it. It may not take away or change what is there, for somewhere a script, a stored file or an older node reads it.
+ * Compares the interfaces that users and other releases rely on (fields, types, words, bytes) with their JSON
+ * recordings in `recorded/`. A release may add to them. It must not remove or change anything, because a script, a
+ * stored file or an older node depends on it.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ export type Json = string | number | boolean | null | readonly Json[] | { readon
 type Fields = { readonly [name: string]: Json };
 
 export interface Differences {
-  /** Gone or changed: somebody's program or file stops working. */
+  /** Removed or changed, which breaks somebody's program or file. */
   readonly broken: readonly string[];
   readonly added: readonly string[];
 }
@@ -25,8 +26,8 @@ const brief = (value: Json): string => {
 };
 
 /**
- * Names that end in `?` are optional for who writes them (`fields.ts`): to make a field optional adds, and so does a new
- * one of that kind. With `isInput` a new field without `?` breaks: who writes today leaves it out.
+ * Names that end in `?` are optional for the writer (`fields.ts`). Making a field optional or adding an optional field
+ * is an addition. With `isInput`, a new required field is breaking, because existing writers omit it.
  */
 export function compare(recorded: Json, now: Json, { isInput = false, place = '' } = {}): Differences {
   const broken: string[] = [];
@@ -41,7 +42,7 @@ export function compare(recorded: Json, now: Json, { isInput = false, place = ''
       const after = now[name];
       const loosened = now[`${name}?`];
       if (after !== undefined) follow(before, after, name);
-      else if (loosened === undefined) broken.push(`${place}/${name} is gone; it was ${brief(before)}`);
+      else if (loosened === undefined) broken.push(`${place}/${name} was removed; it was ${brief(before)}`);
       else {
         added.push(`${place}/${name} is optional now`);
         follow(before, loosened, `${name}?`);
@@ -63,31 +64,25 @@ export function compare(recorded: Json, now: Json, { isInput = false, place = ''
 
 const pathOf = (name: string): string => join(import.meta.dirname, 'recorded', `${name}.json`);
 
-/** What `NAME.json` holds; nothing before it is recorded for the first time. */
+/** The contents of `NAME.json`, or nothing if it has not been recorded yet. */
 export const recorded = (name: string): Fields =>
   existsSync(pathOf(name)) ? (JSON.parse(readFileSync(pathOf(name), 'utf8')) as Fields) : {};
 
 const isRecording = process.env['RECORD'] === '1';
 
-/**
- * Holds `now` to what `NAME.json` has recorded.
- * @param reader - Who stops working when something of it is gone.
- */
+/** Checks `now` against the recording in `NAME.json`. @param reader - Who would break if something were removed. */
 export function expectKept(name: string, now: unknown, reader: string, { isInput = false } = {}): void {
-  // As others see it: without fields that are undefined.
+  // Compare the serialized form, which has no undefined fields.
   const seen = JSON.parse(JSON.stringify(now)) as Json;
   const before = recorded(name);
   const isFirst = Object.keys(before).length === 0;
   const { broken, added } = compare(before, seen, { isInput: isInput && !isFirst });
   expect(
     broken,
-    `This breaks ${reader}. Put it back; a name in the code may change, what others read may not. If it must change, keep the ` +
-      `old beside the new. Only where it never worked, correct test/released/recorded/${name}.json by hand, and say so in CHANGELOG.md`,
+    `This breaks ${reader}. Restore it: internal names may change, but released interfaces may not. If it must change, keep the ` +
+      `old form beside the new one. Only if it never worked, correct test/released/recorded/${name}.json by hand and note that in CHANGELOG.md`,
   ).toEqual([]);
   if (isRecording) writeFileSync(pathOf(name), `${JSON.stringify(seen, undefined, 2)}\n`);
   else
-    expect(
-      added,
-      'This is new, which is allowed. Record it, so that it stays: RECORD=1 npm test -- test/released',
-    ).toEqual([]);
+    expect(added, 'This is an addition, which is allowed. Record it: RECORD=1 npm test -- test/released').toEqual([]);
 }

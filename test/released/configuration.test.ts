@@ -1,4 +1,4 @@
-/** The node's own file, the CIB, requests: what users and their programs write for us. */
+/** The inputs that users and their programs write: the configuration file, the CIB and requests. */
 import { requestSchemas } from '@systole/api';
 import { cib } from '../../packages/cib/src/schema/cib.ts';
 import { named } from '../../packages/cib/src/schema/values.ts';
@@ -9,12 +9,12 @@ import { acceptedFields } from './fields.ts';
 
 const isInput = true;
 
-test('the node’s file keeps its fields', () => {
+test('the configuration file keeps its fields', () => {
   expectKept('node-file', acceptedFields(configurationSchema), '/etc/systole/systole.yaml of every node', { isInput });
 });
 
 test('requests keep their fields', () => {
-  // A new kind of request is nothing that anybody has to send.
+  // A new request type is optional, because no client has to send it.
   const requests = Object.entries(requestSchemas).map(
     ([name, schema]) => [`${name}?`, acceptedFields(schema)] as const,
   );

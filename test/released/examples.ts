@@ -1,9 +1,9 @@
 /**
- * One example of all that nodes send each other as JSON, and of all that is kept on a disk as JSON, with every field. The
- * types say that none is missing; `recorded/` says that none has got another name since it was released.
+ * One example, with every field, of each JSON message between nodes and each JSON record on disk. The types ensure that
+ * none is missing, and `recorded/` ensures that no field has been renamed since its release.
  *
- * A field that is new goes in here too, and is then recorded (`compare.ts` says how). It must be optional: older nodes do
- * not send it, and older files do not have it.
+ * Add each new field here and record it (see `compare.ts`). It must be optional, because older nodes do not send it and
+ * older files do not contain it.
  */
 import type { Change, Cib, Configuration, OperationRecord, ReplicaState } from '@systole/cib';
 import { emptyCib } from '@systole/cib';
@@ -20,7 +20,7 @@ import type { FileMessage } from '../../packages/node/src/network/file-change.ts
 import type { Envelope } from '../../packages/node/src/routing/submissions.ts';
 import type { KeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
 
-/** With all fields, at every depth. The CIB has a schema of its own (`configuration.test.ts`). */
+/** Makes all fields required, recursively. The CIB has its own schema (`configuration.test.ts`). */
 type Whole<Value> = Value extends Cib | Change | Configuration | ReplicaState
   ? Value
   : Value extends readonly (infer Element)[]
@@ -29,7 +29,7 @@ type Whole<Value> = Value extends Cib | Change | Configuration | ReplicaState
       ? { readonly [Name in keyof Value]-?: Whole<Value[Name]> }
       : Value;
 
-/** One of each `type`, or `kind`. */
+/** One example for each `type` or `kind`. */
 type OneOfEach<Message, Mark extends keyof Message> = {
   readonly [Value in Message[Mark] & string]: Message extends { readonly [_ in Mark]: infer Own }
     ? Value extends Own
@@ -290,7 +290,7 @@ const files = {
   undo: { type: 'undo', id: 'n1/1' },
 } satisfies OneOfEach<FileMessage, 'type'>;
 
-/** What all members are asked. The messages around it are made by `ClusterQueries`. */
+/** The cluster queries. `ClusterQueries` builds the messages that carry them. */
 export const queries = {
   console: {
     what: 'console',
@@ -319,12 +319,12 @@ export const queries = {
   },
 } satisfies OneOfEach<ClusterQuery, 'what'>;
 
-/** Messages in the agreed order, by the part of a node that they go to. */
+/** The ordered messages, by the subsystem that receives them. */
 export const messages = { crm: controller, stonith: fencer, keys, files } satisfies Partial<
   Record<Envelope['to'], object>
 >;
 
-/** Between a member and the arbiter. */
+/** The messages between a member and the arbiter. */
 export const arbiter: { readonly report: Whole<ArbiterReport>; readonly verdict: Whole<ArbiterVerdict> } = {
   report: {
     node: 1,
@@ -384,7 +384,7 @@ interface Records {
   readonly resource: Whole<SavedResource>;
 }
 
-/** On disk. */
+/** The records on disk. */
 export const records: Records = {
   cib: {
     format: 'systole-cib/1',

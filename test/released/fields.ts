@@ -1,4 +1,4 @@
-/** Describes JSON by its fields and types: as a schema accepts it, or as an answer shows it. */
+/** Describes JSON by its fields and types, either from a schema or from a sample response. */
 import type { Json } from './compare.ts';
 
 interface Schema {
@@ -15,7 +15,7 @@ interface Schema {
   readonly $defs?: Readonly<Record<string, Schema>>;
 }
 
-/** Fields that a schema accepts, `?` behind the name of each that may be left out. */
+/** The fields that a schema accepts. Optional ones end in `?`. */
 export function acceptedFields(given: object): Json {
   const schema = given as Schema;
   if (schema.$defs !== undefined) {
@@ -38,7 +38,7 @@ export function acceptedFields(given: object): Json {
   return String(schema.type ?? 'anything');
 }
 
-/** Each may be chosen or not: one more is an addition. */
+/** Describes each alternative as optional, so that a new one counts as an addition. */
 const alternatives = (parts: readonly Schema[]): Json =>
   Object.fromEntries(
     parts.map((part, index) => {
@@ -50,10 +50,10 @@ const alternatives = (parts: readonly Schema[]): Json =>
     }),
   );
 
-/** Fields whose value tells programs what they read. */
+/** Discriminator fields, whose values are part of the interface. */
 const telling: ReadonlySet<string> = new Set(['format', 'type', 'kind', 'what', 'code']);
 
-/** Fields of an answer with their types. Elements of a list are described together. */
+/** The fields of a response with their types. The elements of a list are merged into one description. */
 export function shownFields(value: unknown, name = ''): Json {
   if (Array.isArray(value)) {
     const [first, ...others] = value.map((each) => shownFields(each));
@@ -67,7 +67,7 @@ export function shownFields(value: unknown, name = ''): Json {
   return value === null ? 'null' : typeof value;
 }
 
-/** A list that is empty in one place tells nothing about its elements. */
+/** Merges two descriptions. An empty list contributes nothing about its elements. */
 function united(one: Json, other: Json): Json {
   if (typeof one === 'object' && one !== null && typeof other === 'object' && other !== null) {
     const [left, right] = [one as Record<string, Json>, other as Record<string, Json>];

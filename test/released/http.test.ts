@@ -1,4 +1,4 @@
-/** Each route of the daemon and the fields of what it answers, and the metrics: monitoring and scripts read them. */
+/** The daemon's routes, the fields of their responses, and the metrics, which monitoring and scripts rely on. */
 import { routes } from '@systole/api';
 import { instant } from '@systole/kernel';
 import { ownMetrics } from '../../packages/daemon/src/http/metrics.ts';
@@ -20,7 +20,7 @@ async function describeAnswer(one: OneNode, method: string, path: string, body?:
   return { status: response.status, answer: isJson ? shownFields(JSON.parse(text)) : text };
 }
 
-test('routes keep the fields of their answers', async () => {
+test('routes keep the fields of their responses', async () => {
   const one = new OneNode();
   const answers: Record<string, Json> = {};
   for (const [method, path, body] of requests(one)) {

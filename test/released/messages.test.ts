@@ -1,6 +1,6 @@
 /**
- * What nodes send each other, and what a node keeps on its disk. A cluster is upgraded node by node, and a node may go back
- * to the release before: each side reads what the other has written.
+ * The messages between nodes and the records on disk. Clusters are upgraded node by node, and a node may be downgraded,
+ * so each release must read what the other has written.
  */
 import { checkMessage as checkControllerMessage } from '@systole/crm';
 import { decodeReport, decodeVerdict } from '@systole/quorum';
@@ -22,7 +22,7 @@ test('records on disk keep their fields', () => {
   expectKept('records', records, 'the state folder of every node that is upgraded, or goes back to the release before');
 });
 
-test('a question to all members goes round as before', () => {
+test('a cluster query uses the same messages as before', () => {
   const [asking, asked] = [new ClusterQueries('n1'), new ClusterQueries('n2')];
   const question = asking.ask('r1', queries.events, ['n1', 'n2']).messages;
   const answer = asked.collected('n1/1', 'n1', 'packed').messages;
@@ -34,7 +34,7 @@ const readers: Readonly<Record<string, (message: unknown) => unknown>> = {
   crm: (message) => checkControllerMessage(message),
   stonith: (message) => checkFencerMessage(message),
   keys: readKeyMessage,
-  files: (message) => message, // taken as it is
+  files: (message) => message, // accepted without validation
 };
 const {
   messages: sent = {},
@@ -56,7 +56,7 @@ test.for(
   expect([message, { ok: true, value: message }]).toContainEqual(read);
 });
 
-test('questions and the arbiter’s datagrams are understood as they were released', () => {
+test('cluster queries and arbiter datagrams are understood as they were released', () => {
   for (const query of Object.values(asked)) expect(readClusterQuery(query)).toEqual(query);
   expect(decodeReport(bytes(told['report']))).toEqual(told['report']);
   expect(decodeVerdict(bytes(told['verdict']))).toEqual(told['verdict']);

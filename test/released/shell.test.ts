@@ -1,4 +1,4 @@
-/** Words, arguments and options of the shell and of the helper programs, and their exit statuses: scripts use them. */
+/** The commands, arguments, options and exit statuses of the shell and the helper programs, which scripts rely on. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type StatusReport, statusOfCode } from '@systole/api';
@@ -20,11 +20,11 @@ const optionPattern = /(?<![\w-])--?[a-zA-Z][\w-]*/g;
 const each = (words: Iterable<string>): Json => Object.fromEntries([...words].map((word) => [`${word}?`, true]));
 const optionsIn = (text: string): Json => each([...text.matchAll(optionPattern)].map(([option]) => option));
 
-/** Without what is empty. */
+/** Omits empty fields. */
 const present = (fields: Readonly<Record<string, Json>>): Json =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => Object.keys(value as object).length > 0));
 
-/** Arguments by their places, for what help calls them is for people; words to choose from are not. */
+/** Arguments are identified by position, because their names in the help may change. Their choices may not. */
 const describeCommand = ({
   aliases = [],
   arguments: given,
@@ -56,7 +56,7 @@ const describeLevel = ({ aliases = [], children, alone }: Level): Json => ({
   ),
 });
 
-test('the shell keeps its words, arguments and options', () => {
+test('the shell keeps its commands, arguments and options', () => {
   const options = optionsIn(optionHelp.flat().join(' '));
   expectKept('shell', { options, commands: describeLevel(root) }, 'scripts and habits', { isInput });
 });
@@ -69,7 +69,7 @@ test('exit statuses and HTTP statuses keep their meaning', () => {
   expectKept('statuses', now, 'scripts and agents that look at them');
 });
 
-/** Answers no question: options are read before any is asked. */
+/** A context that answers no request. Options are parsed before any request is made. */
 const nothing: CommandContext = {
   self: 'n1',
   cib: emptyCib,
@@ -86,15 +86,15 @@ const nothing: CommandContext = {
 
 const unknown = '--no-such-option';
 
-/** Whether a program knows an option, and whether it takes the next word for its value. */
+/** Whether a program accepts an option, and whether the option takes a value. */
 async function describeOption(program: string, option: string): Promise<'flag' | 'value' | undefined> {
   let errors = '';
   try {
     errors = (await runAgentCommand({ program, instance: 'web', argv: [option, unknown] }, nothing)).errors.join('\n');
   } catch {
-    return 'value'; // it has read both words, and went on
+    return 'value'; // the program consumed both words and continued
   }
-  if (errors.includes(`there is no ${program} here`)) return undefined; // a program that asks no daemon
+  if (errors.includes(`there is no ${program} here`)) return undefined; // this program does not use the daemon
   if (!errors.includes('unknown option')) return 'value';
   return errors.includes(`unknown option ${unknown}`) ? 'flag' : undefined;
 }
@@ -115,14 +115,14 @@ test('the helper programs keep their names and options', async () => {
   expectKept('helpers', now, 'resource agents and scripts written for Pacemaker', { isInput });
 });
 
-test('events of the log keep their names', () => {
+test('log events keep their names', () => {
   const sources = filesBelow('packages', ['.ts']).filter((path) => path.includes('/src/'));
   const pattern = /(?:event: |log\(\s*|(?:level|'(?:debug|info|warn|error)'),\s*)'([a-z]+\.[a-zA-Z]+)'/g;
   const names = sources.flatMap((path) => [...read(path).matchAll(pattern)].map(([, name = '']) => name));
   expectKept('events', each(new Set(names.toSorted())), 'filters and alarms on the log');
 });
 
-test('what is wrong keeps its codes', () => {
+test('findings keep their codes', () => {
   const sources = filesBelow('packages/diagnostics/src/troubles', ['.ts']);
   const codes = sources.flatMap((path) =>
     [...read(path).matchAll(/code: '([a-zA-Z.]+)'/g)].map(([, code = '']) => code),

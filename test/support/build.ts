@@ -4,30 +4,30 @@ import process from 'node:process';
 import { run, tryRun } from '../lab/command.ts';
 import { root } from './repository.ts';
 
-/** Seconds, or minutes where many want the processor. */
-const patienceMs = 300_000;
+/** The build takes seconds, or minutes on a busy host. */
+const timeoutMs = 300_000;
 
-/** Bundles the programs into dist/, as `npm run build` does. @returns the folder of those that a user starts. */
+/** Bundles the programs into dist/, like `npm run build`, and returns the directory of the executables. */
 export async function buildPrograms(): Promise<string> {
   const rolldown = join(root, 'node_modules', '.bin', 'rolldown');
-  await run([rolldown, '-c', join(root, 'rolldown.config.ts')], { timeoutMs: patienceMs });
+  await run([rolldown, '-c', join(root, 'rolldown.config.ts')], { timeoutMs: timeoutMs });
   return join(root, 'dist', 'bin');
 }
 
 const packed = async (format: 'debian' | 'rpm'): Promise<string> =>
-  (await run([process.execPath, join(root, 'packaging', `${format}.ts`), '--quick'], { timeoutMs: patienceMs })).trim();
+  (await run([process.execPath, join(root, 'packaging', `${format}.ts`), '--quick'], { timeoutMs: timeoutMs })).trim();
 
-/** Packs what `buildPrograms` has made, as `npm run package` does but uncompressed. @returns the package's path. */
+/** Packages the output of `buildPrograms`, like `npm run package` but uncompressed, and returns the package's path. */
 export const buildDebianPackage = (): Promise<string> => packed('debian');
 
-/** The same as `npm run package:rpm` makes it. */
+/** Builds the RPM, like `npm run package:rpm`. */
 export const buildRpm = (): Promise<string> => packed('rpm');
 
-/** Whether the history holds a commit; a shallow clone may not. */
+/** Whether the repository contains a commit. A shallow clone may not. */
 export const isCommitHere = async (commit: string): Promise<boolean> =>
   (await tryRun(['git', '-C', root, 'cat-file', '-e', `${commit}^{commit}`])).code === 0;
 
-/** Builds the programs of an earlier commit into `folder`, with the modules that are installed here. @returns their folder. */
+/** Builds the programs of an earlier commit into `folder`, using the installed modules, and returns their directory. */
 export async function buildReleased(commit: string, folder: string): Promise<string> {
   await run(['sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', root, commit, folder]);
   const modules = join(folder, 'node_modules');
@@ -45,6 +45,6 @@ export async function buildReleased(commit: string, folder: string): Promise<str
 
 /** Builds a copy of the sources. @returns the directory of its programs. */
 export async function buildCopy(folder: string): Promise<string> {
-  await run(['sh', '-c', 'cd "$0" && exec node_modules/.bin/rolldown -c', folder], { timeoutMs: patienceMs });
+  await run(['sh', '-c', 'cd "$0" && exec node_modules/.bin/rolldown -c', folder], { timeoutMs: timeoutMs });
   return join(folder, 'dist', 'bin');
 }

@@ -1,10 +1,10 @@
-/** A new folder whose files can stand for disks: its file system can be read past all caches (O_DIRECT). */
+/** Creates a directory whose files can simulate disks, which requires a file system that supports O_DIRECT. */
 import { closeSync, constants, mkdtempSync, openSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 export function diskFolder(name: string): string {
-  // A tmpfs of an older kernel cannot; the checkout's own file system can.
+  // tmpfs on older kernels lacks O_DIRECT, so fall back to the checkout's file system.
   for (const place of [tmpdir(), '/var/tmp', import.meta.dirname]) {
     const folder = mkdtempSync(join(place, `systole-${name}-`));
     const probe = join(folder, 'probe');
@@ -17,10 +17,10 @@ export function diskFolder(name: string): string {
       rmSync(folder, { recursive: true });
     }
   }
-  throw new Error('no file system here lets files be read past its cache');
+  throw new Error('no file system here supports O_DIRECT');
 }
 
-/** An empty disk of a megabyte. */
+/** Creates an empty disk file of one megabyte. */
 export function newDiskFile(folder: string, name: string): string {
   const path = join(folder, name);
   writeFileSync(path, '');

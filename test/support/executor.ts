@@ -1,4 +1,4 @@
-/** The local resource manager on the daemon's own process runner, in real time: for tests with real agents. */
+/** The local resource manager with the daemon's real process runner and real time, for tests with real agents. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { epoch, type Instant, instant } from '@systole/kernel';
@@ -17,7 +17,7 @@ export class Executor {
   readonly #listeners = new Set<(effect: LrmEffect) => void>();
   readonly #answerDevice: (device: string) => Promise<boolean>;
 
-  /** `answerDevice` stands for the fencer: whether a device works. */
+  /** `answerDevice` replaces the fencer, and reports whether a device works. */
   constructor(places: AgentPlaces, answerDevice: (device: string) => Promise<boolean> = () => Promise.resolve(false)) {
     this.#answerDevice = answerDevice;
     this.#runner = new ProcessRunner((ended) => this.give(ended));
@@ -73,7 +73,7 @@ export class Executor {
     }
   }
 
-  /** Calls `listener` for every effect from now on; returns how to stop that. */
+  /** Calls `listener` for every later effect, and returns a function that unsubscribes it. */
   listen(listener: (effect: LrmEffect) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -83,7 +83,7 @@ export class Executor {
     return this.#runner.pidOf(processId);
   }
 
-  /** Forgets all timers; processes end by themselves. */
+  /** Cancels all timers. Running processes are left to exit. */
   close(): void {
     for (const timer of this.#timers.values()) clearTimeout(timer);
     this.#timers.clear();

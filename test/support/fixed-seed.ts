@@ -1,6 +1,6 @@
 /**
- * Properties look at the same cases in every run, so that a change is judged by itself. New ones are looked for with
- * `SYSTOLE_PROPERTY_SEED=$RANDOM npm test -- property`; what is found gets a case of its own.
+ * Property tests use the same cases in every run, so that a failure is caused by the change under test. Search for new
+ * cases with `SYSTOLE_PROPERTY_SEED=$RANDOM npm test -- property`, and add a regression test for each failure.
  */
 import fc from 'fast-check';
 

@@ -1,4 +1,4 @@
-/** A port of the loopback address on which nobody listens. */
+/** Finds an unused port on the loopback address. */
 import { type AddressInfo, createServer } from 'node:net';
 
 export function freePort(): Promise<number> {

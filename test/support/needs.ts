@@ -1,8 +1,11 @@
-/** What a test needs of the machine besides Node: a test that lacks something skips, and says what to install. */
+/**
+ * Declares what a test needs besides Node.js. If something is missing, the test is skipped with a hint about what to
+ * install.
+ */
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 
-/** Debian's packages, by program. */
+/** The Debian package that provides each program. */
 const packages = {
   aiosmtpd: 'python3-aiosmtpd',
   bzip2: 'bzip2',
@@ -21,7 +24,7 @@ type Need = keyof typeof packages | 'root';
 
 export interface Needs {
   readonly areMissing: boolean;
-  /** For the end of a title: ` (needs openssl: apt install openssl)`, or nothing. */
+  /** A suffix for the test's title, such as ` (needs openssl: apt install openssl)`, or an empty string. */
   readonly note: string;
 }
 
@@ -30,7 +33,7 @@ export function needs(...all: readonly Need[]): Needs {
   const programs = missing.filter((need) => need !== 'root');
   const install = programs.map((program) => packages[program]).join(' ');
   const text = `needs ${missing.join(', ')}${install === '' ? '' : `: apt install ${install}`}`;
-  // Titles of skipped tests are not shown to who runs all of them.
+  // A full run does not show the titles of skipped tests.
   if (missing.length > 0) console.warn(`skipped: ${text}`);
   return { areMissing: missing.length > 0, note: missing.length > 0 ? ` (${text})` : '' };
 }

@@ -1,4 +1,4 @@
-/** A record in memory, for watchers whose notes are not read again. */
+/** An in-memory note store, for watchers whose notes are never read back. */
 import type { NoteStore } from '../../packages/daemon/src/host/disk/watchdog-notes.ts';
 
 export function noteStore(): NoteStore {

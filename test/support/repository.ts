@@ -1,15 +1,15 @@
-/** Where things are in the checkout, for tests that look at the project itself or at the data beside it. */
+/** Paths in the checkout, for tests that inspect the project itself or the data next to it. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const root = join(import.meta.dirname, '..', '..');
 
-/** Conformance data and rigs that other people made; absent outside the founders' workshop. */
+/** Third-party conformance data and test rigs. This directory is not part of the repository. */
 export const shared = join(root, '..', 'shared');
 
-/** Why tests that need `../shared/NAME` are skipped, or undefined if it is there. */
+/** The reason to skip tests that need `../shared/NAME`, or undefined if it exists. */
 export const sharedMissing = (name: string): string | undefined =>
-  existsSync(join(shared, name)) ? undefined : `../shared/${name} is not here`;
+  existsSync(join(shared, name)) ? undefined : `../shared/${name} is missing`;
 
 /** Paths of all files below `folder` (relative to the root) whose name ends with one of `endings`. */
 export function filesBelow(folder: string, endings: readonly string[]): readonly string[] {

@@ -1,4 +1,4 @@
-/** Runs one command on the daemon's own process runner and waits for its end. */
+/** Runs one command with the daemon's process runner, and waits for it to exit. */
 import type { ProcessEnded } from '@systole/kernel';
 import type { AgentCommand } from '@systole/ra';
 import { ProcessRunner } from '../../packages/linux/src/processes/process-runner.ts';

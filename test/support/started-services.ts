@@ -1,8 +1,9 @@
 /**
- * A cluster without time or network, for what becomes of a configuration that changes while things run: the policy engine
- * decides, the controllers' rules keep the status, and a real executor on each node runs agents that are functions. An
- * agent's service is known by its agent, its instance's name and its parameter `p`, so that a stop with anything else
- * leaves it where it is; that of an agent called `Address` by `p` alone.
+ * A cluster without time or network, for tests of configuration changes to running resources. The policy engine plans,
+ * the controller's rules maintain the status, and a real executor on each node runs agents that are functions.
+ *
+ * A service is identified by its agent, its instance name and its parameter `p`, so a stop with different values leaves
+ * it running. For the agent `Address`, `p` alone identifies it.
  */
 import { type Cib, type Configuration, emptyCib, importCib } from '@systole/cib';
 import { epoch, type Instant, type StartProcess } from '@systole/kernel';
@@ -20,12 +21,12 @@ const description = `<resource-agent name="x"><version>1.1</version><parameters>
 
 const noon = Date.UTC(2026, 6, 1, 12);
 
-/** How agents are to behave: by `RESOURCE OPERATION`, the exit code. */
+/** The exit codes that agents should return, by `RESOURCE OPERATION`. */
 export type Conduct = ReadonlyMap<string, number>;
 
 class Machine {
   readonly name: string;
-  /** What runs, as `AGENT INSTANCE p=VALUE`, with the reloadable parameter that it has. */
+  /** The running services, as `AGENT INSTANCE p=VALUE`, each with the value of its reloadable parameter. */
   readonly services = new Map<string, string>();
   readonly #promoted = new Set<string>();
   readonly disk = new Map<string, SavedResource>();
@@ -51,7 +52,7 @@ class Machine {
     });
   }
 
-  /** The daemon dies, and comes back to what it has kept. */
+  /** Simulates a daemon crash and a restart from its saved state. */
   restart(): void {
     this.#lrm = this.#newRun();
     this.timers.clear();
@@ -60,7 +61,7 @@ class Machine {
     this.#cluster.apply(this.name, { type: 'join', incarnation: 1, history, attributes: {} });
   }
 
-  /** Everything that recurs runs once. */
+  /** Runs every recurring operation once. */
   tick(): void {
     const due = [...this.timers];
     for (const id of due) if (this.timers.delete(id)) this.give({ type: 'timerExpired', id });
@@ -176,7 +177,7 @@ export class StartedServices {
   readonly machines: readonly Machine[];
   readonly calls: string[] = [];
   readonly ended = new Map<string, boolean>();
-  /** Agents whose files are gone. */
+  /** The agents whose files have been removed. */
   readonly missing = new Set<string>();
   conduct: Conduct = new Map();
   cib: Cib;
@@ -195,7 +196,7 @@ export class StartedServices {
     return found;
   }
 
-  /** Loads a configuration: the XML of its resources. */
+  /** Loads a configuration from the XML of its resources. */
   configure(resources: string, constraints = '', options: Readonly<Record<string, string>> = {}): void {
     const all = { 'fencing-enabled': 'false', ...options };
     const pairs = Object.entries(all).map(
@@ -218,12 +219,12 @@ export class StartedServices {
       this.machine(node).give({ type: 'forget', resource, looksAfterwards: true });
   }
 
-  /** The daemon of a node leaves in order; what the cluster was not to stop runs on. */
+  /** Shuts a node's daemon down gracefully. Unmanaged resources keep running. */
   leave(node: string): void {
     ({ cib: this.cib } = applyDepartures(this.cib, [{ name: node, incarnation: 1, cause: 'left' }]));
   }
 
-  /** Who is to be promoted. */
+  /** Sets the promotion scores of a resource. */
   score(resource: string, scores: Readonly<Record<string, number>>): void {
     for (const [node, score] of Object.entries(scores)) {
       this.apply(node, { type: 'attributes', node, values: { [`master-${resource}`]: String(score) } });
@@ -234,22 +235,27 @@ export class StartedServices {
     this.apply('n1', { type: 'cleaned', isWhole: true, ...(resource === undefined ? {} : { resource }) });
   }
 
-  /** Runs transitions until there is nothing left to do, and all monitors once in between. Returns how many it took. */
+  /**
+   * Runs transitions until the cluster is idle, with one round of monitors in between. Returns the number of
+   * transitions.
+   */
   settle(transitionsMax = 12): number {
     for (let count = 0; count < transitionsMax; count += 1) {
       if (this.#transition()) continue;
       for (const machine of this.machines) machine.tick();
       if (!this.#transition()) return count;
     }
-    throw new Error(`does not come to rest:\n${this.calls.slice(-40).join('\n')}`);
+    throw new Error(`the cluster does not become idle:\n${this.calls.slice(-40).join('\n')}`);
   }
 
-  /** Begins a transition and leaves it after so many actions, as when something else has changed. */
+  /** Starts a transition and aborts it after `actionsMax` actions. */
   begin(actionsMax: number): void {
     this.#transition(actionsMax);
   }
 
-  /** One transition, each action after those that it waits for; ends early at a failure. False if there is nothing to do. */
+  /**
+   * Runs one transition in dependency order, and stops at the first failure. Returns false if there was nothing to do.
+   */
   #transition(actionsMax = Number.POSITIVE_INFINITY): boolean {
     const { transition } = schedule(this.cib, { now: noon });
     const { actions, orderings } = transition;
@@ -257,7 +263,7 @@ export class StartedServices {
     const left = new Set(actions.keys());
     while (left.size > 0 && actions.length - left.size < actionsMax) {
       const next = [...left].find((index) => !orderings.some(([first, then]) => then === index && left.has(first)));
-      if (next === undefined) throw new Error('the graph has a loop');
+      if (next === undefined) throw new Error('the graph has a cycle');
       left.delete(next);
       if (!this.#act(actions[next] as TransitionAction, next)) break;
     }

@@ -78,7 +78,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.sees(/# location l d1 inf: n1 $/m);
   });
 
-  test('what was typed comes back by the up key, a statement of several lines as one, and in the next shell as well', async () => {
+  test('the up key recalls earlier input, treats a multi-line statement as one entry, and works in the next shell too', async () => {
     {
       await using terminal = await shell();
       await terminal.line('configure');
@@ -99,11 +99,11 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.sees(/# primitive remembered ocf:systole:dummy params fake=1$/m);
   });
 
-  test('Ctrl-C drops the line that is being typed, ends a waiting, and loses nothing', async () => {
+  test('Ctrl-C discards the current line, interrupts a wait, and loses no edits', async () => {
     await using terminal = await shell();
     await terminal.line('configure');
     await terminal.line('primitive kept ocf:systole:dummy');
-    await terminal.sees(/configure\*# $/m); // else the line before is what is interrupted
+    await terminal.sees(/configure\*# $/m); // otherwise the previous line would be interrupted
     await terminal.keys('primitive half', 'C-c');
     await terminal.sees(/half\^C\n.*configure\*# $/m);
     await terminal.keys('primitive unfinished \\', 'Enter', 'C-c');
@@ -118,11 +118,11 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.sees(/configure# $/m);
   });
 
-  test('a line that fails takes those with it that were typed ahead', async () => {
+  test('a failing line discards the lines that were typed ahead', async () => {
     await using terminal = await shell();
     await terminal.line('configure');
     await terminal.sees(/configure# $/m);
-    // Sent at once: the second line is there before the first has failed.
+    // Sent together, so that the second line arrives before the first has failed.
     await terminal.keys(
       'primitive ahead no:such:agent:at:all',
       'Enter',
@@ -136,7 +136,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     expect((await node.run('configure', 'show', 'ahead')).code).toBe(3);
   });
 
-  test('a pasted configuration is one piece: a mistake in its middle is named by line, and nothing of it is kept', async () => {
+  test('a pasted configuration is atomic: an error is reported with its line, and none of the paste is kept', async () => {
     await using terminal = await shell();
     await terminal.line('configure');
     await terminal.line('primitive before ocf:systole:dummy');
@@ -147,7 +147,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     expect(text).toMatch(new RegExp(`the edits of lines 1-${wrongLine - 1} were rolled back`));
     await terminal.clear();
     await terminal.line('diff');
-    // What was edited before the paste is there still, and nothing else.
+    // The edits made before the paste remain, and nothing else.
     await terminal.sees(/^\+ primitive before dummy|^\+ primitive before ocf:systole:dummy/m);
     expect(await terminal.text()).not.toContain('web-1');
     await terminal.line('refresh');
@@ -160,7 +160,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     expect(await terminal.ended()).toBe(0);
   });
 
-  test('the end of a paste that is no whole line waits at the prompt, to be finished', async () => {
+  test('an incomplete last line of a paste stays at the prompt for editing', async () => {
     await using terminal = await shell();
     await terminal.paste('configure\nprimitive tail ocf:systole:dummy\nprimitive tail2 ocf:sys');
     await terminal.sees(/configure\*# primitive tail2 ocf:sys$/m);
@@ -168,7 +168,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     await terminal.line('refresh');
   });
 
-  test('edit shows the configuration in the editor, and asks again after a mistake', async () => {
+  test('edit opens the configuration in the editor, and prompts again after an error', async () => {
     const editor = join(node.folder, 'editor');
     writeFileSync(
       editor,
@@ -190,7 +190,7 @@ fi
     await terminal.line('refresh');
   });
 
-  test('long answers go through the pager, and only where somebody reads them', async () => {
+  test('long output uses the pager, but only on a terminal', async () => {
     const pager = join(node.folder, 'pager');
     writeFileSync(pager, `#!/bin/sh\necho "paged $(wc -l)"\n`);
     chmodSync(pager, 0o755);
@@ -208,7 +208,7 @@ fi
     expect((await node.run('help')).stdout).toContain('configure');
   });
 
-  test('a narrow terminal and a change of its size do no harm', async () => {
+  test('a narrow terminal and a resize are handled correctly', async () => {
     await using terminal = await shell({ columns: 60, rows: 20 });
     await terminal.line('configure');
     const description = '"größte Datenbank für 東京 — ändern nur nach Rücksprache mit dem Betrieb"';
@@ -237,7 +237,7 @@ fi
     expect(stdout + stderr).not.toContain(escape);
   });
 
-  test('every word of every level is explained at the prompt', async () => {
+  test('every command of every level has help at the prompt', async () => {
     await using terminal = await shell({ environment: { PAGER: 'cat' } });
     const listed = await tryRun(['systole', 'ls'], { environment: { ...process.env, ...node.environment } });
     for (const level of listed.stdout.split('\n').filter((word) => word.endsWith('/'))) {
@@ -257,7 +257,7 @@ fi
     await terminal.sees(/zürich# $/m);
   });
 
-  test('lines with passwords are kept nowhere', async () => {
+  test('lines with passwords are not saved in the history', async () => {
     await using terminal = await shell();
     await terminal.line('configure primitive secretive ocf:systole:dummy params fake=1 password=hunter2');
     await terminal.line('configure primitive harmless ocf:systole:dummy');

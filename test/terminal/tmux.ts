@@ -1,4 +1,4 @@
-/** A real terminal, driven as a person would: tmux with a server of its own. */
+/** A real terminal for tests, driven through a private tmux server. */
 import { tryRun, until } from '../lab/command.ts';
 
 export interface TerminalOptions {
@@ -8,7 +8,7 @@ export interface TerminalOptions {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** Long enough for a shell to start where everything else runs as well. */
+/** Long enough for the shell to start on a busy host. */
 const SEES_MS = 60_000;
 
 let count = 0;
@@ -24,24 +24,24 @@ export class Terminal implements AsyncDisposable {
     count += 1;
     const terminal = new Terminal(`systole-test-${process.pid}-${count}`);
     const assignments = Object.entries(environment).flatMap(([name, value]) => ['-e', `${name}=${value}`]);
-    // The shell that tmux starts gives way to the program; when that has ended the screen stays, to be read.
+    // tmux's shell execs the program. The screen remains readable after it exits.
     const options = ['-f', '/dev/null', 'new-session', '-d', '-x', String(columns), '-y', String(rows), ...assignments];
     await terminal.#tmux(...options, command, ';', 'set-option', '-w', 'remain-on-exit', 'on');
     return terminal;
   }
 
-  /** Keys by tmux's names (`Enter`, `Tab`, `C-c`), or text. */
+  /** Sends keys by their tmux names (`Enter`, `Tab`, `C-c`), or literal text. */
   async keys(...keys: readonly string[]): Promise<void> {
     await this.#tmux('send-keys', ...keys);
   }
 
-  /** A line, as it stands. */
+  /** Types a line literally, and presses Enter. */
   async line(text: string): Promise<void> {
     await this.#tmux('send-keys', '-l', text);
     await this.#tmux('send-keys', 'Enter');
   }
 
-  /** Pastes as a terminal does: with marks around it if the program has asked for them. */
+  /** Pastes text, with bracketed paste markers if the program has enabled them. */
   async paste(text: string): Promise<void> {
     await this.#tmux('set-buffer', text);
     await this.#tmux('paste-buffer', '-p', '-d');
@@ -51,12 +51,12 @@ export class Terminal implements AsyncDisposable {
     await this.#tmux('resize-window', '-x', String(columns), '-y', String(rows));
   }
 
-  /** What is on the screen, and what has left it. */
+  /** The screen's contents, including the scrollback. */
   async text(...options: readonly string[]): Promise<string> {
     return (await this.#tmux('capture-pane', '-p', '-J', '-S', '-', ...options)).replace(/\n+$/, '');
   }
 
-  /** Waits until it can be read. @returns all that can. */
+  /** Waits until the screen matches, and returns its contents. */
   async sees(expected: RegExp): Promise<string> {
     let text = '';
     try {
@@ -74,7 +74,7 @@ export class Terminal implements AsyncDisposable {
     }
   }
 
-  /** An empty screen, with nothing but the prompt. */
+  /** Clears the screen, leaving only the prompt. */
   async clear(): Promise<void> {
     await this.keys('C-l');
     await until('the screen is empty', async () => {
@@ -84,7 +84,7 @@ export class Terminal implements AsyncDisposable {
     await this.#tmux('clear-history');
   }
 
-  /** Waits until the program has ended. @returns its exit status. */
+  /** Waits until the program has exited, and returns its exit status. */
   async ended(): Promise<number> {
     const status = await until('the program ends', async () => {
       const text = await this.#tmux('display-message', '-p', '#{pane_dead} #{pane_dead_status}');
@@ -99,7 +99,7 @@ export class Terminal implements AsyncDisposable {
 
   async #tmux(...words: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await tryRun(['tmux', '-L', this.#server, ...words]);
-    if (code !== 0) throw new Error(`tmux ${words.join(' ')} ended with ${code}: ${stderr}`);
+    if (code !== 0) throw new Error(`tmux ${words.join(' ')} exited with ${code}: ${stderr}`);
     return stdout;
   }
 }

@@ -1,4 +1,4 @@
-/** A configuration as guides print them: long, with continuation lines, comments and prompts of nobody. */
+/** A configuration as vendor guides print it: long, with continuation lines and comments. */
 
 const dummy = (id: string): string => `primitive ${id} ocf:systole:dummy \\
 	params fake=${id} \\
@@ -22,11 +22,11 @@ export const vendorText: string = [
 
 export const vendorIds: readonly string[] = groups.flatMap(members);
 
-/** The same with a mistake in the middle. */
+/** The same text with an error in the middle. */
 export const wrongText: string = vendorText.replace(
   'primitive files-2 ocf:systole:dummy',
   'primitve files-2 ocf:systole:dummy',
 );
 
-/** The line of the mistake, from 1. */
+/** The one-based line number of the error. */
 export const wrongLine: number = wrongText.split('\n').findIndex((line) => line.startsWith('primitve')) + 1;

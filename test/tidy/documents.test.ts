@@ -16,7 +16,7 @@ const sources = ['packages', 'test', 'packaging', 'tools'].flatMap((folder) => f
 
 const withoutCode = (text: string): string => text.replaceAll(/```[\s\S]*?```/gu, '').replaceAll(/`[^`\n]*`/gu, '');
 
-/** The anchor that a heading gets on the usual hosts. */
+/** The anchor that GitHub and GitLab generate for a heading. */
 const anchorOf = (heading: string): string =>
   heading
     .toLowerCase()
@@ -40,7 +40,7 @@ describe('the documents', () => {
     expect(dead).toEqual([]);
   });
 
-  test('name only source files that exist, as comments do', () => {
+  test('refer only to source files that exist, and so do comments', () => {
     const known = `/${sources.join('\n/')}\n`;
     const gone = [...sources, ...pages].flatMap((file) =>
       [...read(file).matchAll(/`([\w./-]+\.ts)`/gu)]
@@ -51,7 +51,7 @@ describe('the documents', () => {
     expect(gone).toEqual([]);
   });
 
-  test('stand without the workshop beside the project', () => {
+  test('do not depend on directories outside the repository', () => {
     const leaning = pages.filter((page) => /\]\([^)]*\.\.\/shared/u.test(read(page)));
     expect(leaning).toEqual([]);
   });

@@ -23,7 +23,7 @@ function importsOf(file: string): readonly Import[] {
 const sources = Object.keys(layers).flatMap((name) => filesBelow(`packages/${name}/src`, ['.ts']));
 const imports = sources.flatMap(importsOf);
 
-/** What runs in browsers. */
+/** The imports of the code that runs in browsers. */
 const pageImports = filesBelow('packages/console/page', ['.ts', '.tsx'])
   .filter((file) => !file.endsWith('/build.ts'))
   .flatMap(importsOf);
@@ -36,11 +36,11 @@ const packageOf = (target: string): string =>
 const manifest = (name: string): { dependencies?: object; optionalDependencies?: object } =>
   JSON.parse(read(`packages/${name}/package.json`)) as { dependencies?: object; optionalDependencies?: object };
 
-/** The file that an import inside a package leads to, or undefined for another package. */
+/** The file that an import resolves to within its package, or undefined if it names another package. */
 const fileOf = ({ file, target }: Import): string | undefined =>
   target.startsWith('.') ? new URL(target, `file:///${file}`).pathname.slice(1) : undefined;
 
-/** Type imports count as all others: who reads the one file must read the other. */
+/** Type imports count too, because a reader of one file must also read the other. */
 const importedBy = new Map(sources.map((file) => [file, new Set<string>()]));
 for (const one of imports) {
   const to = fileOf(one);
@@ -60,13 +60,13 @@ function reachableFrom(file: string): ReadonlySet<string> {
   return reached;
 }
 
-/** Folder of a file in its package: `.` for `src` itself. */
+/** A file's directory within its package; `.` for `src` itself. */
 const folderOf = (file: string): string => file.split('/').slice(3, -1).join('/') || '.';
 
-/** Lists names and files for outside, whatever their folders. */
+/** An index file re-exports from any directory of its package. */
 const isIndex = (file: string): boolean => file.endsWith('/src/index.ts');
 
-/** How deep a file's folder is in the table; undefined: it is not there. */
+/** The layer of a file's directory in the table, or undefined if it is not listed. */
 function depthOf(file: string): number | undefined {
   const lines = folders[file.split('/')[1] ?? ''] ?? ['.'];
   const depth = lines.findIndex((line) => line.split(' ').includes(folderOf(file)));
@@ -74,12 +74,12 @@ function depthOf(file: string): number | undefined {
 }
 
 describe('the source', () => {
-  test('is in packages that the table of layers knows', () => {
+  test('is in packages that the layer table lists', () => {
     const folders = new Set(filesBelow('packages', ['package.json']).map((path) => path.split('/')[1]));
     expect(folders).toEqual(new Set(Object.keys(layers)));
   });
 
-  test('imports only packages that the table of layers allows', () => {
+  test('imports only packages that the layer table allows', () => {
     const wrong = imports.filter(({ package: owner, target }) => {
       if (!target.startsWith('@systole/')) return false;
       return !(layers[owner] ?? []).includes(target.split('/')[1] ?? '');
@@ -87,7 +87,7 @@ describe('the source', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('has its packages in the lock file as they are, so that an install changes nothing', () => {
+  test('matches the lock file, so that an install changes nothing', () => {
     const lock = JSON.parse(read('package-lock.json')) as { packages: Record<string, ReturnType<typeof manifest>> };
     for (const name of Object.keys(layers)) {
       const { dependencies, optionalDependencies } = manifest(name);
@@ -100,7 +100,7 @@ describe('the source', () => {
     }
   });
 
-  test('reaches other packages by name, never by a path into their folders', () => {
+  test('imports other packages by name, never by a relative path', () => {
     const wrong = imports.filter(({ file, target }) => {
       if (!target.startsWith('.')) return false;
       const path = new URL(target, `file:///${file}`).pathname.slice(1);
@@ -114,11 +114,11 @@ describe('the source', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('has no files that import each other in a circle', () => {
+  test('has no import cycles', () => {
     expect(sources.filter((file) => reachableFrom(file).has(file))).toEqual([]);
   });
 
-  test('is in folders that the table of folders knows', () => {
+  test('is in directories that the directory table lists', () => {
     const missing = sources.filter((file) => !isIndex(file) && depthOf(file) === undefined);
     const unknown = new Set(missing.map((file) => `${file.split('/')[1]}: ${folderOf(file)}`));
     expect([...unknown], 'Put them into `folders` in layers.ts, above all folders that they import').toEqual([]);
@@ -131,7 +131,7 @@ describe('the source', () => {
     expect(empty, 'Take them out of `folders` in layers.ts: there are no files in them').toEqual([]);
   });
 
-  test('imports from folders below, never from above or beside', () => {
+  test('imports only from lower directory layers', () => {
     const upward = imports.flatMap((one) => {
       const to = fileOf(one);
       if (to === undefined || isIndex(one.file) || folderOf(one.file) === folderOf(to)) return [];
@@ -141,7 +141,7 @@ describe('the source', () => {
     expect([...new Set(upward)]).toEqual([]);
   });
 
-  test('touches the world only at its rim', () => {
+  test('performs I/O only in the designated packages', () => {
     const wrong = imports.filter(({ file, package: owner, target }) => {
       if (!target.startsWith('node:')) return false;
       if (mayTouchNode.some((path) => file.startsWith(path))) return false;
@@ -150,7 +150,7 @@ describe('the source', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('declares what it depends on', () => {
+  test('declares its dependencies', () => {
     const wrong = imports.filter(({ package: owner, target }) => {
       if (target.startsWith('.') || target.startsWith('node:')) return false;
       const { dependencies, optionalDependencies } = manifest(owner);
@@ -159,7 +159,7 @@ describe('the source', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('has a page that knows nothing of clusters but the interface', () => {
+  test('has a console page that depends only on the API', () => {
     const foreign = pageImports.map(({ target }) => target).filter((target) => !target.startsWith('.'));
     expect([...new Set(foreign.map(packageOf))].toSorted()).toEqual([
       '@dagrejs/dagre',

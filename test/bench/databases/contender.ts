@@ -1,21 +1,21 @@
-/** A database under whatever keeps it alive, as the benchmark treats each of them. */
+/** The benchmark's interface to a database and its high-availability manager. */
 import type { Lab } from '../../lab/cluster.ts';
 import type { Fault } from './database.ts';
 
-/** A failure may be seen only at the next monitor, and agents wait for each other. */
+/** The recovery timeout. A failure may be detected only by the next monitor, and agents wait for each other. */
 export const backMs = 150_000;
 
 export interface Contender extends AsyncDisposable {
   readonly lab: Lab;
-  /** The name of the server's processes. */
+  /** The process name of the database server. */
   readonly server: string;
-  /** Shell text that writes row `$i`, and ends with 0 only when the row was acknowledged. */
+  /** A shell command that inserts row `$i`, and exits with 0 only if the insert was acknowledged. */
   readonly insert: string;
   stored(): Promise<ReadonlySet<number>>;
-  /** Waits until all copies are in step; answers with the node that takes writes. */
+  /** Waits until all replicas have caught up, and returns the node that accepts writes. */
   primary(): Promise<string>;
-  /** Hands over to another node, as an operator would; absent where that cannot be done here. */
+  /** Performs a switchover as an operator would. Absent if the lab cannot do that for this manager. */
   readonly move?: (from: string, to: string) => Promise<unknown>;
-  /** Gives the previous primary back to the cluster. */
-  mend(node: string, fault: Fault): Promise<void>;
+  /** Returns the previous primary to the cluster. */
+  repair(node: string, fault: Fault): Promise<void>;
 }

@@ -1,24 +1,24 @@
-/** What a database must tell about itself so that its failovers can be counted. */
+/** What the benchmark needs to know about a database to measure its failovers. */
 import type { TestCluster } from '../../netns/cluster.ts';
 
-export type Fault = 'power cut' | 'server killed' | 'moved in order';
+export type Fault = 'power cut' | 'server killed' | 'switchover';
 
 export interface Database {
   readonly nodes: readonly string[];
   readonly quorum?: object;
   readonly configuration: string;
   readonly prepare: string;
-  /** The name of the server's processes. */
+  /** The process name of the database server. */
   readonly server: string;
-  /** Makes the table; called once, when the address has its first place. */
+  /** Creates the table. Called once, after the IP address has first started. */
   create(cluster: TestCluster, node: string): Promise<unknown>;
-  /** Shell text that writes row `$i`, and ends with 0 only when the row was acknowledged. */
+  /** A shell command that inserts row `$i`, and exits with 0 only if the insert was acknowledged. */
   readonly insert: string;
   stored(cluster: TestCluster): Promise<ReadonlySet<number>>;
-  /** Every copy that there should be is in step. */
+  /** Whether all expected replicas have caught up. */
   isWhole(cluster: TestCluster): Promise<boolean>;
-  /** Hands over to another node, as an operator would. */
+  /** Performs a switchover as an operator would. */
   move(cluster: TestCluster, from: string, to: string): Promise<unknown>;
-  /** What an operator does for the node that was struck; its power is still off after a power cut. */
-  mend(cluster: TestCluster, node: string, fault: Fault): Promise<unknown>;
+  /** Repairs the failed node as an operator would. After a power cut, the node is still off when this is called. */
+  repair(cluster: TestCluster, node: string, fault: Fault): Promise<unknown>;
 }

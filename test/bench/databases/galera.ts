@@ -64,7 +64,7 @@ export async function galera(work: string): Promise<Database> {
       return (await lab.client.tryRun(['sh', '-c', asked])).stdout.trim().endsWith('\t3');
     },
     move: ({ lab }, from, to) => lab.systole(from, 'resource', 'move', 'address', to),
-    mend: async (cluster, node) => {
+    repair: async (cluster, node) => {
       await cluster.boot(node);
       await cluster.lab.settled([node]);
       await cluster.lab.systole(node, 'resource', 'cleanup', 'database');

@@ -1,11 +1,11 @@
-/** MariaDB on a shared disk: one copy of the data, one server. */
+/** MariaDB on a shared disk, with one copy of the data and one server. */
 import { makeDisk, mariadb as configuration, prepareMariadb, setUp } from '../../netns/mariadb.ts';
 import type { TestCluster } from '../../netns/cluster.ts';
 import type { Database } from './database.ts';
 
 export const client = 'mariadb --connect-timeout=1 -h 10.77.0.100 -u client shop --batch -N -e';
 
-/** The same for a Galera cluster. */
+/** The client commands, which the Galera benchmark shares. */
 export const common = {
   server: 'mariadbd',
   insert: `${client} "INSERT INTO orders VALUES ($i)"`,
@@ -25,7 +25,7 @@ export async function mariadb(work: string): Promise<Database> {
     prepare: prepareMariadb,
     isWhole: () => Promise.resolve(true),
     move: ({ lab }, from, to) => lab.systole(from, 'resource', 'move', 'mariadb', to),
-    mend: async (cluster, node) => {
+    repair: async (cluster, node) => {
       await cluster.boot(node);
       await cluster.lab.settled([node]);
       await cluster.lab.systole(node, 'resource', 'cleanup', 'mariadb');

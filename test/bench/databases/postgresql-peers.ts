@@ -1,6 +1,6 @@
 /**
- * Two PostgreSQL servers under Patroni and under repmgr, as Debian packs them, with short timers. Neither fences, and neither has a
- * floating address: the client asks both servers at once.
+ * Two PostgreSQL servers managed by Debian's Patroni or repmgr, with short timeouts. Neither uses fencing or a floating
+ * IP address, so the client tries both servers concurrently.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { backMs, type Contender } from './contender.ts';
 const nodes = ['n1', 'n2'] as const;
 const asPostgres = ['runuser', '-u', 'postgres', '--'];
 const psql = (host: string): string => `PGCONNECT_TIMEOUT=2 ${programs}/psql -h ${host} -U postgres -qtAc`;
-/** Patroni promotes no follower before it has noted in etcd that this is synchronous, which takes it some rounds. */
+/** Patroni promotes a standby only after recording in etcd that it is synchronous, which takes several cycles. */
 const notedWithinMs = 3000;
 const unheard = (): void => undefined;
 
@@ -24,7 +24,7 @@ export const hasRepmgr: boolean = existsSync(`${programs}/repmgrd`);
 const query = async (lab: Lab, node: string, text: string): Promise<string> =>
   (await lab.client.tryRun(['sh', '-c', `${psql(lab.address(node))} "${text}"`])).stdout.trim();
 
-/** The node on which a query answers with true. */
+/** Returns the node on which a query returns true. */
 const nodeWhere = (lab: Lab, text: string): Promise<string> =>
   until(
     text,
@@ -40,7 +40,7 @@ const writable = (lab: Lab): Promise<string> => nodeWhere(lab, 'SELECT NOT pg_is
 
 type Managed = Pick<Contender, 'move' | 'mend'>;
 
-/** `inStep`: the `sync_state` of a follower that may take over. */
+/** `inStep` is the `sync_state` of a standby that is eligible for promotion. */
 async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Promise<Contender> {
   const lab = await Lab.open({ nodes, prepare: 'install -d -o postgres /run/postgresql &&' });
   try {
@@ -68,7 +68,7 @@ async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Pro
   }
 }
 
-/** Synchronous, with a lease of 20 s in etcd on the client's machine. */
+/** Synchronous replication, with a 20 s lease in an etcd on the client machine. */
 export const patroni = (work: string): Promise<Contender> =>
   pair('sync', async (lab) => {
     const etcd = '10.77.0.250:2379';
@@ -108,7 +108,7 @@ export const patroni = (work: string): Promise<Contender> =>
     return {
       move: (from, to) =>
         lab.client.run('patronictl', '-c', file(from), 'switchover', '--leader', from, '--candidate', to, '--force'),
-      mend: async (node, fault) => {
+      repair: async (node, fault) => {
         if (fault !== 'power cut') return;
         await rm(join(work, node, 'main'), { recursive: true });
         await lab.switchOn(node);
@@ -117,7 +117,10 @@ export const patroni = (work: string): Promise<Contender> =>
     };
   });
 
-/** Asynchronous; it gives the primary up after 3 attempts, 1 s apart. Its switchover needs ssh, and is left out. */
+/**
+ * Asynchronous replication. The primary is declared dead after 3 attempts, 1 s apart. Switchover needs SSH and is not
+ * measured.
+ */
 export const repmgr = (work: string): Promise<Contender> =>
   pair('async', async (lab) => {
     const data = (node: string): string => join(work, node, 'main');
@@ -162,7 +165,7 @@ export const repmgr = (work: string): Promise<Contender> =>
     await start('n1', 'primary');
     await follow('n2');
     return {
-      mend: async (node) => {
+      repair: async (node) => {
         await lab.powerOff(node);
         await lab.switchOn(node);
         await follow(node);

@@ -1,4 +1,4 @@
-/** PostgreSQL with synchronous replication, under each of its two agents. */
+/** PostgreSQL with synchronous replication, managed by the pgsql and PAF agents. */
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../lab/command.ts';
@@ -25,8 +25,11 @@ const common = {
     new Set((await query(cluster, 'SELECT number FROM orders')).split('\n').map(Number)),
 };
 
-/** Gives a node the primary's data. Its server does not run; the folder stays, since it may be mounted. */
-async function copyAnew({ lab }: TestCluster, disks: Disks, node: string): Promise<void> {
+/**
+ * Copies the primary's data to a node whose server is stopped. The directory itself is kept, because it may be a mount
+ * point.
+ */
+async function recopy({ lab }: TestCluster, disks: Disks, node: string): Promise<void> {
   const data = join(disks.work, node, 'main');
   await run(['find', data, '-mindepth', '1', '-delete']);
   const copy = `${programs}/pg_basebackup -h ${address} -U postgres -X stream -c fast -R -D ${data}`;
@@ -38,18 +41,18 @@ async function copyAnew({ lab }: TestCluster, disks: Disks, node: string): Promi
 const otherThan = (cluster: TestCluster, node: string): string =>
   [...cluster.lab.machines.keys()].find((name) => name !== node && cluster.lab.machine(name).isOn) ?? '';
 
-/** The same for a node that is up, whose server may or may not run. */
+/** Copies the primary's data to a node that is online, whether or not its server is running. */
 async function copyInPlace(cluster: TestCluster, disks: Disks, node: string): Promise<void> {
   const { lab } = cluster;
   const ask = otherThan(cluster, node);
   await lab.systole(ask, 'node', 'standby', node);
   await lab.settled([ask]);
-  await copyAnew(cluster, disks, node);
+  await recopy(cluster, disks, node);
   await lab.systole(ask, 'resource', 'cleanup', 'database');
   await lab.systole(ask, 'node', 'online', node);
 }
 
-/** With the example's `pg_ctl-wait`, which the database's user must be able to read. */
+/** Uses the example's `pg_ctl-wait`, which must be readable by the database user. */
 export async function pgsqlThatWaits(work: string): Promise<Database> {
   const pgctl = join(work, 'pg_ctl-wait');
   await copyFile(join(root, 'examples', 'postgresql', 'pg_ctl-wait'), pgctl);
@@ -63,7 +66,7 @@ export async function pgsql(work: string, replaced: Readonly<Record<string, stri
     ...common,
     nodes: disks.nodes,
     quorum: { two_node: true },
-    // A machine of namespaces would be back from its reboot in the middle of the failover.
+    // A namespace machine reboots so quickly that it would return in the middle of the failover.
     configuration: `${await example('postgresql/postgresql.crm', replaced)}property fencing-action=off\n`,
     prepare: prepare(work),
     isWhole: async ({ lab }) => {
@@ -74,12 +77,12 @@ export async function pgsql(work: string, replaced: Readonly<Record<string, stri
       return (await Promise.all(seen)).some(({ stdout }) => stdout.includes('STREAMING|SYNC'));
     },
     move: ({ lab }, from) => lab.systole(from, 'node', 'standby', from),
-    mend: async (cluster, node, fault) => {
-      if (fault === 'moved in order') {
+    repair: async (cluster, node, fault) => {
+      if (fault === 'switchover') {
         await run(['rm', '-f', join(work, node, 'pgsql', 'tmp', 'PGSQL.lock')]);
         await cluster.lab.systole(otherThan(cluster, node), 'node', 'online', node);
       } else if (fault === 'power cut') {
-        await copyAnew(cluster, disks, node);
+        await recopy(cluster, disks, node);
         await cluster.boot(node);
       } else await copyInPlace(cluster, disks, node);
     },
@@ -98,12 +101,12 @@ export async function paf(work: string): Promise<Database> {
     prepare: prepare(work),
     isWhole,
     move: ({ lab }, from, to) => lab.systole(from, 'resource', 'move', 'database', to),
-    mend: async (cluster, node, fault) => {
+    repair: async (cluster, node, fault) => {
       if (fault === 'power cut') {
-        await copyAnew(cluster, disks, node);
+        await recopy(cluster, disks, node);
         await cluster.boot(node);
       } else if (fault === 'server killed') {
-        // PAF mends a crash in place where it can.
+        // PAF recovers a crashed server in place when it can.
         await cluster.lab.systole(otherThan(cluster, node), 'resource', 'cleanup', 'database');
       }
     },

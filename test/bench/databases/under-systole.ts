@@ -1,4 +1,4 @@
-/** A database under its usual agent on built daemons. */
+/** A database managed by Systole's built daemons and its usual agent. */
 import { openCluster } from '../../netns/cluster.ts';
 import { buildPrograms } from '../../support/build.ts';
 import { backMs, type Contender } from './contender.ts';
@@ -18,20 +18,20 @@ export async function underSystole(database: Database): Promise<Contender> {
     insert,
     stored: () => database.stored(cluster),
     primary: async () => {
-      await lab.settled(nodes, backMs); // a node that has just booted tells what it knew before
-      await lab.until('all copies are in step', () => database.isWhole(cluster), backMs, 500);
+      await lab.settled(nodes, backMs); // a node that has just booted first reports its old state
+      await lab.until('all replicas have caught up', () => database.isWhole(cluster), backMs, 500);
       await lab.settled(nodes, backMs);
       return cluster.runsOn('address');
     },
     move: (from, to) => database.move(cluster, from, to),
-    mend: async (node, fault) => {
+    repair: async (node, fault) => {
       const other = nodes.find((each) => each !== node);
       await cluster.runsOn('address', other);
       const overlaps = cluster.watch.overlaps();
       if (overlaps.length > 0) throw new Error(`two nodes had the address: ${JSON.stringify(overlaps)}`);
-      // The same node loses its power again and again.
+      // The same node loses power repeatedly, which triggers flap damping.
       await lab.systole(other ?? '', 'node', 'readmit', node);
-      await database.mend(cluster, node, fault);
+      await database.repair(cluster, node, fault);
     },
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };

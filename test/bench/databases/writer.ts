@@ -1,4 +1,7 @@
-/** A client that begins to insert a row every 100 ms, each once. It waits for none: its own timeouts would be in the figures. */
+/**
+ * A client that starts one insert every 100 ms. It never waits for an earlier insert, so its timeouts do not affect the
+ * measurement.
+ */
 import { until } from '../../lab/command.ts';
 import { backMs, type Contender } from './contender.ts';
 
@@ -15,7 +18,7 @@ export class Writer {
     });
   }
 
-  /** Waits until rows were acknowledged for two seconds from now on, without a longer wait than half a second. */
+  /** Waits until inserts have been acknowledged for two seconds with no gap longer than half a second. */
   async steady(): Promise<void> {
     const asked = Date.now();
     const isSteady = (): boolean => {
@@ -25,7 +28,7 @@ export class Writer {
     await this.#contender.lab.until('rows are written', isSteady, backMs, 200);
   }
 
-  /** Rows that were acknowledged and are not there. A read that fails is asked again. */
+  /** Returns the rows that were acknowledged but are missing. A failed read is retried. */
   async lost(): Promise<readonly number[]> {
     const written = this.#acknowledged.map(({ row }) => row);
     const read = async (): Promise<ReadonlySet<number> | undefined> => {
@@ -36,7 +39,7 @@ export class Writer {
     return written.filter((row) => !stored.has(row));
   }
 
-  /** The longest wait for an acknowledgement that came since then. */
+  /** The longest gap between acknowledgements after `since`. */
   longestGapMs(since: number): number {
     const times = this.#acknowledged.map(({ at }) => at);
     return Math.max(...times.map((at, index) => (at < since ? 0 : at - (times[index - 1] ?? at))));

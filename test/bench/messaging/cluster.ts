@@ -1,4 +1,4 @@
-/** Three members of one system in namespaces on a bridge of their own. */
+/** A cluster of three members of one system, in namespaces on their own bridge. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import process from 'node:process';
 import { sleep, until } from '../../lab/command.ts';
@@ -8,14 +8,14 @@ import { Member } from './member.ts';
 import { addressOf, type System } from './systems.ts';
 
 const WHOLE_MAX_MS = 90_000;
-/** Clock ticks of /proc a second; the same on every Linux that Node runs on. */
+/** The clock ticks per second that /proc uses, on every Linux that Node.js supports. */
 const TICKS = 100;
 
 interface ProcessFacts {
   readonly pid: number;
   readonly name: string;
   readonly cpuMs: number;
-  /** Names of the scheduling classes of its threads. */
+  /** The scheduling classes of the process's threads. */
   readonly classes: readonly string[];
 }
 
@@ -55,7 +55,7 @@ export class Cluster implements AsyncDisposable {
     return member;
   }
 
-  /** Machine and program; answers with when the program was started. */
+  /** Boots the machine and starts the member. Returns the time at which the program started. */
   async boot(index: number): Promise<number> {
     const machine = this.machine(index);
     await machine.boot();
@@ -65,7 +65,7 @@ export class Cluster implements AsyncDisposable {
     return startedAt;
   }
 
-  /** Waits until all are members, whatever happened before; machines that are off are booted. */
+  /** Boots any machine that is off, and waits until all three are members. */
   async whole(): Promise<void> {
     for (const index of [1, 2, 3]) if (!this.machine(index).isOn) await this.boot(index);
     const isWhole = (): boolean => this.members.every((member) => member.members === 3);
@@ -73,13 +73,13 @@ export class Cluster implements AsyncDisposable {
     await sleep(500);
   }
 
-  /** Memberships told to all clients since then, and how long after it the last one was. */
+  /** The number of membership changes that the clients received after `since`, and the delay of the last one. */
   changes(since: number): { readonly count: number; readonly lastMs: number } {
     const all = this.members.flatMap((member) => member.changes(since));
     return { count: all.length, lastMs: all.length === 0 ? 0 : Math.max(...all) - since };
   }
 
-  /** What runs in a machine beside its first process. */
+  /** The processes of a machine, except its init process. */
   processes(index: number): readonly ProcessFacts[] {
     const { pid: first } = this.machine(index);
     const space = readlinkSync(`/proc/${first}/ns/pid`);
@@ -98,18 +98,18 @@ export class Cluster implements AsyncDisposable {
           ? []
           : [{ pid, name: comm, cpuMs: ((user + system) * 1000) / TICKS, classes }];
       } catch {
-        return []; // it has just ended
+        return []; // the process has just exited
       }
     });
   }
 
-  /** A member that is lost again and again is let in later and later; here nothing is wrong with it. */
+  /** Clears flap damping, which the repeated crashes of the benchmark would trigger. */
   readmit(index: number): void {
-    if (this.system.leaver !== undefined) return; // the peer has no such damping
+    if (this.system.leaver !== undefined) return; // the peer has no flap damping
     for (const member of this.members) member.tell({ readmit: index });
   }
 
-  /** Tells a member to leave in order; answers with when. */
+  /** Makes a member leave gracefully, and returns the time of the request. */
   leave(index: number): number {
     const { leaver } = this.system;
     const process_ = this.processes(index).find(({ name }) => name === leaver);
@@ -125,9 +125,12 @@ export class Cluster implements AsyncDisposable {
   }
 }
 
-/** Numbers of a stat file of /proc, counted after the name in parentheses, which may hold anything. */
+/**
+ * Reads numeric fields of a /proc stat file. Fields are counted after the command name, which may contain any
+ * character.
+ */
 function statOf(path: string, from: number, count: number): readonly number[] {
   const text = readFileSync(path, 'utf8');
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  return fields.slice(from - 2, from - 2 + count).map(Number); // fields are numbered from 0, two of them are before
+  return fields.slice(from - 2, from - 2 + count).map(Number); // fields are numbered from 0, and two precede the split
 }

@@ -1,11 +1,11 @@
-/** A member's client, driven by lines of JSON, and what it said. */
+/** Controls a member's client with JSON lines, and collects its output. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { until } from '../../lab/command.ts';
 import type { Machine } from '../../lab/namespaces.ts';
 
 export interface Answer {
-  /** The members of a view or configuration that this client was told, and when. */
+  /** The members of a view that the client received. */
   readonly view?: readonly number[];
   readonly at?: number;
   readonly done?: boolean;
@@ -18,12 +18,12 @@ export interface Answer {
 export interface Order {
   readonly count: number;
   readonly bytes: number;
-  /** Messages under way at once. */
+  /** The number of messages in flight at a time. */
   readonly window: number;
   readonly service?: 'safe';
 }
 
-/** Longest time for one run of messages; the machine may be busy with other things. */
+/** The timeout of one batch of messages, generous because the host may be busy. */
 const RUN_MAX_MS = 60_000;
 
 export class Member {
@@ -35,7 +35,7 @@ export class Member {
     const [program = '', ...rest] = machine.argv(...command);
     this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...rest], { stdio: ['pipe', 'pipe', 'ignore'] });
     const { stdin, stdout } = this.#child;
-    stdin?.on('error', () => undefined); // its machine may have lost its power
+    stdin?.on('error', () => undefined); // the machine may have lost power
     if (stdout !== null)
       createInterface({ input: stdout }).on('line', (line) => this.answers.push(JSON.parse(line) as Answer));
   }
@@ -44,12 +44,12 @@ export class Member {
     return this.answers.findLast(({ view }) => view !== undefined)?.view?.length ?? 0;
   }
 
-  /** When it was first told a view of so many members, from `since` on. */
+  /** The time of the first view with this many members after `since`. */
   saw(members: number, since: number): number | undefined {
     return this.answers.find(({ view, at = 0 }) => view?.length === members && at >= since)?.at;
   }
 
-  /** The times at which it was told a view, from `since` on. */
+  /** The times of all views after `since`. */
   changes(since: number): readonly number[] {
     return this.answers.flatMap(({ view, at = 0 }) => (view !== undefined && at >= since ? [at] : []));
   }

@@ -1,6 +1,7 @@
 /**
- * One member for the messaging benchmark: the engine on real sockets, without the rest of a daemon. Run as
- * `node.ts NODE ADDRESS`, or with `corosync` behind it where that is to carry the datagrams; takes commands and gives answers as lines of JSON on its standard streams.
+ * One member for the messaging benchmark: the engine on real sockets, without the rest of the daemon. Run it as
+ * `node.ts NODE ADDRESS`, and append `corosync` to use that transport. It reads commands from standard input and writes
+ * results to standard output, as JSON lines.
  */
 import { randomBytes } from 'node:crypto';
 import process from 'node:process';
@@ -42,9 +43,9 @@ class Member {
   readonly #inbox: EngineInput[] = [];
   #link: { readonly send: (datagrams: readonly Outgoing[]) => void } | undefined;
   #isScheduled = false;
-  /** What leaves at the end of this step. */
+  /** The datagrams to send at the end of this step. */
   readonly #datagrams: Outgoing[] = [];
-  /** Of the run under way: when each message was submitted, by its handle. */
+  /** The submission time of each message of the current batch, by handle. */
   readonly #submitted = new Map<number, number>();
   #run:
     | {
@@ -123,7 +124,7 @@ class Member {
     this.#schedule();
   }
 
-  /** Sends `count` messages of `bytes` with at most `window` under way. */
+  /** Sends `count` messages of `bytes` each, with at most `window` in flight. */
   begin({ count, bytes, window, service = 'agreed' }: Order): void {
     const body = new Uint8Array(bytes).fill(120);
     this.#run = { left: count, body, service, latencies: [], begin: performance.now(), delivered: 0, count };
@@ -163,7 +164,7 @@ class Member {
         this.#datagrams.push(effect);
         break;
       case 'save':
-        // The disk is not what is measured here; views change seldom.
+        // Saves complete immediately: the disk is not measured here, and views rarely change.
         this.give({ type: 'saved', token: effect.token });
         break;
       case 'deliver':
@@ -181,7 +182,7 @@ class Member {
     }
   }
 
-  /** A view ended: what had no place in its order is sent again, and takes that much longer. */
+  /** A view ended before this message was ordered. It is resubmitted, and the delay counts towards its latency. */
   #rejected(handle: number, reason: string): void {
     const since = this.#submitted.get(handle);
     if (this.#run === undefined || since === undefined) return;
@@ -211,7 +212,7 @@ say({ scheduling: await becomeRealtime() });
 await member.open();
 createInterface({ input: process.stdin }).on('line', (line) => {
   const order = JSON.parse(line) as Order | { readonly leave: true } | { readonly readmit: number };
-  if ('leave' in order) member.give({ type: 'leave', reason: 'told to' });
+  if ('leave' in order) member.give({ type: 'leave', reason: 'requested' });
   else if ('readmit' in order) member.give({ type: 'readmit', node: order.readmit });
   else member.begin(order);
 });

@@ -1,4 +1,4 @@
-/** What is compared: our engine on real sockets, and an installed corosync with its process groups. */
+/** The contenders: Systole's engine on real sockets, and the installed Corosync with its process groups. */
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,11 +8,11 @@ import type { Machine } from '../../lab/namespaces.ts';
 
 export interface System {
   readonly name: 'systole' | 'corosync' | 'over it';
-  /** Shell text for a machine before it is up. */
+  /** Shell commands that run while a machine boots. */
   readonly prepare: string;
-  /** Starts what a member needs; answers with the command of its client. */
+  /** Starts the member's services, and returns the command line of its client. */
   start(machine: Machine, index: number): Promise<readonly string[]>;
-  /** The process that leaves in order when it is sent SIGTERM; absent where the client is told to. */
+  /** The process that leaves gracefully on SIGTERM. Absent if the client is sent a command instead. */
   readonly leaver?: string;
 }
 
@@ -31,7 +31,7 @@ export const systole: System = {
     ]),
 };
 
-/** Our engine, with Corosync in the place of its sockets. */
+/** Systole's engine with Corosync as its transport. */
 export async function overCorosync(folder: string): Promise<System> {
   const { leaver: _leaver, ...peer } = await corosync(folder);
   return {
@@ -46,7 +46,7 @@ export async function overCorosync(folder: string): Promise<System> {
 
 export const hasCorosync = (): boolean => ['/usr/sbin/corosync', '/usr/bin/python3'].every((path) => existsSync(path));
 
-/** With its defaults, and encryption as strong as ours. */
+/** Corosync with its defaults, and with encryption as strong as Systole's. */
 export async function corosync(folder: string): Promise<System> {
   const key = join(folder, 'authkey');
   await runProgram(['corosync-keygen', '-l', '-k', key]);

@@ -1,4 +1,4 @@
-/** The trials, each a function of a cluster that is whole; they leave it whole. */
+/** The trials. Each starts with all members present, and restores that state. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import process from 'node:process';
@@ -11,18 +11,18 @@ const VIEW_MAX_MS = 60_000;
 export const quantile = (values: readonly number[], q: number): number =>
   values.toSorted((a, b) => a - b)[Math.min(values.length - 1, Math.floor(values.length * q))] ?? Number.NaN;
 
-/** One message after the other from a member that is not the sequencer, in milliseconds. */
+/** The latencies in milliseconds of sequential messages from a member that is not the sequencer. */
 export async function latencies(cluster: Cluster, count: number, service?: 'safe'): Promise<readonly number[]> {
   const order: Order = { count, bytes: 64, window: 1, ...(service === undefined ? {} : { service }) };
   return (await cluster.member(3).carryOut(order)).latencies;
 }
 
-/** Messages a second with so many under way. */
+/** Messages per second with `window` messages in flight. */
 export async function throughput(cluster: Cluster, count: number, bytes: number, window: number): Promise<number> {
   return count / ((await cluster.member(3).carryOut({ count, bytes, window })).ms / 1000);
 }
 
-/** When both that stay were told a view of two. */
+/** The time at which both remaining members had received a view of two. */
 async function agreedAt(cluster: Cluster, since: number): Promise<number> {
   const stay = [cluster.member(1), cluster.member(3)];
   return until(
@@ -37,13 +37,13 @@ async function agreedAt(cluster: Cluster, since: number): Promise<number> {
 }
 
 export interface Coming {
-  /** From the loss, or from when it asks to leave, until it is agreed among the others. */
+  /** From the crash or the leave request until the others agree on the new view. */
   readonly goneMs: number;
-  /** From the start of its program until all are members again. */
+  /** From the start of the program until all three are members again. */
   readonly backMs: number;
 }
 
-/** A member's plug is pulled, or it leaves in order; then it comes back. */
+/** Crashes a member or makes it leave gracefully, and then restarts it. */
 export async function comeAndGo(cluster: Cluster, how: 'crash' | 'leave'): Promise<Coming> {
   let at = Date.now();
   if (how === 'crash') await cluster.machine(2).powerOff();
@@ -57,7 +57,7 @@ export async function comeAndGo(cluster: Cluster, how: 'crash' | 'leave'): Promi
   return { goneMs, backMs: Math.max(...back) - startedAt };
 }
 
-/** Memberships told in so long while the machine is busy. None of them is true. */
+/** Counts the membership changes while the host is overloaded. All of them are false positives. */
 export async function falseChanges(
   clusters: readonly Cluster[],
   loops: number,
@@ -87,7 +87,10 @@ export interface PairCut {
   readonly lastMs: number;
 }
 
-/** One pair of the three cannot hear each other: memberships formed, and when the last one was. */
+/**
+ * Disconnects two of the three members from each other. Returns the number of membership changes and the time of the
+ * last one.
+ */
 export async function pairCut(cluster: Cluster, forMs: number): Promise<PairCut> {
   const since = Date.now();
   try {
@@ -101,7 +104,7 @@ export async function pairCut(cluster: Cluster, forMs: number): Promise<PairCut>
   }
 }
 
-/** Share of a core that one member takes while nothing happens, its client included. */
+/** The CPU usage of an idle member and its client, as a fraction of one core. */
 export async function idle(clusters: readonly Cluster[], forMs: number): Promise<readonly number[]> {
   const spent = (): readonly number[] =>
     clusters.map((cluster) => cluster.processes(3).reduce((sum, { cpuMs }) => sum + cpuMs, 0));
@@ -112,7 +115,7 @@ export async function idle(clusters: readonly Cluster[], forMs: number): Promise
   return spent().map((after, index) => (after - (before[index] ?? 0)) / tookMs);
 }
 
-/** `node: RR`, for the honest comparison. */
+/** The scheduling class of each process, such as `node: RR`, to show that the comparison is fair. */
 export const scheduling = (cluster: Cluster): string =>
   cluster
     .processes(3)

@@ -1,8 +1,8 @@
 /**
- * The clusters that are measured, each by a name: `PROFILE:NODESxRESOURCES:STATE`.
+ * The benchmark's clusters, named `PROFILE:NODESxRESOURCES:STATE`.
  *
- * They come from ../shared/bench/pe/gen-cib.mjs, so that the figures stand beside those that are known of Pacemaker.
- * Where it is not, our own generator makes the plainest of them (`generate.ts`), and the rest is left out.
+ * They come from ../shared/bench/pe/gen-cib.mjs, so that the results are comparable with known figures for Pacemaker.
+ * If that is missing, `generate.ts` produces the simplest cases and the rest are skipped.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { shared } from '../../support/repository.ts';
 import { canGenerate, generateCib } from './generate.ts';
 
 export interface Case {
-  /** As the generator names it; `one-chain` is a `chain` as long as there are resources. */
+  /** The generator's profile name. `one-chain` is a `chain` that includes all resources. */
   readonly profile: string;
   readonly nodes: number;
   readonly resources: number;
@@ -28,12 +28,12 @@ export const nameOf = ({ profile, nodes, resources, state }: Case): string =>
 
 export function readCase(text: string): Case {
   const match = /^([a-z-]+):(\d+)x(\d+):([a-z-]+)$/.exec(text);
-  if (match === null) throw new Error(`"${text}" is no case; write PROFILE:NODESxRESOURCES:STATE`);
+  if (match === null) throw new Error(`"${text}" is not a valid case; use PROFILE:NODESxRESOURCES:STATE`);
   const [, profile = '', nodes, resources, state = ''] = match;
   return { profile, nodes: Number(nodes), resources: Number(resources), state };
 }
 
-/** The cluster's CIB as a file below `folder`; undefined where nothing here can make it. */
+/** Writes the cluster's CIB into `folder` and returns its path, or undefined if no available generator supports it. */
 export function fileFor(folder: string, wanted: Case): string | undefined {
   const file = join(folder, `${nameOf(wanted).replaceAll(':', '-')}.xml`);
   if (existsSync(file)) return file;

@@ -1,4 +1,4 @@
-/** A small generator of clusters that have just come up, for machines without ../shared. Pacemaker's XML. */
+/** A fallback generator of Pacemaker XML for freshly started clusters, used when ../shared is missing. */
 import type { Case } from './cases.ts';
 
 const numbers = (count: number): readonly number[] => Array.from({ length: count }, (_, at) => at);
@@ -9,7 +9,7 @@ const primitive = (id: string): string =>
 
 const name = (at: number): string => `p${at}`;
 
-/** The resources and constraints of each profile that is known here. */
+/** The resources and constraints of each supported profile. */
 const profiles: Readonly<Record<string, (resources: number) => readonly [string, string]>> = {
   plain: (count) => [
     numbers(count)

@@ -1,4 +1,6 @@
-/** What a decision costs, in milliseconds of CPU: ours in this process and as a process, and Pacemaker's. */
+/**
+ * Measures the CPU milliseconds of a decision: Systole's in this process and as a separate process, and Pacemaker's.
+ */
 import { type Cib, importCib } from '@systole/cib';
 import { schedule } from '@systole/pe';
 import { spawnSync } from 'node:child_process';
@@ -9,10 +11,10 @@ import process from 'node:process';
 import { root } from '../../support/repository.ts';
 import { median } from '../../lab/figures.ts';
 
-/** When the clusters of the generators are looked at. */
+/** The time for which the generated clusters are scheduled. */
 export const at = Date.UTC(2026, 6, 1);
 
-/** CPU of all threads, garbage collection included. */
+/** The CPU time of all threads, including garbage collection. */
 const cpuMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
@@ -27,7 +29,7 @@ export function timed<T>(work: () => T): readonly [T, number] {
 export interface Cost {
   readonly importMs: number;
   readonly firstMs: number;
-  /** Of the runs after the first: the middle one, and the least disturbed by whatever else ran on the machine. */
+  /** The median and the minimum of all runs after the first. */
   readonly warmMs: number;
   readonly leastMs: number;
   readonly warm: readonly number[];
@@ -60,11 +62,11 @@ export function ours(file: string, runs: number): Cost {
   };
 }
 
-/** So many runs are not too few for a mean, and so much time is enough. */
+/** The minimum number of runs for a mean, and the time after which no further run starts. */
 const RUNS_MIN = 4;
 const ENOUGH_MS = 400;
 
-/** The mean of many runs, so that garbage collection counts as often as it comes: for comparing sizes. */
+/** The mean of many runs, which includes garbage collection in its true proportion. Used to compare sizes. */
 export function meanMs(file: string): number {
   const cib = readCib(file);
   schedule(cib, { now: at });
@@ -79,10 +81,10 @@ export function meanMs(file: string): number {
 
 export type Measured = number | 'too long' | undefined;
 
-/** What bash says of a program that was ended for using more CPU than it may. */
+/** The exit status that bash reports for a program that exceeded its CPU limit. */
 const ENDED_BY_LIMIT = 128 + constants.signals.SIGXCPU;
 
-/** User and system CPU of a command; `too long` if it was ended after `limitS` of them, undefined if it failed. */
+/** The user and system CPU time of a command: `too long` if it exceeded `limitS`, undefined if it failed. */
 export function processMs(command: readonly string[], limitS = 120): Measured {
   const script = `ulimit -S -t ${limitS}; TIMEFORMAT='%U %S'; time "$@" >/dev/null 2>&1`;
   const { stderr, status } = spawnSync('bash', ['-c', script, 'bash', ...command], { encoding: 'utf8' });
@@ -100,7 +102,7 @@ export const peerVersion = (): string =>
 
 const built = join(root, 'dist/bin/systole');
 
-/** The commands that decide for one file: from the sources, and bundled, where `npm run build` has been run. */
+/** The commands that schedule one file: from source, and bundled if `npm run build` has been run. */
 export const commands = {
   sources: (file: string) => [process.execPath, join(root, 'packages/cli/bin/systole.js'), ...simulation(file)],
   built: (file: string) => (existsSync(built) ? [process.execPath, built, ...simulation(file)] : undefined),
@@ -112,7 +114,10 @@ const simulation = (file: string): readonly string[] => ['simulate', '--format',
 const peerRepeating = (folder: string, count: number, limitS: number): Measured =>
   processMs(['crm_simulate', '--profile', folder, '--repeat', String(count)], limitS);
 
-/** Pacemaker's cost of one more decision about each file of a folder, and of a process that makes one. */
+/**
+ * Pacemaker's cost of one additional decision for each file in a directory, and of a whole process that makes one
+ * decision.
+ */
 export function peerOf(folder: string, repeats: number, limitS: number): { scheduleMs: Measured; processMs: Measured } {
   const run = (count: number): Measured => peerRepeating(folder, count, limitS);
   const once = run(1);
@@ -121,11 +126,14 @@ export function peerOf(folder: string, repeats: number, limitS: number): { sched
   return { scheduleMs: typeof more === 'number' ? Math.max(0, more - once) / repeats : more, processMs: once };
 }
 
-/** The same for one file. */
+/** Like `peerOf`, for one file. */
 export const peerOfFile = (file: string, repeats: number, limitS: number): ReturnType<typeof peerOf> =>
   inOwnFolder(file, (folder) => peerOf(folder, repeats, limitS));
 
-/** So many times a process that decides twice, each less the middle one of three that decide once. */
+/**
+ * Pacemaker's cost of a second decision: `runs` processes that decide twice, each minus the median of three that decide
+ * once.
+ */
 export const peerDecisions = (file: string, runs: number, limitS: number): readonly Measured[] =>
   inOwnFolder(file, (folder) => {
     const once = Array.from({ length: 3 }, () => peerRepeating(folder, 1, limitS));

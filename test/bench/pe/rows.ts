@@ -1,4 +1,4 @@
-/** The rows that the manual has of the policy engine: each at least ten times, in turn with the peer. */
+/** Measures the policy engine figures in the manual, at least ten times each, alternating with the peer. */
 import { median } from '../../lab/figures.ts';
 import { fileFor, readCase } from './cases.ts';
 import { commands, type Measured, ours, peerDecisions, processMs } from './measure.ts';
@@ -12,7 +12,7 @@ interface RowsPlan {
 
 const RUNS_MIN = 10;
 
-/** Seconds of CPU; for the largest of these it needs some three for each decision. */
+/** The peer's CPU limit in seconds. It needs about three per decision for the largest case. */
 const PEER_MAX_S = 30;
 
 const decisions = [
@@ -22,7 +22,7 @@ const decisions = [
   'plain:16x100:node-failed',
 ];
 
-/** The small ones show from which size on a process makes up for the start of Node. */
+/** The small cases show the size at which the faster engine outweighs the startup time of Node.js. */
 const processes = [...decisions, 'plain:16x50:node-failed', 'web:8x50:node-failed', 'plain:3x10:fresh'];
 
 type Samples = readonly [own: readonly Measured[], peer: readonly Measured[]];
@@ -56,7 +56,7 @@ function cellsOf([own, peer]: Samples): readonly string[] {
   return [...ownSpread.map(figure), ...peerSpread.map(figure), ratio(peerSpread[1], ownSpread[1])];
 }
 
-/** No figures unless every run has given one. */
+/** Returns no figures unless every run succeeded. */
 function spreadOf(samples: readonly Measured[]): readonly [min: Measured, median: Measured, max: Measured] {
   const times = samples.filter((sample) => typeof sample === 'number');
   if (times.length > 0 && times.length === samples.length)

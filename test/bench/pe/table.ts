@@ -1,10 +1,10 @@
-/** Tables of figures as text. */
+/** Formats benchmark results as text tables. */
 import type { Measured } from './measure.ts';
 
 export const figure = (value: Measured): string =>
   value === undefined ? '-' : value === 'too long' ? value : value < 10 ? value.toFixed(1) : value.toFixed(0);
 
-/** How many times the peer's cost is ours. */
+/** The ratio of the peer's cost to Systole's. */
 export const ratio = (peer: Measured, own: Measured): string =>
   typeof peer === 'number' && typeof own === 'number' ? `${(peer / own).toFixed(1)}×` : '-';
 

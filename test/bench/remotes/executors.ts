@@ -1,4 +1,7 @@
-/** `executors.ts FILE…`: the executors of many remote nodes in one process, each with its file, key and port. */
+/**
+ * `executors.ts FILE…`: runs the executors of many remote nodes in one process, each with its own configuration, key
+ * and port.
+ */
 import { join } from 'node:path';
 import process from 'node:process';
 import { readKeys } from '../../../packages/daemon/src/configuration/key-file.ts';

@@ -1,6 +1,6 @@
 /**
- * A program of ours in a guest with a kernel of its own (`run`), as the tests see it: what it finds out, as lines of JSON
- * `{"found": …, "value": …}`, and when it is over.
+ * Runs a test program in a guest with its own kernel (see `run`). The program reports its results as JSON lines of the
+ * form `{"found": …, "value": …}`.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -8,17 +8,17 @@ import { createInterface } from 'node:readline';
 import { root } from '../../support/repository.ts';
 
 export interface Guest extends AsyncDisposable {
-  /** Fulfilled when the guest has said this, with what it found. @rejects if it ends before. */
+  /** Resolves with the value once the guest has reported this result. Rejects if the guest exits first. */
   found(what: string): Promise<unknown>;
-  /** Fulfilled when the guest is no more: with its program's exit status, 125 if it was reset. */
+  /** Resolves with the program's exit status when the guest has stopped, or with 125 if it was reset. */
   readonly ended: Promise<number | null>;
-  /** All that was found so far. */
+  /** All results reported so far. */
   readonly all: ReadonlyMap<string, unknown>;
-  /** Everything that was printed so far. */
+  /** All output so far. */
   readonly text: () => string;
 }
 
-/** `program`: its path in the checkout, and its arguments. */
+/** `program` is the program's path in the checkout, followed by its arguments. */
 export function startGuest(
   program: readonly string[],
   { seconds, disk }: { readonly seconds: number; readonly disk?: string },
@@ -39,7 +39,7 @@ export function startGuest(
     waiting.get(found)?.(value);
   };
   for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on('line', hear);
-  // Not when it exits, but when all it has said is read.
+  // Wait for `close` instead of `exit`, so that all output has been read.
   const ended = new Promise<number | null>((resolve) => child.once('close', (code) => resolve(code)));
   const text = (): string => said.join('\n');
   return {

@@ -1,6 +1,7 @@
 /**
- * The load balancer's agents on a kernel with IPVS, with real packets: two directors, three real servers, a client.
- * Run inside a guest by `ipvs.test.ts`; prints a line of JSON for each thing found out, and fails at the first surprise.
+ * Tests the load balancer agents with real packets on a kernel with IPVS: two directors, three real servers and a
+ * client. `ipvs.test.ts` runs it in a guest. It prints each result as a JSON line, and fails on the first unexpected
+ * one.
  */
 import { join } from 'node:path';
 import { run, sleep, until } from '../../lab/command.ts';
@@ -39,7 +40,7 @@ async function build(): Promise<void> {
   }
   for (const [index, server] of servers.entries()) {
     await network.connect(server, `10.77.0.${index + 21}/24`, `10.8.0.${index + 21}/24`, `fd77::${index + 21}/64`);
-    // NAT: answers to clients go back through the director.
+    // With NAT, responses return through the director.
     await server.run('ip', 'route', 'add', 'default', 'via', gateway, 'table', '8');
     await server.run('ip', 'rule', 'add', 'from', '10.8.0.0/24', 'to', '10.77.0.0/24', 'table', '8', 'pref', '100');
     serve(server);
@@ -59,7 +60,7 @@ interface Agent {
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** An action's exit status. */
+/** Runs an action, and returns its exit status. */
 async function act(machine: Machine, agent: Agent, action: string): Promise<number> {
   const parameters = Object.entries(agent.parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value] as const);
   const environment = {
@@ -80,7 +81,8 @@ async function expectActions(
 ): Promise<void> {
   for (const [action, code] of expected) {
     const actual = await act(machine, agent, action);
-    if (actual !== code) throw new Error(`${agent.name} ${action} on ${machine.name} gave ${actual}, not ${code}`);
+    if (actual !== code)
+      throw new Error(`${agent.name} ${action} on ${machine.name} returned ${actual}, expected ${code}`);
   }
 }
 
@@ -93,7 +95,7 @@ const rules = (address: string, flag: '-g' | '-m' | '-i', net: string, scheduler
     ),
   ].join('; ');
 
-/** How many of `count` requests each server answered. */
+/** Sends `count` requests, and returns how many each server handled. */
 async function spread(address: string, count: number): Promise<Readonly<Record<string, number>>> {
   const { stdout } = await client.tryRun(['curl', '-s', '-m', '20', `http://${address}/?[1-${count}]`]);
   const counts: Record<string, number> = {};
@@ -106,7 +108,7 @@ const announce = (machine: Machine, address: string): Promise<unknown> =>
     ['-U', '-A'].map((kind) => machine.tryRun(['arping', '-q', '-c', '1', '-w', '1', kind, '-I', 'eth0', address])),
   );
 
-/** With IPv6 by the agent itself, which tells the neighbours by advertisements. */
+/** The agent adds the IPv6 address itself, and sends neighbour advertisements. */
 const takeSix = (machine: Machine): Promise<void> => {
   const parameters = { ip: 'fd77::100', cidr_netmask: '64', nic: 'eth0' };
   return expectActions(machine, { name: 'vip', instance: 'six', parameters }, [['start', 0]]);
@@ -139,7 +141,7 @@ try {
       30_000,
     );
 
-  // Each way of forwarding; round robin is exact.
+  // Test each forwarding method. Round robin distributes requests exactly.
   const methods = [
     ['dr', '-g', '10.77.0.N'],
     ['nat', '-m', '10.8.0.N'],
@@ -163,7 +165,7 @@ try {
     ]);
   }
 
-  // A server dies and comes back.
+  // A server fails and returns.
   const web: Agent = {
     name: 'ipvs',
     instance: 'web',
@@ -179,13 +181,13 @@ try {
   const died = Date.now();
   await until('the dead server is taken out', async () => !(await listed(first, '10.77.0.22')), 30_000);
   found('a dead server is taken out after ms', Date.now() - died);
-  await expectActions(first, web, [['monitor', 190]]); // runs, but degraded
+  await expectActions(first, web, [['monitor', 190]]); // running, but degraded
   found('6 requests without it', await spread(addresses.dr, 6));
   serve(servers[1]);
   await until('the server is added again', () => listed(first, '10.77.0.22'), 30_000);
   await expectActions(first, web, [['monitor', 0]]);
 
-  // What somebody changes behind the agent's back is noticed.
+  // The monitor detects a manual change of the rules.
   await first.run('ipvsadm', '-d', '-t', `${addresses.dr}:80`, '-r', '10.77.0.23:80');
   await expectActions(first, web, [
     ['monitor', 1],
@@ -193,7 +195,7 @@ try {
     ['monitor', 0],
   ]);
 
-  // The director dies during traffic; the other takes over, and knows the connections.
+  // The director dies under traffic. The other one takes over and knows the connections.
   await spread(addresses.dr, 6);
   await until(
     'connections are synchronised',

@@ -1,15 +1,15 @@
-/** Rulesets for the director's agent: those that it must load as they are, and those that it must refuse with a reason. */
+/** Rulesets for the `ipvs` agent: those that it must load unchanged, and those that it must reject with a reason. */
 
 export interface Ruleset {
   readonly name: string;
   readonly rules: readonly string[];
-  /** Given to the agent as a file in place of a parameter. */
+  /** The ruleset is passed to the agent as a file instead of a parameter. */
   readonly file?: string;
 }
 
 const schedulers = 'rr wrr lc wlc lblc lblcr dh sh sed nq fo ovf mh'.split(' ');
 
-/** Written as the kernel writes them, so that what is found there can be compared word by word. */
+/** These are in the kernel's own format, so the loaded rules can be compared word by word. */
 export const rulesets: readonly Ruleset[] = [
   {
     name: 'every scheduler',

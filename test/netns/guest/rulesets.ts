@@ -1,6 +1,6 @@
 /**
- * The director's agents on a kernel with IPVS: rulesets of every kind are loaded as written, found again, and taken out.
- * Run inside a guest by `ipvs.test.ts`; prints a line of JSON for each ruleset, for the test to judge.
+ * Tests the director's agents on a kernel with IPVS: each ruleset is loaded as written, monitored and removed.
+ * `ipvs.test.ts` runs it in a guest and checks the JSON line that it prints for each ruleset.
  */
 import { join } from 'node:path';
 import { run, tryRun } from '../../lab/command.ts';
@@ -19,7 +19,7 @@ async function act(
   const facts = { OCF_RESOURCE_INSTANCE: instance, OCF_RESKEY_CRM_meta_interval: '10000' };
   const environment = { ...process.env, ...facts, ...Object.fromEntries(named) };
   const { code, stderr } = await tryRun([join(agents, agent, agent), action], { environment });
-  // Where a program says nothing, what ran it says that it failed.
+  // If the program printed nothing, the error text is only Node's "Command failed".
   return { code, said: stderr.startsWith('Command failed') ? '' : stderr.trim() };
 }
 
@@ -27,7 +27,7 @@ const found = (what: string, value: unknown): void =>
   void process.stdout.write(`${JSON.stringify({ found: what, value })}\n`);
 
 await run(['mkdir', '-p', '/run/resource-agents']);
-// Another resource's services, which must be left alone.
+// These services belong to another resource, and must not be touched.
 await run(['ipvsadm', '-A', '-t', '10.9.9.9:99', '-s', 'rr']);
 
 for (const { name, rules, file } of rulesets) {
@@ -42,7 +42,7 @@ for (const { name, rules, file } of rulesets) {
   };
   for (const action of ['monitor', 'start', 'start', 'monitor']) await take(action);
   const loaded = (await run(['ipvsadm', '-S', '-n'])).split('\n').filter((line) => !/10\.9\.9\.9|^$/u.test(line));
-  // Behind the agent's back: one server, or the service, is gone.
+  // Remove one server, or the service, without the agent's knowledge.
   const [last = ''] = loaded.slice(-1);
   const parts = /^-(?<kind>[Aa]) (?<service>(?:-\w|--sctp-service) \S+(?: -6)?)(?: -r (?<server>\S+))?/u.exec(
     last,
@@ -67,14 +67,15 @@ for (const { name, rules } of hostile) {
   found(name, { code, said, left, stopped: stopped.code });
 }
 
-// Two resources with the same service: the second is refused, and its stop takes nothing away from the first.
+// If two resources define the same service, the second is refused, and stopping it does not affect the first.
 const shared = { rules: '-A -t 10.0.0.100:80 -s rr' };
 const shares: unknown[] = [(await act('ipvs', 'one', shared, 'start')).code, await act('ipvs', 'two', shared, 'start')];
 shares.push((await act('ipvs', 'two', shared, 'stop')).code, (await act('ipvs', 'one', shared, 'monitor')).code);
 shares.push((await act('ipvs', 'one', shared, 'stop')).code);
 found('shared service', shares);
 
-// A changed ruleset, while the resource runs: what stays is edited, the rest is added or taken out.
+// Change the ruleset while the resource runs: retained entries are edited in place, and the others are added or
+// removed.
 const before = { rules: '-A -t 10.0.0.100:80 -s wlc; -a -t 10.0.0.100:80 -r 10.0.0.11:80 -g -w 1; -A -f 7 -s rr' };
 const after = {
   rules:
@@ -110,7 +111,7 @@ for (const parameters of [{ ...pool, drain: '10.0.0.12' }, invalid]) {
 for (const action of ['stop', 'report']) draining.push((await act('ipvs', 'pool', pool, action)).code);
 found('drain', draining);
 
-// The connection sync: both daemons, or one; again and again; and undone.
+// Connection sync: start both daemons or one, repeat the start, and stop them.
 const sync = { interface: 'lo', syncid: '7', ttl: '2' };
 const steps: unknown[] = [];
 for (const action of ['monitor', 'start', 'start', 'monitor'])

@@ -1,6 +1,6 @@
 /**
- * A node with a real watchdog, and a real disk to be told to die through. Run inside a guest by `self-fencing.test.ts`,
- * which sees the guest live or die: `self-fencing SCENE`. Prints a line of JSON for each thing found out.
+ * A node with a real watchdog and a real fencing disk: `self-fencing SCENE`. `self-fencing.test.ts` runs it in a guest
+ * and observes whether the guest is reset. It prints each result as a JSON line.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { run, sleep, tryRun, until } from '../../lab/command.ts';
 import { root } from '../../support/repository.ts';
 
-/** `/dev/watchdog` is one of user-mode Linux's own, which does nothing; softdog comes second. */
+/** In User-Mode Linux, `/dev/watchdog` is a built-in device that does nothing. softdog is the second device. */
 const watchdog = '/dev/watchdog1';
 const countdownS = 2;
-/** Where two daemons, a shell and an agent share the guest's one processor. */
+/** The watchdog timeout for scenes in which two daemons, a shell and an agent share the guest's single CPU. */
 const busyCountdownS = 10;
-/** For a daemon to start: the guest is many times slower than the machine. */
+/** The daemon's startup timeout. The guest is many times slower than the host. */
 const startMs = 120_000;
 const folder = '/run/lab';
 const systole = join(root, 'packages', 'cli', 'bin', 'systole.js');
@@ -66,7 +66,7 @@ async function quorate(daemon: Daemon): Promise<void> {
 }
 
 const scenes: Readonly<Record<string, () => Promise<void>>> = {
-  /** Fed for longer than the countdown, let go at the end; and not fed by a daemon that stands still. */
+  /** The watchdog is fed beyond its timeout, disarmed at shutdown, and not fed by a frozen daemon. */
   stopped: async () => {
     const settings = { watchdog, watchdog_timeout: `${countdownS}s` };
     const daemon = startDaemon('n1', ['n1'], settings);
@@ -84,10 +84,10 @@ const scenes: Readonly<Record<string, () => Promise<void>>> = {
     await sleep(60_000);
   },
 
-  /** Quorum is lost, and what runs cannot be stopped. */
+  /** Quorum is lost, and the running resource cannot be stopped. */
   unquorate: async () => {
     const nodes = ['n1', 'n2', 'n3'];
-    // One after the other: starting both at once keeps a slow guest busy for long.
+    // Start the daemons in sequence, because starting both at once overloads the guest.
     const other = startDaemon('n2', nodes);
     await until('n2 answers', async () => (await shell(other, 'status')).code === 0, startMs, 500);
     const daemon = startDaemon('n1', nodes, { watchdog, watchdog_timeout: `${busyCountdownS}s` });
@@ -108,7 +108,7 @@ const scenes: Readonly<Record<string, () => Promise<void>>> = {
     await sleep(60_000);
   },
 
-  /** Watches a disk, with its watchdog noted there; somebody outside writes to it. */
+  /** The daemon watches a disk and declares its watchdog there. The test writes to the disk from outside. */
   watches: async () => {
     const daemon = startDaemon('n1', ['n1'], { watchdog, disks: { devices: ['/dev/ubda'] } });
     await quorate(daemon);
@@ -116,13 +116,13 @@ const scenes: Readonly<Record<string, () => Promise<void>>> = {
     await sleep(120_000);
   },
 
-  /** The program sbd watches the disk. */
+  /** sbd watches the disk. */
   sbd: async () => {
     spawn('sbd', ['-d', '/dev/ubda', '-w', watchdog, '-n', 'n1', '-P', '-P', '-c', '-D', 'watch'], {
       stdio: 'inherit',
       env: { ...process.env, SBD_SYNC_RESOURCE_STARTUP: 'no', SBD_PACEMAKER: 'no' },
     });
-    await sleep(4000); // it says nothing when it is ready
+    await sleep(4000); // sbd has no readiness signal
     if (!(await run(['ps', 'ax'])).includes('sbd: inquisitor')) throw new Error('sbd does not run');
     found('watches');
     await sleep(120_000);
@@ -131,7 +131,7 @@ const scenes: Readonly<Record<string, () => Promise<void>>> = {
 
 mkdirSync(folder, { recursive: true });
 writeFileSync(join(folder, 'key'), `${'ab'.repeat(32)}\n`, { mode: 0o600 });
-// Debian builds drivers so that nothing stops them once they run; an operator who wants to stop the daemon sets this.
+// Debian builds watchdog drivers with nowayout. An operator who wants to be able to stop the daemon sets this option.
 await run(['modprobe', 'softdog', 'nowayout=0']);
 await run(['ip', 'link', 'set', 'lo', 'multicast', 'on']);
 await scenes[process.argv[2] ?? '']?.();

@@ -1,6 +1,7 @@
 /**
- * Runs cases of the agents suite inside a sandbox: `node agent-cases.ts FILE ID…`. Each step goes through the local resource
- * manager as in production, with the helper programs answered as by a daemon. Prints one line of JSON a case.
+ * Runs cases of the agents suite in a sandbox: `node agent-cases.ts FILE ID…`. Each step goes through the local
+ * resource manager as in production, and the helper programs get the same responses as from a daemon. Prints one JSON
+ * line per case.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
@@ -21,7 +22,7 @@ interface Case {
   readonly prepare?: string | null;
   readonly given?: Readonly<Record<string, string>>;
   readonly steps: readonly Step[];
-  /** Recorded runs have their settings here, not in steps. */
+  /** Recorded runs have their parameters here instead of in their steps. */
   readonly params?: Readonly<Record<string, string>>;
   readonly meta?: Readonly<Record<string, string | number>>;
   readonly break?: string | null;
@@ -60,7 +61,7 @@ for (const written of cases) {
   ) as Case;
   process.stdout.write(`${JSON.stringify({ id: one.id, problems: await runCase(one) })}\n`);
 }
-// Loop devices are the machine's, not the sandbox's: what these cases attached would stay. Others have theirs.
+// Loop devices belong to the host and would outlive the sandbox. Detach only those of these cases.
 const own = JSON.stringify(cases.filter(({ id }) => ids.includes(id)));
 const usesLoop70 = own.includes('"loop-device"') ? ['/dev/loop70'] : [];
 for (const device of new Set([...usesLoop70, ...(own.match(/\/dev\/loop\d+/gu) ?? [])])) {
@@ -71,7 +72,7 @@ process.exit(0);
 async function runCase(one: Case): Promise<readonly string[]> {
   const { id, agent, prepare, given = {}, steps, params = {}, meta: facts = {} } = one;
   const name = parseAgentName(agent);
-  // What breaks a service goes by the name that the recorder gave it.
+  // The commands that break a service use the instance name from the recording.
   const instance = agent.endsWith(':anything') ? 'any' : 'r1';
   if (!name.ok) return [name.error];
   if (typeof prepare === 'string') spawnSync('/bin/bash', ['-c', prepare], { stdio: 'ignore', timeout: timeoutMs });
@@ -103,7 +104,7 @@ async function runCase(one: Case): Promise<readonly string[]> {
         if (effect.type !== 'operationEnded' || effect.operationId !== operationId) return;
         stop();
         const { status, exitCode, exitReason = '' } = effect.record;
-        // Each run of a recurring operation is asked for by its own step.
+        // Each run of a recurring operation is a separate step.
         if (intervalMs > 0) executor.give({ type: 'cancel', resource, operation, intervalMs });
         resolve({ code: status === 2 ? 'timeout' : exitCode, reason: exitReason });
       });
@@ -130,7 +131,7 @@ async function runCase(one: Case): Promise<readonly string[]> {
   executor.close();
   return problems;
 
-  /** A step of a recorded run: an action and the code it ended with. */
+  /** Runs one step of a recorded run, and compares its exit code with the recorded one. */
   async function takeRecorded(step: Step): Promise<string | undefined> {
     const label = words(step['step']);
     if (label.includes('(broken)') && label.startsWith('monitor') && typeof one.break === 'string') {
@@ -144,11 +145,11 @@ async function runCase(one: Case): Promise<readonly string[]> {
     }
     const { code, reason } = await run(words(step['action']));
     const recorded = Number(step['rc']);
-    // Recorded init scripts ended with codes of their own; no notification ever fails.
+    // Recorded init scripts returned LSB exit codes, and notifications never fail.
     const isScript = name.ok && name.value.class === 'lsb';
     const wanted =
       step['action'] === 'notify' ? 0 : isScript ? ocfExitCode('lsb', words(step['action']), recorded) : recorded;
-    return code === wanted ? undefined : `${label} ended with ${code} (${reason}), recorded ${wanted}`;
+    return code === wanted ? undefined : `${label} exited with ${code} (${reason}), recorded ${wanted}`;
   }
 
   async function take(step: Step): Promise<string | undefined> {
@@ -163,7 +164,7 @@ async function runCase(one: Case): Promise<readonly string[]> {
         return undefined;
       case 'agent': {
         const { code, reason } = await run(text('action'));
-        return code === step['observed'] ? undefined : `ended with ${code} (${reason}), expected ${text('observed')}`;
+        return code === step['observed'] ? undefined : `exited with ${code} (${reason}), expected ${text('observed')}`;
       }
       case 'check-address': {
         const family = text('family') === '6' ? '-6' : '-4';

@@ -1,6 +1,6 @@
 /**
- * Units of systemd under our executor, or, with a Debian package of ours, the daemon that it brings. Run in a sandbox whose
- * first process is systemd, by `systemd.test.ts`: `systemd-cases.ts [PACKAGE]`. Prints a line of JSON for each thing found out.
+ * Tests systemd units under the executor or, given a Debian package, the packaged daemon: `systemd-cases.ts [PACKAGE]`.
+ * `systemd.test.ts` runs it in a sandbox with systemd as init. It prints each result as a JSON line.
  */
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -55,7 +55,7 @@ async function unitCases(): Promise<void> {
 
   const executor = new Executor(ownPlaces());
   let count = 0;
-  /** `exit code, status` of an operation, and how long it took. */
+  /** Runs an operation, and returns its `exit code, status` and its duration. */
   const operate = (
     agent: string,
     operation: string,
@@ -147,7 +147,7 @@ async function unitCases(): Promise<void> {
   found('dead: stop', await results('systemd:lab@6', 'stop'));
   await until('what is part of it has stopped too', async () => (await show('part', 'ActiveState')) === 'inactive');
 
-  // As Pacemaker 2 leaves a unit that it has started, when it is stopped in maintenance.
+  // Imitate a unit that Pacemaker 2 started and left running when it was stopped in maintenance mode.
   await run(['systemctl', 'start', 'lab@4']);
   const folder = '/run/systemd/system/lab@4.service.d';
   mkdirSync(folder, { recursive: true });
@@ -182,7 +182,7 @@ async function unitCases(): Promise<void> {
   const late = await operate('systemd:slow@30', 'monitor', { timeoutMs: 1500 });
   found('one that stays on its way has failed', { result: late.result, reason: late.reason });
 
-  // Each upgrade of systemd or libc6 has it execute itself anew; it answers nobody meanwhile.
+  // systemd re-executes itself on every upgrade of systemd or libc6, and does not respond during that time.
   await results('systemd:lab@9', 'start');
   const answers = new Set<string>();
   let isOver = false;
@@ -207,7 +207,7 @@ async function unitCases(): Promise<void> {
 
 // -- the daemon ---------------------------------------------------------------------------------------------------
 
-/** A package that owns these files, as crmsh does. */
+/** Builds a package that owns these files, as crmsh does. */
 async function crmshPackage(files: readonly string[]): Promise<string> {
   const tree = '/run/crmsh';
   const control = 'Package: crmsh\nVersion: 1\nArchitecture: all\nMaintainer: x <x@example.org>\nDescription: x\n';
@@ -222,7 +222,7 @@ async function crmshPackage(files: readonly string[]): Promise<string> {
   return '/run/crmsh.deb';
 }
 
-/** The process that the network talks to: started by the daemon, without its rights, and gone when nothing is open. */
+/** The network-facing process is started by the daemon, runs unprivileged, and exits when no port is enabled. */
 async function monitoringCases(systole: (...words: readonly string[]) => Promise<string>): Promise<void> {
   found('nothing listens', (await tryRun(['systemctl', 'is-active', 'systole-console'])).stdout.trim());
   const access = JSON.parse(await systole('metrics', 'enable', '--json')) as MetricsAccess;
@@ -272,7 +272,7 @@ async function daemonCases(debianPackage: string): Promise<void> {
   await must('cluster', 'enable');
   found('enabled', (await tryRun(['systemctl', 'is-enabled', 'systoled'])).stdout.trim());
   await must('cluster', 'start');
-  // systemd comes back when the daemon has said that it is ready, and then it is.
+  // `systemctl start` returns when the daemon has signalled readiness, so it must respond now.
   found('started', {
     active: (await tryRun(['systemctl', 'is-active', 'systoled'])).stdout.trim(),
     answers: (await systole('status')).code,
