@@ -1,4 +1,4 @@
-# /etc/drbd.d/db.res, the same on both nodes.
+# /etc/drbd.d/db.res, identical on both nodes.
 resource db {
     device    /dev/drbd0;
     disk      /dev/mapper/db;
@@ -6,7 +6,7 @@ resource db {
     protocol  C;    # a write is done when both have it
 
     net {
-        # With DRBD 8.4 this line stands in a section `disk`.
+        # With DRBD 8.4, this line belongs in a `disk` section.
         fencing resource-and-stonith;
     }
     handlers {

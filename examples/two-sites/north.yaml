@@ -1,5 +1,5 @@
 site:
   name: north
   voters:
-    south: [10.79.0.2] # the address of each of its nodes
+    south: [10.79.0.2] # the addresses of that site's nodes
     arbiter: [10.79.0.3]

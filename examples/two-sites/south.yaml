@@ -1,5 +1,5 @@
 site:
   name: south
   voters:
-    north: [10.79.0.1] # the address of each of its nodes
+    north: [10.79.0.1] # the addresses of that site's nodes
     arbiter: [10.79.0.3]

@@ -288,17 +288,17 @@ export class StartedServices {
     if (order.type === 'leave' || order.type === 'refused') throw new Error(`${order.type} ${action.key}`);
     this.machine(node).give(order.type === 'forget' ? { ...order, looksAfterwards: true } : order);
     const hasSucceeded = this.ended.get(operationId);
-    if (hasSucceeded === undefined) throw new Error(`${action.key} on ${node} was never answered`);
+    if (hasSucceeded === undefined) throw new Error(`${action.key} on ${node} never returned a result`);
     return hasSucceeded;
   }
 
-  /** What the nodes keep for a resource's parameters `lrm://`. */
+  /** The secret value that the nodes store for a resource's `lrm://` parameters. */
   secretOf: (resource: string) => string | undefined = () => undefined;
 
-  /** Something is about to stand; whether another one with its value does is for a test to judge. */
+  /** Called when a service starts, so that a test can check for another one with the same value. */
   started: (what: string, value: string) => void = () => undefined;
 
-  /** What stands on all machines, whatever the cluster believes. */
+  /** The services that really run on all machines, whatever the cluster reports. */
   get runningServices(): readonly string[] {
     return this.machines
       .flatMap(({ name, services }) => [...services.keys()].map((key) => `${name} ${key}`))

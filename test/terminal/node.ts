@@ -1,4 +1,4 @@
-/** A cluster of one node on the loopback interface, for tests that are about the shell. */
+/** A one-node cluster on the loopback interface, for tests of the shell. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,7 +38,7 @@ export class LoneNode implements AsyncDisposable {
     const node = new LoneNode(folder);
     try {
       await until(
-        'the node leads',
+        'the node is the DC',
         async () => {
           const { code, stdout } = await node.run('--json', 'status');
           return code === 0 && (JSON.parse(stdout) as { dc?: string }).dc === 'n1';
@@ -49,12 +49,12 @@ export class LoneNode implements AsyncDisposable {
       await node.set('property', 'fencing-enabled=false');
     } catch (error) {
       await node[Symbol.asyncDispose]();
-      throw new Error(`the node did not come up: ${node.#words.join('\n')}`, { cause: error });
+      throw new Error(`the node did not start: ${node.#words.join('\n')}`, { cause: error });
     }
     return node;
   }
 
-  /** What a shell needs to know of this node, and a home of its own. */
+  /** The environment that connects a shell to this node, with a private home directory. */
   get environment(): Readonly<Record<string, string>> {
     return {
       SYSTOLE_CONFIG: join(this.folder, 'systole.yaml'),
@@ -71,7 +71,7 @@ export class LoneNode implements AsyncDisposable {
     return tryRun([join(binaries, 'systole'), ...words], { environment: { ...process.env, ...this.environment } });
   }
 
-  /** A statement of the configuration; @throws Error if it is refused. */
+  /** Commits a configuration statement. @throws Error if it is refused. */
   async set(...words: readonly string[]): Promise<void> {
     const { code, stdout, stderr } = await this.run('configure', ...words);
     if (code !== 0) throw new Error(`configure ${words.join(' ')}: ${stdout}${stderr}`);

@@ -1,4 +1,7 @@
-/** The interactive shell in a real terminal, against a real daemon: keys, completion, history, interruptions, programs it starts. */
+/**
+ * The interactive shell in a real terminal against a real daemon: keys, completion, history, interrupts and child
+ * programs.
+ */
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -29,7 +32,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
     return terminal;
   }
 
-  test('the prompt names cluster, level and what is not committed, and nobody leaves without being asked', async () => {
+  test('the prompt shows the cluster, the level and uncommitted edits, and exiting with edits asks for confirmation', async () => {
     await using terminal = await shell();
     await terminal.line('configure');
     await terminal.sees(/zürich configure# $/m);

@@ -38,7 +38,7 @@ const nodeWhere = (lab: Lab, text: string): Promise<string> =>
 
 const writable = (lab: Lab): Promise<string> => nodeWhere(lab, 'SELECT NOT pg_is_in_recovery()');
 
-type Managed = Pick<Contender, 'move' | 'mend'>;
+type Managed = Pick<Contender, 'move' | 'repair'>;
 
 /** `inStep` is the `sync_state` of a standby that is eligible for promotion. */
 async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Promise<Contender> {
