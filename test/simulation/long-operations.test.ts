@@ -67,7 +67,7 @@ const longMs = 15_000;
 describe.each(['start', 'stop', 'promote', 'migrate_to'] as const)('during a long %s', (operation) => {
   test('an independent service fails over as fast as in an idle cluster, also when the DC is lost', () => {
     const lines = longRun(operation, longMs, powerOff(dc), dc);
-    expect(lines.filter((line) => line.includes(`dc.elected: n${dc} leads`)).length).toBeGreaterThan(0);
+    expect(lines.filter((line) => line.includes(`dc.elected: n${dc} is the DC`)).length).toBeGreaterThan(0);
     const idle = outageOf(longRun(operation, undefined, powerOff(dc), dc));
     expect(outageOf(lines)).toBeLessThanOrEqual(1.5 * idle);
   });

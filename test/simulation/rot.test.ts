@@ -49,7 +49,7 @@ test.for(['gone', 'cut'] as const)('two nodes that have lost all, %s, found no n
   const { violation, transcript } = run(powerCut(...losses), shipped);
 
   expect(violation).toBeUndefined();
-  expect(transcript.lines(0, Infinity).join('\n')).toContain('n1 and n2 no longer have acknowledged');
+  expect(transcript.lines(0, Infinity).join('\n')).toContain('n1 and n2 have lost acknowledged data');
 });
 
 test('an old record that is brought back in one file is not believed', () => {
