@@ -110,5 +110,5 @@ try {
   process.exitCode = await main();
 } catch (error) {
   process.stderr.write(`systole-arbiter: ${error instanceof Error ? error.message : String(error)}\n`);
-  process.exitCode = 1;
+  process.exitCode = String((error as { code?: unknown }).code).startsWith('ERR_PARSE_ARGS') ? 2 : 1;
 }
