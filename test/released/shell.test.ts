@@ -123,7 +123,7 @@ test('log events keep their names', () => {
 });
 
 test('findings keep their codes', () => {
-  const sources = filesBelow('packages/diagnostics/src/troubles', ['.ts']);
+  const sources = filesBelow('packages/diagnostics/src/findings', ['.ts']);
   const codes = sources.flatMap((path) =>
     [...read(path).matchAll(/code: '([a-zA-Z.]+)'/g)].map(([, code = '']) => code),
   );

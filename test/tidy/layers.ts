@@ -61,7 +61,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'configuration',
     'host/policy host/replica host/storage',
   ],
-  diagnostics: ['questions', 'admission decision history troubles', 'lint', 'text'],
+  diagnostics: ['questions', 'admission decision findings history', 'lint', 'text'],
   language: ['edits', '.'],
   linux: ['native', 'processes', 'system'],
   messaging: [

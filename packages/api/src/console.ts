@@ -5,7 +5,7 @@
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
 import type { Availability, ConfigurationRow, Failover, NodeOutages, TimelineRow } from './history.ts';
 import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
-import type { Draft, Trouble } from './trouble.ts';
+import type { Draft, StatusFinding } from './status-finding.ts';
 
 export const consoleRoutes = {
   /** The same as `/v1/resilience`. */
@@ -107,7 +107,7 @@ export interface Handover {
 
 /** The status as sent to the console, where findings are always present. */
 export interface ConsoleStatus extends StatusReport {
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly StatusFinding[];
 }
 
 /** Server-sent events: each key is an `event` name, and its type is that of the event's `data`. */

@@ -1,5 +1,5 @@
 /** Explanations of the policy engine's placement decisions, as printed by `systole explain --json`. */
-import type { Cure } from './trouble.ts';
+import type { Remedy } from './status-finding.ts';
 
 /** The explanation for one instance of a resource. */
 export interface InstanceAnswer {
@@ -17,7 +17,7 @@ export interface InstanceAnswer {
   /** Candidate nodes, best first. */
   readonly where: readonly PlaceAnswer[];
   /** Remedies for the obstacles. Absent if there are none. */
-  readonly cures?: readonly Cure[];
+  readonly cures?: readonly Remedy[];
 }
 
 export interface ActionAnswer {

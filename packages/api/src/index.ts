@@ -14,5 +14,5 @@ export * from './requests.ts';
 export { type ErrorBody, statusOfCode } from './routes.ts';
 export * from './status.ts';
 export * from './takeover.ts';
-export type * from './trouble.ts';
+export type * from './status-finding.ts';
 export type * from './resilience.ts';

@@ -3,7 +3,7 @@ import type { ConsoleNotice } from './console-notice.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
 import type { TakeoverFacts } from './takeover.ts';
-import type { Trouble } from './trouble.ts';
+import type { StatusFinding } from './status-finding.ts';
 
 export interface StatusReport {
   readonly format: 'systole-status/1';
@@ -69,7 +69,7 @@ export interface StatusReport {
   /** Set if the report has been filtered by the caller's ACL roles. */
   readonly isPartial?: true;
   /** All findings, most severe first. Absent in reports from earlier releases. */
-  readonly troubles?: readonly Trouble[];
+  readonly troubles?: readonly StatusFinding[];
 }
 
 export interface SiteReport {

@@ -40,9 +40,9 @@ export async function launch(base, path) {
 }
 
 function findNode(start) {
-  for (let folder = start; ; folder = dirname(folder)) {
-    const candidate = join(folder, 'node_modules', '.bin', 'node');
+  for (let directory = start; ; directory = dirname(directory)) {
+    const candidate = join(directory, 'node_modules', '.bin', 'node');
     if (existsSync(candidate)) return candidate;
-    if (dirname(folder) === folder) return undefined;
+    if (dirname(directory) === directory) return undefined;
   }
 }

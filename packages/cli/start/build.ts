@@ -36,13 +36,13 @@ const lazy: Plugin = {
       ),
 };
 
-const pieces = (folder: string): BuildOptions => ({
+const pieces = (directory: string): BuildOptions => ({
   input: { main: join(import.meta.dirname, '../src/main.ts') },
   platform: 'node',
   treeshake: { moduleSideEffects: 'no-external' },
   plugins: [lazy],
   output: {
-    dir: folder,
+    dir: directory,
     format: 'cjs',
     strict: true,
     dynamicImportInCjs: false,
@@ -54,18 +54,18 @@ const pieces = (folder: string): BuildOptions => ({
   },
 });
 
-const program = (folder: string, name: string, plugins: Plugin[] = []): BuildOptions => ({
+const program = (directory: string, name: string, plugins: Plugin[] = []): BuildOptions => ({
   input: join(import.meta.dirname, `${name}.ts`),
   platform: 'node',
   plugins,
-  output: { file: join(folder, `${name}.cjs`), format: 'cjs' },
+  output: { file: join(directory, `${name}.cjs`), format: 'cjs' },
 });
 
 /** The builds, which must run in this order. The shell's entry point is then `start.cjs` in the output directory. */
-export const shellBuilds = (folder: string): readonly BuildOptions[] => [
-  pieces(folder),
-  program(folder, 'start'),
-  program(folder, 'compile', [
-    { name: 'compile', writeBundle: () => void execFileSync(process.execPath, [join(folder, 'compile.cjs')]) },
+export const shellBuilds = (directory: string): readonly BuildOptions[] => [
+  pieces(directory),
+  program(directory, 'start'),
+  program(directory, 'compile', [
+    { name: 'compile', writeBundle: () => void execFileSync(process.execPath, [join(directory, 'compile.cjs')]) },
   ]),
 ];

@@ -48,20 +48,20 @@ function keep(): void {
 }
 
 function exercise(): void {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-compile-'));
-  const env = { HOME: folder, SYSTOLE_SOCKET: join(folder, 'none') };
+  const directory = mkdtempSync(join(tmpdir(), 'systole-compile-'));
+  const env = { HOME: directory, SYSTOLE_SOCKET: join(directory, 'none') };
   try {
-    writeFileSync(join(folder, 'web.crm'), configuration);
+    writeFileSync(join(directory, 'web.crm'), configuration);
     for (const [output, ...words] of exercises) {
       const printed = execFileSync(process.execPath, [import.meta.filename, ...words], {
-        cwd: folder,
+        cwd: directory,
         env,
         stdio: 'pipe',
       });
-      writeFileSync(join(folder, output), printed);
+      writeFileSync(join(directory, output), printed);
     }
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 

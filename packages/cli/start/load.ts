@@ -24,10 +24,10 @@ export class Loader {
   /** The loaded scripts by file path. */
   readonly scripts = new Map<string, Script>();
   readonly #loaded = new Map<string, Exports>();
-  readonly #folder: string;
+  readonly #directory: string;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** Loads a chunk (`./NAME`) or a built-in module. */
@@ -37,7 +37,7 @@ export class Loader {
     if (known !== undefined) return known;
     const exports: Exports = {};
     this.#loaded.set(name, exports);
-    const filename = `${this.#folder}/${name.slice('./'.length)}`;
+    const filename = `${this.#directory}/${name.slice('./'.length)}`;
     (this.script(filename).runInThisContext() as Piece)(exports, this.require, this.lazily, filename);
     return exports;
   };

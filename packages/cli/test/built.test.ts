@@ -8,10 +8,10 @@ import { build } from 'rolldown';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { shellBuilds } from '../start/build.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-built-'));
-const built = join(folder, 'shell');
+const directory = mkdtempSync(join(tmpdir(), 'systole-built-'));
+const built = join(directory, 'shell');
 const sources = join(import.meta.dirname, '../bin/systole.js');
-const patienceMs = 120_000;
+const phaseTimeoutMs = 120_000;
 
 /** With a date for the calendar, and single quotes, which only the full parser reads. */
 const cib = `<cib have-quorum='1' execution-date="1767225600"><configuration>
@@ -23,9 +23,9 @@ const cib = `<cib have-quorum='1' execution-date="1767225600"><configuration>
 </configuration></cib>`;
 
 function run(node: readonly string[], words: readonly string[]) {
-  const env = { HOME: folder, SYSTOLE_SOCKET: join(folder, 'none') };
+  const env = { HOME: directory, SYSTOLE_SOCKET: join(directory, 'none') };
   const { status, stdout, stderr } = spawnSync(process.execPath, [...node, ...words], {
-    cwd: folder,
+    cwd: directory,
     env,
     encoding: 'utf8',
   });
@@ -34,13 +34,13 @@ function run(node: readonly string[], words: readonly string[]) {
 
 beforeAll(async () => {
   for (const options of shellBuilds(built)) await build(options);
-  writeFileSync(join(folder, 'cib.xml'), cib);
-  writeFileSync(join(folder, 'large.xml'), cib + ' '.repeat(200_000));
-  writeFileSync(join(folder, 'cib.json'), '{"version": 1}');
-  writeFileSync(join(folder, 'node.yaml'), 'run: nowhere\n');
-}, patienceMs);
+  writeFileSync(join(directory, 'cib.xml'), cib);
+  writeFileSync(join(directory, 'large.xml'), cib + ' '.repeat(200_000));
+  writeFileSync(join(directory, 'cib.json'), '{"version": 1}');
+  writeFileSync(join(directory, 'node.yaml'), 'run: nowhere\n');
+}, phaseTimeoutMs);
 
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const simulation = ['simulate', '--xml', 'cib.xml', '--node-up', 'n1', '--scores'];
 
@@ -51,15 +51,15 @@ test.each([
   [0, ['help', 'resource']],
   [2, ['no-such-word']],
   [7, ['--config', 'node.yaml', 'status']],
-])('it ends with %i and says what its sources say: %j', { timeout: patienceMs }, (status, words) => {
+])('it ends with %i and says what its sources say: %j', { timeout: phaseTimeoutMs }, (status, words) => {
   expect(run([join(built, 'start.cjs')], words)).toEqual({ ...run([sources], words), status });
 });
 
-test('it does without what was compiled, and with a Node that does not take that', { timeout: patienceMs }, () => {
+test('it does without what was compiled, and with a Node that does not take that', { timeout: phaseTimeoutMs }, () => {
   const expected = run([join(built, 'start.cjs')], simulation);
   expect(run(['--no-opt', join(built, 'start.cjs')], simulation)).toEqual(expected);
-  cpSync(built, join(folder, 'bare'), { recursive: true, filter: (path) => !path.endsWith('.compiled') });
-  expect(run([join(folder, 'bare', 'start.cjs')], simulation)).toEqual(expected);
+  cpSync(built, join(directory, 'bare'), { recursive: true, filter: (path) => !path.endsWith('.compiled') });
+  expect(run([join(directory, 'bare', 'start.cjs')], simulation)).toEqual(expected);
 });
 
 test('no module that is loaded at its first use is handed on as a whole', () => {

@@ -2,7 +2,7 @@
  * The state machine of one action: it is planned, previewed, applied exactly as previewed, and followed until the cluster is idle.
  * All descriptions come from the node; this file only tracks progress.
  */
-import type { Draft, ResourceRow, Trouble } from '@systole/api';
+import type { Draft, ResourceRow, StatusFinding } from '@systole/api';
 import {
   type ConsoleStatus,
   consoleRoutes,
@@ -36,7 +36,7 @@ export type Stage =
 export interface Outcome {
   readonly tookMs: number;
   /** Errors that were not present before the action. */
-  readonly errors: readonly Trouble[];
+  readonly errors: readonly StatusFinding[];
   /** The response of a fence device that was tested. */
   readonly answer?: string;
   /** Why a temporary constraint or setting was not removed. */

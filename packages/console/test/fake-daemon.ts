@@ -9,7 +9,7 @@ import type {
   Resilience,
   ResourceRow,
   TimelineRow,
-  Trouble,
+  StatusFinding,
 } from '@systole/api';
 import {
   type Availabilities,
@@ -65,7 +65,12 @@ export function status(more: Partial<ConsoleStatus> = {}): ConsoleStatus {
   };
 }
 
-export const finding = (code: string, level: Trouble['level'], text: string, more: Partial<Trouble> = {}): Trouble => ({
+export const finding = (
+  code: string,
+  level: StatusFinding['level'],
+  text: string,
+  more: Partial<StatusFinding> = {},
+): StatusFinding => ({
   code,
   level,
   text,

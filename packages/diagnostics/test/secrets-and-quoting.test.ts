@@ -1,7 +1,7 @@
 import { emptyConfiguration } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { diffItems } from '../src/decision/diff.ts';
-import { cleanUp, manage, switchOn } from '../../language/src/edits/cures.ts';
+import { cleanUp, manage, switchOn } from '../../language/src/edits/remedies.ts';
 import { fromConfiguration } from '../../language/src/items.ts';
 import { withoutSecrets } from '../../language/src/redaction.ts';
 

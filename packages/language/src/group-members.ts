@@ -2,7 +2,7 @@
 import type { ItemStore } from './item-store.ts';
 import { kindWords } from './items.ts';
 import { LanguageProblem, type Place } from './problem.ts';
-import { takeOut } from './removal.ts';
+import { removeMember } from './removal.ts';
 import { didYouMean } from './suggest.ts';
 
 export type GroupChange =
@@ -45,7 +45,7 @@ export function changeGroup(store: ItemStore, groupId: string, change: GroupChan
         code: 'refused',
       });
     }
-    takeOut(store, group, member);
+    removeMember(store, group, member);
     return;
   }
   const item = store.need(member, places.member);

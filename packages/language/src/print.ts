@@ -136,7 +136,7 @@ function meaning(value: unknown, isOuter = false): string {
   const fields: string[] = [];
   for (const [key, field] of Object.entries(normal(value)).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     if (field === undefined || key === 'comments' || (key === 'id' && !isOuter)) continue;
-    if (saysNothing(key, field)) continue;
+    if (isEmptyValue(key, field)) continue;
     fields.push(`${key}:${meaning(field)}`);
   }
   return `{${fields.join(',')}}`;
@@ -152,7 +152,7 @@ function normal(value: object): object {
 }
 
 /** Whether a field has its default value. */
-function saysNothing(key: string, value: unknown): boolean {
+function isEmptyValue(key: string, value: unknown): boolean {
   switch (key) {
     case 'booleanOp':
       return value === 'and';

@@ -16,12 +16,12 @@ export function removeWithContainer(store: ItemStore, item: Item): void {
         `${kindWords[container.kind]} ${container.id} is deleted too, because ${item.id} was its only member`,
       );
       removeWithContainer(store, container);
-    } else takeOut(store, container, item.id);
+    } else removeMember(store, container, item.id);
   }
   removeOne(store, item);
 }
 
-export function takeOut(store: ItemStore, container: Item, id: string): void {
+export function removeMember(store: ItemStore, container: Item, id: string): void {
   if (container.kind === 'group') {
     const members = container.value.members.filter((member) => member !== id);
     store.put({ ...container, value: { ...container.value, members } });

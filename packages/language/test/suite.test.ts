@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { formatProblem, LanguageProblem, LanguageProblems } from '../src/problem.ts';
 import { printConfiguration, Session } from '../src/session.ts';
 
-const suiteFolder = join(import.meta.dirname, '../../../../shared/cli-suite');
+const suiteDirectory = join(import.meta.dirname, '../../../../shared/cli-suite');
 
 /** Where we differ from the reference on purpose. */
 const explained = new Map([
@@ -21,7 +21,7 @@ interface Check {
   readonly beyond: boolean;
 }
 interface Scorer {
-  loadSuite(folder: string): { suiteDir?: string }[];
+  loadSuite(directory: string): { suiteDir?: string }[];
   checksOf(one: object): Check[];
   runCheck(check: Check, run: (kind: string, given: Given) => Answer): Promise<string[]>;
 }
@@ -61,11 +61,11 @@ function run(kind: string, { input = '', base = '', xml = '', dir }: Given): Ans
   }
 }
 
-describe.skipIf(!existsSync(suiteFolder))('the suite of crm text (needs ../shared)', async () => {
-  if (!existsSync(suiteFolder)) return;
-  const scorer = (await import(pathToFileURL(join(suiteFolder, 'score.mjs')).href)) as Scorer;
-  const checks = scorer.loadSuite(suiteFolder).flatMap((one) => {
-    one.suiteDir = suiteFolder;
+describe.skipIf(!existsSync(suiteDirectory))('the suite of crm text (needs ../shared)', async () => {
+  if (!existsSync(suiteDirectory)) return;
+  const scorer = (await import(pathToFileURL(join(suiteDirectory, 'score.mjs')).href)) as Scorer;
+  const checks = scorer.loadSuite(suiteDirectory).flatMap((one) => {
+    one.suiteDir = suiteDirectory;
     return scorer.checksOf(one);
   });
 

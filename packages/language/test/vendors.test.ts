@@ -6,14 +6,14 @@ import { describe, expect, test } from 'vitest';
 import { printConfiguration, Session } from '../src/session.ts';
 import { configured, noFiles } from '../../diagnostics/test/support.ts';
 
-const folder = join(import.meta.dirname, 'vendors');
+const directory = join(import.meta.dirname, 'vendors');
 
 /** Which resource stands before which is not in the text: groups and clones come behind what they hold. */
 const statements = (text: string): readonly string[] => text.split(/\n(?!\t)/).toSorted();
 
 describe("a vendor's configuration", () => {
-  test.each(readdirSync(folder))('is accepted as it is typed, and survives being shown: %s', (file) => {
-    const given = configured(readFileSync(join(folder, file), 'utf8'));
+  test.each(readdirSync(directory))('is accepted as it is typed, and survives being shown: %s', (file) => {
+    const given = configured(readFileSync(join(directory, file), 'utf8'));
     const shown = printConfiguration(given);
     const session = new Session(emptyConfiguration, noFiles);
     session.load(shown, file, 'replace');

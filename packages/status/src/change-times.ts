@@ -3,8 +3,8 @@
  * not search the event log.
  */
 import { silenceOf } from '@systole/diagnostics/history/availability';
-import type { Departure, TroubleFacts } from '@systole/diagnostics/troubles/facts';
-import { baseOf } from '@systole/diagnostics/troubles/names';
+import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
+import { baseOf } from '@systole/diagnostics/findings/names';
 import type { EventRow } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
@@ -34,7 +34,7 @@ export class ChangeTimes {
     events.listen((row) => this.#handle(row));
   }
 
-  get facts(): Pick<TroubleFacts, 'departures' | 'endings' | 'outputOf' | 'quorumLostAt'> {
+  get facts(): Pick<FindingFacts, 'departures' | 'endings' | 'outputOf' | 'quorumLostAt'> {
     return {
       departures: this.#departures,
       endings: this.#endings,

@@ -1,5 +1,5 @@
 /** Corrects the policy engine's status rows where they rest on assumptions instead of observations. */
-import { ticketRisks } from '@systole/diagnostics/troubles/ticket-risks';
+import { ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { absenceCause, observedRows } from '@systole/crm';

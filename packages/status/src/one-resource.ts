@@ -1,5 +1,5 @@
 /** Reduces a CIB to the part that determines where one resource runs, which is about 100 times faster to evaluate. */
-import { baseOf } from '@systole/diagnostics/troubles/names';
+import { baseOf } from '@systole/diagnostics/findings/names';
 import { type Cib, membersOf, type Resource } from '@systole/cib';
 import { resourceIds } from './configured-resources.ts';
 

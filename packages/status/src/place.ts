@@ -1,5 +1,5 @@
 /** Health checks for load balancers: whether a resource runs on the queried node. */
-import { baseOf } from '@systole/diagnostics/troubles/names';
+import { baseOf } from '@systole/diagnostics/findings/names';
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { fail, ok, type Result } from '@systole/kernel';
 

@@ -11,7 +11,7 @@ import { epoch, sh, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { readCib } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
-import { memberFacts } from './trouble-facts.ts';
+import { memberFacts } from './finding-facts.ts';
 import { analyzeLosses, type LossFacts, type Predict } from './resilience/losses.ts';
 import { loweredLosses, summarizeLosses, unknownResilience } from './resilience/summary.ts';
 

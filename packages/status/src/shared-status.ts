@@ -6,8 +6,8 @@
  * Responses are never older than the request. While a large CIB changes constantly, requests wait instead, which limits
  * status evaluation to a tenth of the daemon's time.
  */
-import { noFacts, type TroubleFacts } from '@systole/diagnostics/troubles/facts';
-import { troubles } from '@systole/diagnostics/troubles/troubles';
+import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
+import { troubles } from '@systole/diagnostics/findings/findings';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { ChangeTimes, type EventSource } from './change-times.ts';
@@ -16,7 +16,7 @@ import { onlyWith } from './one-resource.ts';
 import { ResilienceMonitor } from './resilience-monitor.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
-import { ConfigurationReader, memberFacts } from './trouble-facts.ts';
+import { ConfigurationReader, memberFacts } from './finding-facts.ts';
 
 /** Failures expire and date rules take effect without a CIB change. This is how late the status may show that. */
 const rereadMs = 1000;
@@ -140,7 +140,7 @@ export class SharedStatus {
     return { cib, isQuorate, dc, reading, until, throttledUntil: begin + requestShare * cost };
   }
 
-  #facts(): TroubleFacts {
+  #facts(): FindingFacts {
     const { node, now, isOverCorosync = false } = this.#sources;
     const certificateProblem = this.#sources.certificateProblem?.();
     const messaging = node.messagingStatus(now());

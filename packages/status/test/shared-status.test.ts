@@ -1,5 +1,5 @@
 /** What the daemon knows of troubles that the status alone does not say. */
-import type { EventRow, StatusReport, Trouble } from '@systole/api';
+import type { EventRow, StatusReport, StatusFinding } from '@systole/api';
 import { expect, test } from 'vitest';
 import { ChangeTimes } from '../src/change-times.ts';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
@@ -12,7 +12,7 @@ async function change(one: OneNode, path: readonly unknown[], value: object, com
   expect(status).toBe(200);
 }
 
-const troublesOf = async (one: OneNode, user = 'root'): Promise<readonly Trouble[]> => {
+const troublesOf = async (one: OneNode, user = 'root'): Promise<readonly StatusFinding[]> => {
   const response = await one.app.request('/v1/status', { headers: { 'x-systole-user': user } });
   return ((await response.json()) as StatusReport).troubles ?? [];
 };

@@ -93,13 +93,13 @@ const maintenance = 'maintenance-mode';
 /** Returns the configuration with cluster-wide maintenance mode turned on or off. */
 export function withMaintenance(configuration: Configuration, isOn: boolean): Configuration {
   const value = String(isOn);
-  let isSaid = false;
+  let isSet = false;
   const options = configuration.options.map((set): AttributeSet => {
     if (!set.pairs.some(({ name }) => name === maintenance)) return set;
-    isSaid ||= set.rule === undefined;
+    isSet ||= set.rule === undefined;
     return { ...set, pairs: set.pairs.map((pair) => (pair.name === maintenance ? { ...pair, value } : pair)) };
   });
-  if (isSaid || !isOn) return { ...configuration, options };
+  if (isSet || !isOn) return { ...configuration, options };
   const [id, pair] = ['takeover-options', { id: 'takeover-maintenance', name: maintenance, value }];
   const index = options.findIndex((set) => set.rule === undefined && set.idRef === undefined);
   const set = options[index];

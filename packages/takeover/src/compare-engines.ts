@@ -12,7 +12,7 @@ export interface Answers {
   readonly here: Plan;
 }
 
-const told = (actions: readonly PlannedAction[]): string =>
+const describeActions = (actions: readonly PlannedAction[]): string =>
   actions.length === 0 ? 'nothing' : actions.map(actionText).join(', ');
 
 /** Returns one finding per resource, for the first scenario that differs, with a count of the others. */
@@ -38,7 +38,7 @@ function findingOf(
   return {
     head: 'different',
     about: subject,
-    text: `${questionText(question)}, Pacemaker would: ${told(there)}; Systole: ${told(here)}${reason}${more}`,
+    text: `${questionText(question)}, Pacemaker would: ${describeActions(there)}; Systole: ${describeActions(here)}${reason}${more}`,
     cure: 'if only one of the outcomes is acceptable, enforce it with a location constraint, stickiness or an order constraint, which both managers honour',
   };
 }
@@ -54,7 +54,7 @@ export function restless({ there, here }: Answers): readonly TakeoverFinding[] {
     : [
         {
           head: 'lost',
-          text: `the cluster has pending actions: as soon as maintenance ends, either manager would ${told(both)}`,
+          text: `the cluster has pending actions: as soon as maintenance ends, either manager would ${describeActions(both)}`,
           cure: 'let Pacemaker complete them first: crm_attribute --name maintenance-mode --update false; crm_resource --wait',
         },
       ];

@@ -141,18 +141,18 @@ function readNode({ values }: Section, { resolve, names }: Surroundings): Corosy
 }
 
 function votesOf(quorum: Section | undefined, nodes: readonly CorosyncNode[]): Readonly<Record<string, unknown>> {
-  const said = quorum?.values ?? new Map<string, string>();
+  const quorumValues = quorum?.values ?? new Map<string, string>();
   const flags = ['two_node', 'wait_for_all', 'last_man_standing', 'allow_downscale'].flatMap((name) =>
-    said.has(name) ? [[name, isYes(said.get(name))] as const] : [],
+    quorumValues.has(name) ? [[name, isYes(quorumValues.get(name))] as const] : [],
   );
-  const window = said.get('last_man_standing_window');
-  const tie = said.get('auto_tie_breaker_node') ?? 'lowest';
+  const window = quorumValues.get('last_man_standing_window');
+  const tie = quorumValues.get('auto_tie_breaker_node') ?? 'lowest';
   const tieNodes = tie.split(/\s+/).map((id) => nodes.find((node) => node.id === id)?.name ?? id);
   const uneven = nodes.filter(({ votes = '1' }) => votes !== '1');
   return {
     ...Object.fromEntries(flags),
     ...(window === undefined ? {} : { last_man_standing_window: Number(window) }),
-    ...(isYes(said.get('auto_tie_breaker'))
+    ...(isYes(quorumValues.get('auto_tie_breaker'))
       ? { auto_tie_breaker: tie === 'lowest' || tie === 'highest' ? tie : tieNodes }
       : {}),
     ...(uneven.length === 0

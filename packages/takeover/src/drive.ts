@@ -7,7 +7,7 @@ import {
   nextOfBack,
   nextOfClosing,
   nextOfSwitch,
-  patienceMs,
+  phaseTimeoutMs,
   type Phase,
   silent,
   type Step,
@@ -16,7 +16,7 @@ import {
 
 export interface Port {
   /** Sends commands to the nodes and returns the resulting state of all of them. */
-  look(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World>;
+  poll(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World>;
   /** Turns Pacemaker's maintenance mode on or off. */
   freeze(isOn: boolean): Promise<void>;
   adopt(): Promise<void>;
@@ -26,21 +26,21 @@ export interface Port {
   now(): number;
   sleep(ms: number): Promise<void>;
   /** Reports progress: a new phase, or a change in what the phase is waiting for. */
-  tell(phase: Phase, text: string): void;
+  reportProgress(phase: Phase, text: string): void;
 }
 
 export type Outcome =
   | { readonly type: 'done' }
   | { readonly type: 'failed'; readonly phase: Phase; readonly reason: string };
 
-const lookAgainMs = 200;
+const pollIntervalMs = 200;
 /** How long to wait for an unresponsive daemon. systemd restarts it after one second, and it then has to rejoin. */
 const awaitedMs = 30_000;
 
 export async function drive(next: (world: World) => Step, port: Port): Promise<Outcome> {
   let phase: Phase | undefined;
-  let [since, told] = [port.now(), ''];
-  let world = await port.look([]);
+  let [since, lastReported] = [port.now(), ''];
+  let world = await port.poll([]);
   /** When each unresponsive node was first seen not responding. */
   const silentSince = new Map<string, number>();
   for (;;) {
@@ -49,10 +49,10 @@ export async function drive(next: (world: World) => Step, port: Port): Promise<O
     if (step.type === 'fail') return { type: 'failed', phase: step.phase, reason: step.reason };
     if (step.phase !== phase) [phase, since] = [step.phase, port.now()];
     const text = wordsOf(step);
-    if (text !== told) port.tell(step.phase, text);
-    told = text;
-    if (port.now() - since > patienceMs[phase])
-      return { type: 'failed', phase, reason: `timed out after ${patienceMs[phase] / 1000} s: ${text}` };
+    if (text !== lastReported) port.reportProgress(step.phase, text);
+    lastReported = text;
+    if (port.now() - since > phaseTimeoutMs[phase])
+      return { type: 'failed', phase, reason: `timed out after ${phaseTimeoutMs[phase] / 1000} s: ${text}` };
     try {
       world = await perform(step, port);
     } catch (error) {
@@ -73,9 +73,9 @@ function awaitedOf(world: World, since: Map<string, number>, now: number): reado
 async function perform(step: Exclude<Step, { type: 'done' | 'fail' }>, port: Port): Promise<World> {
   switch (step.type) {
     case 'orders':
-      return await port.look(step.orders);
+      return await port.poll(step.orders);
     case 'wait':
-      await port.sleep(lookAgainMs);
+      await port.sleep(pollIntervalMs);
       break;
     case 'freeze':
       await port.freeze(true);
@@ -83,13 +83,13 @@ async function perform(step: Exclude<Step, { type: 'done' | 'fail' }>, port: Por
     default:
       await port[step.type]();
   }
-  return await port.look([]);
+  return await port.poll([]);
 }
 
 function wordsOf(step: Exclude<Step, { type: 'done' | 'fail' }>): string {
   switch (step.type) {
     case 'orders':
-      return step.orders.map(({ node, act }) => `${node}: ${actInWords(act)}`).join('; ');
+      return step.orders.map(({ node, act }) => `${node}: ${describeAction(act)}`).join('; ');
     case 'wait':
       return step.reason;
     case 'freeze':
@@ -103,7 +103,7 @@ function wordsOf(step: Exclude<Step, { type: 'done' | 'fail' }>): string {
   }
 }
 
-function actInWords(act: Extract<Step, { type: 'orders' }>['orders'][number]['act']): string {
+function describeAction(act: Extract<Step, { type: 'orders' }>['orders'][number]['act']): string {
   switch (act.type) {
     case 'save':
       return "save Pacemaker's CIB";

@@ -25,7 +25,7 @@ export class Rehearsal implements Port {
     this.#self = self;
   }
 
-  look(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World> {
+  poll(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World> {
     const machines = new Map(this.#world.machines);
     for (const { node, act } of orders) {
       const facts = machines.get(node);
@@ -40,7 +40,7 @@ export class Rehearsal implements Port {
     return Promise.resolve(this.#world);
   }
 
-  #tell(command: string, edit: Partial<World>): Promise<void> {
+  #record(command: string, edit: Partial<World>): Promise<void> {
     this.acts.push({ node: this.#self, command });
     this.#world = { ...this.#world, ...edit };
     return Promise.resolve();
@@ -48,21 +48,21 @@ export class Rehearsal implements Port {
 
   freeze(isOn: boolean): Promise<void> {
     const command = `crm_attribute --type crm_config --name maintenance-mode --update ${isOn}`;
-    return this.#tell(command, { old: { isInMaintenance: isOn } });
+    return this.#record(command, { old: { isInMaintenance: isOn } });
   }
 
   adopt(): Promise<void> {
-    return this.#tell(`systole cib import --adopt ${kept}`, { isAdopted: true });
+    return this.#record(`systole cib import --adopt ${kept}`, { isAdopted: true });
   }
 
   release(): Promise<void> {
-    return this.#tell('systole maintenance on; systole configure erase', { isAdopted: false });
+    return this.#record('systole maintenance on; systole configure erase', { isAdopted: false });
   }
 
   restore(): Promise<void> {
     const command =
       'crm_attribute --node NODE --name NAME --update VALUE --lifetime reboot (for each saved attribute); crm_attribute --name maintenance-mode --update false';
-    return this.#tell(command, { old: { isInMaintenance: false, isRestored: true } });
+    return this.#record(command, { old: { isInMaintenance: false, isRestored: true } });
   }
 
   now(): number {
@@ -77,7 +77,7 @@ export class Rehearsal implements Port {
     return Promise.resolve();
   }
 
-  tell(): void {
+  reportProgress(): void {
     // A dry run prints only the recorded commands.
   }
 }

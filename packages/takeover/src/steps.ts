@@ -50,7 +50,7 @@ export type Step =
   | { readonly type: 'done' };
 
 /** The timeout of each phase. */
-export const patienceMs: Readonly<Record<Phase, number>> = {
+export const phaseTimeoutMs: Readonly<Record<Phase, number>> = {
   freeze: 60_000,
   save: 30_000,
   stop: 180_000, // the time that Debian's Corosync unit allows sbd, and more than Pacemaker needs in maintenance mode
@@ -71,7 +71,7 @@ export const silent = ({ machines }: World): readonly string[] =>
   [...machines].flatMap(([name, facts]) => (facts === undefined ? [name] : []));
 
 /** Waits for unresponsive nodes while they may still return, because a step that skips a node is never made up for. */
-function waitForSilent({ awaited = [] }: World, phase: Phase): Step | undefined {
+function waitForUnresponsive({ awaited = [] }: World, phase: Phase): Step | undefined {
   if (awaited.length === 0) return undefined;
   return { type: 'wait', phase, reason: `systoled is not responding on ${awaited.join(', ')}` };
 }
@@ -98,7 +98,7 @@ export function nextOfSwitch(world: World, attempt: Attempt): Step {
   // Nothing is stopped until all nodes have saved the CIB, and nothing is adopted until everything is stopped.
   const hasBegun =
     world.isAdopted || (unsaved.length === 0 && machines.some(([, { units }]) => units.pacemaker !== 'running'));
-  const silence = waitForSilent(world, hasBegun ? 'stop' : 'freeze');
+  const silence = waitForUnresponsive(world, hasBegun ? 'stop' : 'freeze');
   if (silence !== undefined) return silence;
   if (machines.length === 0)
     return { type: 'fail', phase: hasBegun ? 'boot' : 'freeze', reason: 'systoled is not responding on any node' };
@@ -169,7 +169,7 @@ function towards(to: 'running' | 'stopped', phase: Phase, machines: Machines, un
 /** Unresponsive nodes are skipped. Pacemaker then handles them like any other missing node. */
 export function nextOfBack(world: World): Step {
   const machines = present(world);
-  const silence = waitForSilent(world, 'start');
+  const silence = waitForUnresponsive(world, 'start');
   if (silence !== undefined) return silence;
   if (world.isAdopted) return { type: 'release', phase: 'release' };
   const others = machines.filter(([, { boot }]) => boot !== 'pacemaker');

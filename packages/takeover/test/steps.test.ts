@@ -55,7 +55,7 @@ class VirtualCluster implements Port {
     if (this.runsPacemaker && !this.isFrozen && this.isAdopted) throw new Error(`two managers after ${what}`);
   }
 
-  look(orders: readonly { readonly node: string; readonly act: TakeoverAct }[]): Promise<World> {
+  poll(orders: readonly { readonly node: string; readonly act: TakeoverAct }[]): Promise<World> {
     for (const facts of this.machines.values()) {
       if (facts === undefined) continue;
       delete facts.problem;
@@ -119,7 +119,7 @@ class VirtualCluster implements Port {
     this.#time += ms;
     return Promise.resolve();
   }
-  tell(): void {
+  reportProgress(): void {
     // Nobody reads it.
   }
 }
@@ -137,11 +137,11 @@ class Interrupted extends VirtualCluster {
     this.#hidden = hidden;
   }
 
-  override async look(orders: Parameters<VirtualCluster['look']>[0]): Promise<World> {
+  override async poll(orders: Parameters<VirtualCluster['poll']>[0]): Promise<World> {
     const isHidden = this.#looks >= this.#at && this.#looks < this.#at + this.silentLooks;
     this.#looks += 1;
     // What a machine is asked for meanwhile does not reach it.
-    const world = await super.look(isHidden ? orders.filter(({ node }) => !this.#hidden.includes(node)) : orders);
+    const world = await super.poll(isHidden ? orders.filter(({ node }) => !this.#hidden.includes(node)) : orders);
     if (!isHidden) return world;
     return {
       ...world,
@@ -249,7 +249,7 @@ describe('a switch of managers', () => {
       reason: expect.stringContaining('n2') as string,
     });
 
-    const world = await new VirtualCluster().look([]);
+    const world = await new VirtualCluster().poll([]);
     const busy = { ...world, old: { isInMaintenance: true, waitsFor: 'start of db on n2' } };
     expect(nextOfSwitch(busy, attempt)).toEqual({ type: 'wait', phase: 'freeze', reason: 'start of db on n2' });
     const port = Object.assign(new VirtualCluster(), { look: () => Promise.resolve(busy) });

@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Resilience, StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import { rowsNamed } from '@systole/diagnostics/troubles/names';
+import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { didYouMean } from '@systole/language/suggest';
-import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
+import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
-import { troublesIn } from '@systole/diagnostics/troubles/troubles';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { knownResilience } from '../shell/resilience.ts';
@@ -49,13 +49,13 @@ export async function status(context: Context, args: readonly string[]): Promise
   const resilience = ['simple', 'xml'].some((view) => words.includes(view))
     ? undefined
     : await knownResilience(context);
-  if (context.isJson) context.out(JSON.stringify({ ...withTroubles(report), resilience }));
+  if (context.isJson) context.out(JSON.stringify({ ...withFindings(report), resilience }));
   else await show(context, report, words, resilience);
   return words.includes('simple') ? simpleExit(report) : undefined;
 }
 
 /** The JSON output: the status report plus the findings that the text output shows at the top. */
-const withTroubles = (report: StatusReport): object => ({ ...report, troubles: troublesIn(report) });
+const withFindings = (report: StatusReport): object => ({ ...report, troubles: statusFindings(report) });
 
 function readDuration(text: string): number {
   const duration = parseDuration(text);
@@ -65,7 +65,7 @@ function readDuration(text: string): number {
 
 /** Exit status by the monitoring plugin convention: 0 OK, 1 warning, 2 critical. */
 function simpleExit(report: StatusReport): number {
-  const [worst] = troublesIn(report);
+  const [worst] = statusFindings(report);
   return worst === undefined || worst.level === 'note' ? 0 : worst.level === 'warning' ? 1 : 2;
 }
 
@@ -117,7 +117,7 @@ async function watch(context: Context, words: readonly string[]): Promise<void> 
       })
     : () => undefined;
   while (!isOver) {
-    const text = await oneLook(context, words);
+    const text = await renderOnce(context, words);
     if (isScreen) context.terminal.redraw(text);
     else context.out(text);
     await Promise.race([sleep(WATCH_MS), news.next(), ended.promise]);
@@ -125,11 +125,11 @@ async function watch(context: Context, words: readonly string[]): Promise<void> 
   stop();
 }
 
-async function oneLook(context: Context, words: readonly string[]): Promise<string> {
+async function renderOnce(context: Context, words: readonly string[]): Promise<string> {
   try {
     const report = await context.client.status();
     const resilience = await knownResilience(context);
-    if (context.isJson) return `${JSON.stringify({ ...withTroubles(report), resilience })}\n`;
+    if (context.isJson) return `${JSON.stringify({ ...withFindings(report), resilience })}\n`;
     return renderStatus(report, viewOf(context, words), resilience);
   } catch (error) {
     // The daemon may be restarting, so keep watching.

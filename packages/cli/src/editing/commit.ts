@@ -2,7 +2,7 @@
 import { type Cib, type Configuration, emptyCib, withClusterFacts } from '@systole/cib';
 import { changedItems } from '@systole/language/select';
 import type { Session } from '@systole/language/session';
-import { findingInWords } from '@systole/diagnostics/lint/finding';
+import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { commit } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { clusterTimeZone, present } from '../shell/time-zone.ts';
@@ -26,7 +26,7 @@ export async function commitEdits(context: Context, args: readonly string[]): Pr
 }
 
 /** Maximum number of IDs listed in a history entry. */
-const NAMES_TOLD = 12;
+const MAX_NAMES_SHOWN = 12;
 
 /** Lists the edited IDs for the history, with deleted ones prefixed by a minus: `www, prefer-n1, -old`. */
 function summaryOf(session: Session): string {
@@ -36,8 +36,8 @@ function summaryOf(session: Session): string {
     ...changedItems(items, session.baseItems).map((item) => item.id),
     ...session.baseItems.filter((item) => !kept.has(item.id)).map((item) => `-${item.id}`),
   ];
-  const more = names.length > NAMES_TOLD ? ` and ${names.length - NAMES_TOLD} more` : '';
-  return `${names.slice(0, NAMES_TOLD).join(', ')}${more}`;
+  const more = names.length > MAX_NAMES_SHOWN ? ` and ${names.length - MAX_NAMES_SHOWN} more` : '';
+  return `${names.slice(0, MAX_NAMES_SHOWN).join(', ')}${more}`;
 }
 
 /** If a running resource would stop or move, shows the plan and asks for confirmation. */
@@ -56,7 +56,7 @@ export async function commitSession(context: Context, command: string, isForced 
   if (open === undefined) return;
   const configuration = open.session.draft.finish();
   const after: Cib = { ...open.cib, configuration };
-  await tellNewFindings(context, open.cib.configuration, configuration);
+  await printNewFindings(context, open.cib.configuration, configuration);
   const committed = await commit(context, command, open.cib, after, undefined, isForced ? 'force' : undefined);
   if (context.options.isDryRun) return;
   if (committed !== undefined && isCollecting(context)) {
@@ -103,13 +103,13 @@ export async function verifyEdits(context: Context): Promise<number> {
 }
 
 /** Maximum number of findings printed on commit; `verify` prints all of them. */
-const FINDINGS_TOLD = 8;
+const MAX_FINDINGS_SHOWN = 8;
 
 /**
  * Prints the lint findings that this change introduces. They do not block the commit, because a cluster that is built
  * step by step has some temporarily.
  */
-async function tellNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
+async function printNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
   const [{ newFindings }, { liveQuorumFacts }] = await Promise.all([
     import('@systole/diagnostics/lint/lint'),
     import('../shell/quorum-facts.ts'),
@@ -117,6 +117,8 @@ async function tellNewFindings(context: Context, before: Configuration, after: C
   const facts = { ...(await liveQuorumFacts(context)), timeZone: clusterTimeZone() };
   const found = newFindings(before, after, Date.now(), facts);
   // The commit proceeds, so report errors as warnings here; `verify` reports them as errors.
-  for (const finding of found.slice(0, FINDINGS_TOLD)) context.remark(findingInWords({ ...finding, level: 'warning' }));
-  if (found.length > FINDINGS_TOLD) context.remark(`and ${found.length - FINDINGS_TOLD} more: systole verify`);
+  for (const finding of found.slice(0, MAX_FINDINGS_SHOWN))
+    context.remark(formatLintFinding({ ...finding, level: 'warning' }));
+  if (found.length > MAX_FINDINGS_SHOWN)
+    context.remark(`and ${found.length - MAX_FINDINGS_SHOWN} more: systole verify`);
 }

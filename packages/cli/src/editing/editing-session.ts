@@ -44,7 +44,7 @@ export async function openSession(context: Context): Promise<Session> {
   return session;
 }
 
-export const tellRemarks = (context: Context, session: Session, from = 0): void => {
+export const printRemarks = (context: Context, session: Session, from = 0): void => {
   for (const remark of session.draft.remarks.slice(from)) context.remark(remark);
 };
 

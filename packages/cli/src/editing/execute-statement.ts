@@ -3,7 +3,7 @@ import { definitionWords } from '@systole/language/parse';
 import { completeWord, editingWords } from '@systole/language/session';
 import type { Statement } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
-import { openSession, tellRemarks } from './editing-session.ts';
+import { openSession, printRemarks } from './editing-session.ts';
 
 /**
  * `commit` and `refresh` are language keywords too, but the shell handles them as commands because they contact the
@@ -22,7 +22,7 @@ export async function executeStatement(context: Context, statement: Statement): 
   const before = session.draft.remarks.length;
   if (word === 'rename') await checkRename(context, rest);
   session.execute(statement);
-  tellRemarks(context, session, before);
+  printRemarks(context, session, before);
   return true;
 }
 

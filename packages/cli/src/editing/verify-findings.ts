@@ -5,7 +5,7 @@
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
-import { type Finding, findingInWords } from '@systole/diagnostics/lint/finding';
+import { type Finding, formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { missingGrace } from '@systole/diagnostics/lint/grace';
 import { lint } from '@systole/diagnostics/lint/lint';
 import type { QuorumFacts } from '@systole/diagnostics/lint/split';
@@ -34,7 +34,7 @@ export async function verifyConfiguration(
     ...(facts === undefined ? await sizeFindings(context) : []),
     ...(await agentFindings(configuration)),
   ];
-  const text = findings.map(findingInWords).join('\n');
+  const text = findings.map(formatLintFinding).join('\n');
   context.answer(findings, text === '' ? 'no problems found' : text);
   return findings.some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }

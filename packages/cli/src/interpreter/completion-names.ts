@@ -60,8 +60,8 @@ async function parametersOf(name: string): Promise<readonly string[]> {
       'agents',
       `${encodeURIComponent(path)}.json`,
     );
-    const kept = readCache(cache, stamp);
-    if (kept !== undefined) return kept;
+    const cached = readCache(cache, stamp);
+    if (cached !== undefined) return cached;
     const names = describeAgent(agent).parameters.map((parameter) => parameter.name);
     mkdirSync(dirname(cache), { recursive: true, mode: 0o700 });
     writeFileSync(cache, JSON.stringify({ stamp, names }));
@@ -74,11 +74,11 @@ async function parametersOf(name: string): Promise<readonly string[]> {
 
 function readCache(file: string, stamp: string): readonly string[] | undefined {
   try {
-    const kept = JSON.parse(readFileSync(file, 'utf8')) as {
+    const cached = JSON.parse(readFileSync(file, 'utf8')) as {
       readonly stamp?: string;
       readonly names?: readonly string[];
     };
-    return kept.stamp === stamp ? kept.names : undefined;
+    return cached.stamp === stamp ? cached.names : undefined;
   } catch {
     return undefined; // missing or truncated
   }

@@ -2,12 +2,12 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSecretName } from '@systole/cib';
-import { userFolder } from '../shell/shadow-copies.ts';
+import { userDirectory } from '../shell/shadow-copies.ts';
 
 /** Maximum number of history lines. */
 export const HISTORY_LINES = 1000;
 
-const historyFile = (): string => join(userFolder(), 'history');
+const historyFile = (): string => join(userDirectory(), 'history');
 
 /** Returns the history, newest first. */
 export function readHistory(): string[] {
@@ -23,7 +23,7 @@ export function readHistory(): string[] {
 /** Appends a line to the history, unless it may contain a secret or a URL (which can be one). */
 export function remember(line: string): void {
   if (line.trim() === '' || /passw|secret|:\/\//i.test(line) || line.split(/[\s="']/).some(isSecretName)) return;
-  mkdirSync(userFolder(), { recursive: true, mode: 0o700 });
+  mkdirSync(userDirectory(), { recursive: true, mode: 0o700 });
   appendFileSync(historyFile(), `${line}\n`, { mode: 0o600 });
 }
 

@@ -102,7 +102,7 @@ async function loop(context: Context, reader: LineReader, shell: Shell): Promise
       shell.isLeaving = false;
       if ((await maySafelyLeave(context)) || reader.isEnded) return status;
     }
-    if (status !== exitStatus.done) tellDropped(context, reader.drop());
+    if (status !== exitStatus.done) printDropped(context, reader.drop());
     cluster ??= await clusterName(context, false);
   }
 }
@@ -154,18 +154,18 @@ async function maySafelyLeave(context: Context): Promise<boolean> {
   }
 }
 
-function tellDropped(context: Context, lines: number): void {
+function printDropped(context: Context, lines: number): void {
   if (lines > 0) context.remark(`discarded ${lines === 1 ? '1 line' : `${lines} lines`} of type-ahead`);
 }
 
 /** Returns the cluster name, or undefined if the daemon is unreachable. */
-async function clusterName(context: Context, isTold: boolean): Promise<string | undefined> {
+async function clusterName(context: Context, reportsErrors: boolean): Promise<string | undefined> {
   try {
     return (await context.client.status()).cluster;
   } catch (error) {
     const failure = describeFailure(error);
     if (failure === undefined) throw error;
-    if (isTold) context.terminal.error(`${failure.text}\n`);
+    if (reportsErrors) context.terminal.error(`${failure.text}\n`);
     return undefined;
   }
 }

@@ -18,11 +18,11 @@ export async function runTyped(context: Context, shell: Shell, text: string): Pr
   let status: number = exitStatus.done;
   try {
     const read = readText(text);
-    tellCommented(context, read);
+    printCommented(context, read);
     for (const statement of read.statements) status = await runStatement(context, shell, statement);
     return status;
   } catch (error) {
-    return tell(context, error);
+    return reportError(context, error);
   }
 }
 
@@ -41,7 +41,7 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
   try {
     const read = readText(text, 'pasted');
     const { statements } = read;
-    tellCommented(context, read);
+    printCommented(context, read);
     const lines = text.split('\n');
     for (const [index, statement] of statements.entries()) {
       line = statement.words[0]?.line ?? line;
@@ -64,7 +64,7 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
     }
     return status;
   } catch (error) {
-    status = tell(context, error);
+    status = reportError(context, error);
     const hadEdits = context.session?.session.isChanged === true;
     context.session = before;
     shell.position = position;
@@ -77,7 +77,7 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
 }
 
 /** Some guides show the root prompt as a lone #, which turns their commands into comments. */
-function tellCommented(context: Context, { statements, comments }: Text): void {
+function printCommented(context: Context, { statements, comments }: Text): void {
   if (statements.length > 0 || !comments.some((comment) => /^(?:sudo )?(?:crm|systole)\s/.test(comment))) return;
   context.remark('lines starting with # are comments, so nothing was done; remove the # to run the command');
 }
@@ -110,7 +110,7 @@ function topicOf(words: readonly string[], { level, path }: Position): readonly 
 }
 
 /** Prints an error. Internal errors are caught too, so that a bug does not cost the user their uncommitted edits. */
-function tell(context: Context, error: unknown): number {
+function reportError(context: Context, error: unknown): number {
   const failure = describeFailure(error);
   if (failure === undefined) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);

@@ -208,12 +208,12 @@ function asDot(picture: Picture): string {
   const arrows = picture.arrows.map(
     ({ from, to, label, line }) => `  ${dotQuote(from)} -> ${dotQuote(to)} [label=${dotQuote(label)} style=${line}];`,
   );
-  const looks = [
+  const attributes = [
     '  graph [style=rounded color=gray50 ranksep=0.3];',
     '  node [fontname="sans-serif"];',
     '  edge [fontname="sans-serif" fontsize=10];',
   ];
-  return ['digraph configuration {', ...looks, ...boxes, ...arrows, '}', ''].join('\n');
+  return ['digraph configuration {', ...attributes, ...boxes, ...arrows, '}', ''].join('\n');
 }
 
 const mermaidQuote = (text: string): string =>

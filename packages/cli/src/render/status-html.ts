@@ -2,13 +2,13 @@
 import type { StatusReport } from '@systole/api';
 import { escapeXml } from '@systole/cib';
 import { printableLines, printableValues } from '@systole/kernel';
-import { troublesIn } from '@systole/diagnostics/troubles/troubles';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
 
 const REFRESH_SECONDS = 10;
 
-export function statusHtml(told: StatusReport, text: string): string {
-  const report = printableValues(told);
-  const [worst] = troublesIn(report);
+export function statusHtml(rawReport: StatusReport, text: string): string {
+  const report = printableValues(rawReport);
+  const [worst] = statusFindings(report);
   const colour = worst === undefined ? '#2e7d32' : worst.level === 'error' ? '#c62828' : '#ef6c00';
   const lines = printableLines(text)
     .split('\n')

@@ -5,8 +5,8 @@ import { printableValues } from '@systole/kernel';
 
 const yes = (flag: boolean | undefined): string => String(flag === true);
 
-export function statusXml(told: StatusReport): string {
-  const report = printableValues(told);
+export function statusXml(rawReport: StatusReport): string {
+  const report = printableValues(rawReport);
   const attributes = (values: Readonly<Record<string, string>>): string =>
     Object.entries(values)
       .map(([name, value]) => ` ${name}="${escapeXml(value)}"`)

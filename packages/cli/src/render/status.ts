@@ -2,14 +2,14 @@
  * Renders the status as text: problems and their remedies first, then nodes, then resources. A healthy cluster needs
  * one line for the first part.
  */
-import type { NodeRow, Resilience, ResourceRow, StatusReport, Trouble } from '@systole/api';
+import type { NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { table } from './table.ts';
 import { formatSpan } from '@systole/diagnostics/text/time';
-import { remedies, sinceText, troubleText } from '@systole/diagnostics/troubles/in-words';
-import { failCountInfinity } from '@systole/diagnostics/troubles/resource-troubles';
-import { troublesIn } from '@systole/diagnostics/troubles/troubles';
+import { remedies, sinceText, findingText } from '@systole/diagnostics/findings/format';
+import { failCountInfinity } from '@systole/diagnostics/findings/resources';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
 
 export interface StatusView {
   readonly hasColours: boolean;
@@ -23,11 +23,11 @@ export interface StatusView {
   readonly now: number;
 }
 
-export function renderStatus(told: StatusReport, view: StatusView, resilience?: Resilience): string {
-  const report = printableValues(told);
+export function renderStatus(rawReport: StatusReport, view: StatusView, resilience?: Resilience): string {
+  const report = printableValues(rawReport);
   const paint = painter(view.hasColours);
-  const found = troublesIn(report, view.now);
-  const health = [troubleLines(found, paint, view.now), ...resilienceLines(report, resilience, paint)];
+  const found = statusFindings(report, view.now);
+  const health = [findingLines(found, paint, view.now), ...resilienceLines(report, resilience, paint)];
   const parts = [headline(report, paint), health.join('\n'), nodeLines(report, paint)];
   // Playbooks wait for this exact phrase from `crm status`.
   if (report.modes?.includes('maintenance') === true) parts.push(paint('yellow', 'Resource management is DISABLED'));
@@ -55,7 +55,7 @@ function headline(report: StatusReport, paint: Paint): string {
   return `${paint('bold', `Cluster ${report.cluster}`)}, ${quorum}, ${dc}, configuration ${report.cibVersion}, ${state === 'idle' ? 'idle' : paint('yellow', busy)}`;
 }
 
-function troubleLines(found: readonly Trouble[], paint: Paint, now: number): string {
+function findingLines(found: readonly StatusFinding[], paint: Paint, now: number): string {
   if (found.length === 0) return paint('green', 'Cluster is healthy.');
   return found
     .map((trouble) => {
@@ -65,7 +65,7 @@ function troubleLines(found: readonly Trouble[], paint: Paint, now: number): str
       const since = sinceText(trouble, now);
       const output = (trouble.output ?? []).map((line) => `\n        | ${line}`);
       const todo = remedies(trouble).map((line) => `\n        ${paint('dim', `→ ${line}`)}`);
-      return `${mark} ${troubleText(trouble)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
+      return `${mark} ${findingText(trouble)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
     })
     .join('\n');
 }

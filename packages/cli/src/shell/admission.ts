@@ -1,6 +1,6 @@
 /** The shell's side of admission control. The daemon decides; only dry runs and copies of the CIB are checked here. */
 import type { AdmissionFacts } from '@systole/diagnostics/admission/admit-change';
-import { findingInWords } from '@systole/diagnostics/lint/finding';
+import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import type { Finding, Override } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -9,7 +9,7 @@ import type { Context } from './context.ts';
 export const overrideOf = ({ options }: Context): Override | undefined => (options.isForced ? 'force' : undefined);
 
 export function printWarnings(context: Context, warnings: readonly Finding[] = []): void {
-  for (const warning of warnings) context.remark(findingInWords(warning));
+  for (const warning of warnings) context.remark(formatLintFinding(warning));
 }
 
 /** Returns the warnings. @throws SystoleError with the error that the daemon would return. */

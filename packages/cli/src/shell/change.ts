@@ -45,15 +45,15 @@ export async function changeConfiguration(
   wants?: (subjects: readonly Subject[]) => WantedState,
 ): Promise<Committed | undefined> {
   const { isForced, isDryRun } = context.options;
-  const asks = context.terminal.isInteractive && !isForced && !isDryRun && context.copy === undefined;
-  const cib = await (isDryRun || asks ? liveCib(context) : context.client.cib());
+  const shouldConfirm = context.terminal.isInteractive && !isForced && !isDryRun && context.copy === undefined;
+  const cib = await (isDryRun || shouldConfirm ? liveCib(context) : context.client.cib());
   const draft = new Draft(cib.configuration);
   edit(draft, cib);
   const after: Cib = { ...cib, configuration: draft.finish() };
   for (const remark of draft.remarks) context.remark(remark);
   const resources = untagged(draft, about);
-  if (asks) await warnOfRiskyChange(context, cib, after);
-  if (asks && !(await isAgreed(context, cib, after, namesWithin(draft, resources)))) return undefined;
+  if (shouldConfirm) await warnOfRiskyChange(context, cib, after);
+  if (shouldConfirm && !(await isAgreed(context, cib, after, namesWithin(draft, resources)))) return undefined;
   return await commit(context, command, cib, after, wants?.(subjectsOf(draft, resources)));
 }
 
@@ -92,18 +92,18 @@ export async function commit(
   }
   // A copy may be incomplete for a while; the daemon decides when it is committed.
   if (context.copy !== undefined) printWarnings(context, await admitLocally(before, after, 'import'));
-  const told = withoutSecrets(command, secretsIn(after.configuration)).slice(0, COMMAND_CHARACTERS);
+  const redacted = withoutSecrets(command, secretsIn(after.configuration)).slice(0, COMMAND_CHARACTERS);
   let text: string;
   try {
     const answer = await context.client.change(change, {
-      command: told,
+      command: redacted,
       ...(context.copy === undefined ? { override } : {}),
     });
     printWarnings(context, answer.warnings);
     text = answer.text;
   } catch (error) {
     if (!(error instanceof SystoleError) || error.code !== 'timedOut') throw error;
-    text = await findOut(context, { command: told, since: before.version.epoch, cause: error });
+    text = await findOut(context, { command: redacted, since: before.version.epoch, cause: error });
   }
   context.committed = text;
   if (context.copy === undefined && after.configuration.constraints.some(({ kind }) => kind === 'ticket'))

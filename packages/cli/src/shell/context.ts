@@ -8,7 +8,7 @@ import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
 import { printableJson, printableLines, SystoleError } from '@systole/kernel';
 import type { Session } from '@systole/language/session';
-import { setAgentFolders } from './agent-folders.ts';
+import { setAgentDirectories } from './agent-directories.ts';
 import { UsageError } from './failure.ts';
 import type { HistoryFilter } from './history-filter.ts';
 import type { GlobalOptions } from './options.ts';
@@ -168,7 +168,7 @@ export async function findSocket(options: GlobalOptions): Promise<string> {
 async function socketOf(file: string): Promise<string> {
   const settings = await readSettings(file);
   const absolute = (path: string): string => (isAbsolute(path) ? path : join(dirname(resolve(file)), path));
-  setAgentFolders((settings.agents ?? []).map(absolute));
+  setAgentDirectories((settings.agents ?? []).map(absolute));
   if (settings.api?.socket !== undefined) return absolute(settings.api.socket);
   return join(absolute(settings.run ?? '/run/systole'), 'systole.sock');
 }

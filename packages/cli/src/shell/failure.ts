@@ -1,7 +1,7 @@
 /** Error formatting and exit statuses. Scripts rely on the numbers; `docs/reference/shell.md` lists them. */
 import { type ErrorCode, SystoleError } from '@systole/kernel';
-import type { Trouble } from '@systole/api';
-import { troubleInWords } from '@systole/diagnostics/troubles/in-words';
+import type { StatusFinding } from '@systole/api';
+import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
 
 export const exitStatus = {
@@ -95,13 +95,15 @@ function advice(error: SystoleError): string {
   if (error.code === 'noQuorum')
     return '\n  This partition cannot make changes without quorum. Run systole quorum status to see which nodes are missing';
   if (error.code === 'conflict') return conflictText(error.details);
-  return troublesText(error.details);
+  return findingsText(error.details);
 }
 
 /** Lists the cluster's findings that were attached to the error of a failed command. */
-function troublesText({ troubles }: Readonly<Record<string, unknown>>): string {
+function findingsText({ troubles }: Readonly<Record<string, unknown>>): string {
   if (!Array.isArray(troubles)) return '';
-  return (troubles as readonly Trouble[]).map((each) => `\n${troubleInWords(each)}`.replaceAll('\n', '\n  ')).join('');
+  return (troubles as readonly StatusFinding[])
+    .map((each) => `\n${formatStatusFinding(each)}`.replaceAll('\n', '\n  '))
+    .join('');
 }
 
 interface Conflict {
@@ -111,13 +113,13 @@ interface Conflict {
 }
 
 /** Maximum number of conflicts listed. */
-const CONFLICTS_TOLD = 10;
+const MAX_CONFLICTS_SHOWN = 10;
 
 function conflictText(details: Readonly<Record<string, unknown>>): string {
   const conflicts = details['conflicts'];
   if (!Array.isArray(conflicts)) return '';
   const lines = (conflicts as readonly Conflict[])
-    .slice(0, CONFLICTS_TOLD)
+    .slice(0, MAX_CONFLICTS_SHOWN)
     .map(
       (each) => `\n  ${subjectOf(each)}: was ${stateOf(each.expected)} when you started, is now ${stateOf(each.found)}`,
     );

@@ -17,15 +17,15 @@ import {
 import { agentsIn, describeLocated } from '@systole/ra/installed';
 import { didYouMean } from '@systole/language/suggest';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
-import { agentFolders } from './agent-folders.ts';
+import { agentDirectories } from './agent-directories.ts';
 
 /** The bundled agents are next to the shell's package. This file's depth differs between the sources and a build. */
 const here = dirname(fileURLToPath(import.meta.url));
 const above = ['../../..', '../..', '..'].map((path) => join(here, path));
-const packages = above.find((folder) => existsSync(join(folder, 'ra', 'agents'))) ?? here;
+const packages = above.find((directory) => existsSync(join(directory, 'ra', 'agents'))) ?? here;
 /** The agent search paths, the same as the daemon's. */
 export const agentPlaces = (): AgentPlaces =>
-  searchedFirst(agentFolders(), standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') }));
+  searchedFirst(agentDirectories(), standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') }));
 const places = agentPlaces;
 
 /** Lists all agents on this machine. */

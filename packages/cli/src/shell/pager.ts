@@ -37,9 +37,9 @@ export function pagerCommand(
 }
 
 function isOnPath(program: string, path: string): boolean {
-  return path.split(delimiter).some((folder) => {
+  return path.split(delimiter).some((directory) => {
     try {
-      accessSync(join(folder, program), constants.X_OK);
+      accessSync(join(directory, program), constants.X_OK);
       return true;
     } catch {
       return false; // not in this directory

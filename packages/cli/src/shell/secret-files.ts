@@ -8,7 +8,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { SystoleError } from '@systole/kernel';
 
-export const secretsFolder = '/var/lib/pacemaker/lrm/secrets';
+export const secretsDirectory = '/var/lib/pacemaker/lrm/secrets';
 
 /** The placeholder for a secret value in the configuration. */
 export const secretMark = 'lrm://';
@@ -19,10 +19,10 @@ const safeName = /^[\p{L}\p{N}_][\p{L}\p{N}_.-]*$/u;
 const digest = (value: string): string => createHash('md5').update(value).digest('hex');
 
 export class SecretFiles {
-  readonly #folder: string;
+  readonly #directory: string;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** Returns undefined if the secret does not exist. */
@@ -33,7 +33,7 @@ export class SecretFiles {
   write(resource: string, parameter: string, value: string): void {
     const path = this.#path(resource, parameter);
     attempt(path, () => {
-      mkdirSync(join(this.#folder, resource), { recursive: true, mode: 0o700 });
+      mkdirSync(join(this.#directory, resource), { recursive: true, mode: 0o700 });
       for (const [file, content] of [
         [path, value],
         [`${path}.sign`, digest(value)],
@@ -63,7 +63,7 @@ export class SecretFiles {
     for (const name of [resource, parameter])
       if (!safeName.test(name))
         throw new SystoleError('invalid', `"${name}" is not valid in the file name of a secret`);
-    return join(this.#folder, resource, parameter);
+    return join(this.#directory, resource, parameter);
   }
 
   #reading(path: string): string | undefined {

@@ -17,22 +17,22 @@ interface ShadowFile {
 }
 
 /** The directory for the user's shell state. */
-export function userFolder(): string {
+export function userDirectory(): string {
   const base = process.env['XDG_STATE_HOME'] ?? join(homedir(), '.local', 'state');
   return join(base, 'systole');
 }
 
-const folder = (): string => join(userFolder(), 'shadow');
+const directory = (): string => join(userDirectory(), 'shadow');
 
 function fileOf(name: string): string {
   if (!/^[A-Za-z0-9_][A-Za-z0-9._-]*$/.test(name))
     throw new SystoleError('invalid', `invalid shadow copy name "${name}"; use letters, digits, "-" and "_"`);
-  return join(folder(), `${name}.json`);
+  return join(directory(), `${name}.json`);
 }
 
 export function shadowNames(): readonly string[] {
   try {
-    return readdirSync(folder())
+    return readdirSync(directory())
       .filter((file) => file.endsWith('.json'))
       .map((file) => file.slice(0, -'.json'.length))
       .toSorted();
@@ -73,7 +73,7 @@ export function writeShadow(name: string, cib: Cib): void {
 }
 
 function save(name: string, file: ShadowFile): void {
-  mkdirSync(folder(), { recursive: true, mode: 0o700 });
+  mkdirSync(directory(), { recursive: true, mode: 0o700 });
   writeFileSync(fileOf(name), JSON.stringify(file), { mode: 0o600 });
 }
 

@@ -1,12 +1,12 @@
 /** Warns when a command leaves a leased ticket with a loss policy that cannot act. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type TicketRisk, ticketRisks } from '@systole/diagnostics/troubles/ticket-risks';
+import { type TicketRisk, ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
 import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import type { Context } from './context.ts';
 
 /** How long to wait for a pin. Voters respond within one round trip, and requests are repeated every second. */
-const pinPatienceMs = 5000;
+const pinTimeoutMs = 5000;
 const pollMs = 100;
 
 function risksIn(cib: Cib): readonly TicketRisk[] {
@@ -19,7 +19,7 @@ export async function warnOfTickets(context: Context, before?: Cib): Promise<voi
   const known = new Set(before === undefined ? [] : risksIn(before).map(({ ticket }) => ticket));
   const current = async (): Promise<readonly TicketRisk[]> =>
     risksIn(await context.client.cib()).filter(({ ticket }) => !known.has(ticket));
-  const deadline = performance.now() + pinPatienceMs;
+  const deadline = performance.now() + pinTimeoutMs;
   let risks = await current();
   while (risks.some(({ awaitsPin }) => awaitsPin) && performance.now() < deadline) {
     await sleep(pollMs);

@@ -12,8 +12,8 @@ import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
 /** Usually long enough to detect a lost node, agree on a new view and fence the node. */
-const PATIENCE_MS = 20_000;
-const LOOK_MS = 250;
+const TIMEOUT_MS = 20_000;
+const POLL_INTERVAL_MS = 250;
 
 interface Unknown {
   /** The command line exactly as it was sent to the daemon. */
@@ -29,10 +29,10 @@ interface Unknown {
  */
 export async function findOut(context: Context, { command, since, cause }: Unknown): Promise<string> {
   context.remark(`${cause.message}; checking whether the change was applied`);
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   while (performance.now() < end) {
-    await sleep(LOOK_MS);
-    const known = await look(context, command, since);
+    await sleep(POLL_INTERVAL_MS);
+    const known = await queryOutcome(context, command, since);
     if (known === undefined) continue;
     if (known === absent) {
       throw new SystoleError('refused', `the change was not applied: ${cause.message.replace(/;.*$/, '')}; try again`, {
@@ -52,7 +52,11 @@ export async function findOut(context: Context, { command, since, cause }: Unkno
 const absent = Symbol('not in the history');
 
 /** Looks the change up in the history. Returns undefined while the daemon is unreachable or has no quorum. */
-async function look(context: Context, command: string, since: number): Promise<string | typeof absent | undefined> {
+async function queryOutcome(
+  context: Context,
+  command: string,
+  since: number,
+): Promise<string | typeof absent | undefined> {
   try {
     const { quorate, dc } = await context.client.status();
     if (!quorate || dc === undefined) return undefined;

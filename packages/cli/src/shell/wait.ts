@@ -20,21 +20,21 @@ export async function waitIfAsked(context: Context, wanted?: WantedState): Promi
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
     await waitUntilIdle(context, waitMs, wanted);
-    if (wanted === undefined) await tellErrors(context);
-  } else if (wanted !== undefined) await tellObstacles(context, wanted);
+    if (wanted === undefined) await printErrors(context);
+  } else if (wanted !== undefined) await printObstacles(context, wanted);
 }
 
 /** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
-async function tellErrors(context: Context): Promise<void> {
+async function printErrors(context: Context): Promise<void> {
   const report = await statusNow(context);
   if (report === undefined) return;
-  const [{ troublesIn }, { troubleText }] = await Promise.all([
-    import('@systole/diagnostics/troubles/troubles'),
-    import('@systole/diagnostics/troubles/in-words'),
+  const [{ statusFindings }, { findingText }] = await Promise.all([
+    import('@systole/diagnostics/findings/findings'),
+    import('@systole/diagnostics/findings/format'),
   ]);
-  const errors = troublesIn(report).filter(({ level }) => level === 'error');
-  for (const error of errors.slice(0, TROUBLES_TOLD))
-    context.remark(`the cluster is idle but has an error: ${troubleText(error)}`);
+  const errors = statusFindings(report).filter(({ level }) => level === 'error');
+  for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
+    context.remark(`the cluster is idle but has an error: ${findingText(error)}`);
 }
 
 /** Returns the status, or undefined if the daemon cannot provide it. */
@@ -48,7 +48,7 @@ export async function statusNow(context: Context): Promise<StatusReport | undefi
 }
 
 /** @throws SystoleError `failed` if a resource is blocked, because the request has no effect until that is fixed. */
-async function tellObstacles(context: Context, wanted: WantedState): Promise<void> {
+async function printObstacles(context: Context, wanted: WantedState): Promise<void> {
   const report = await statusNow(context);
   // The request has been accepted even if the daemon is no longer reachable.
   if (report === undefined || wanted.unmet(report).length === 0) return;
@@ -104,14 +104,16 @@ async function failure(
   text: string,
   unmet: readonly string[],
 ): Promise<SystoleError> {
-  const { troublesIn } = await import('@systole/diagnostics/troubles/troubles');
-  const message = unmet.length === 0 ? text : `${text}: ${unmet.slice(0, UNMET_TOLD).join('; ')}`;
-  return new SystoleError(code, message, { details: { unmet, troubles: troublesIn(report).slice(0, TROUBLES_TOLD) } });
+  const { statusFindings } = await import('@systole/diagnostics/findings/findings');
+  const message = unmet.length === 0 ? text : `${text}: ${unmet.slice(0, MAX_UNMET_SHOWN).join('; ')}`;
+  return new SystoleError(code, message, {
+    details: { unmet, troubles: statusFindings(report).slice(0, MAX_FINDINGS_SHOWN) },
+  });
 }
 
 /** Maximum numbers of unmet conditions and findings listed in an error. */
-const UNMET_TOLD = 8;
-const TROUBLES_TOLD = 5;
+const MAX_UNMET_SHOWN = 8;
+const MAX_FINDINGS_SHOWN = 5;
 
 async function untilIdle(context: Context, timeoutMs: number, isReached?: () => Promise<boolean>): Promise<void> {
   const end = performance.now() + timeoutMs;

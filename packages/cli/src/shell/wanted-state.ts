@@ -99,7 +99,7 @@ export function withoutFailures(subjects: readonly Subject[], node: string | und
     unmet: (report) => [
       ...report.failures
         .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)) && isThere([one.node]))
-        .map(told),
+        .map(describeFailure),
       ...concerns(report)
         .filter((row) => row.failed && isThere(row.nodes) && !report.failures.some((one) => isFailureOf(one, row.id)))
         .map((row) => `${described(row)} and has failed`),
@@ -109,7 +109,7 @@ export function withoutFailures(subjects: readonly Subject[], node: string | und
 
 const isFailureOf = ({ resource }: FailureRow, id: string): boolean => baseOf(resource) === baseOf(id);
 
-const told = ({ resource, node, operation, reason }: FailureRow): string =>
+const describeFailure = ({ resource, node, operation, reason }: FailureRow): string =>
   `${operation} of ${resource} on ${node} failed${reason === undefined ? '' : `: ${reason}`}`;
 
 /** Describes the failures whose count has increased since `before`. */
@@ -119,7 +119,7 @@ function newFailures(subjects: readonly Subject[], before: StatusReport, after: 
   return after.failures
     .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)))
     .filter((one) => one.count > (before.failures.find((each) => isSame(each, one))?.count ?? 0))
-    .map(told);
+    .map(describeFailure);
 }
 
 /** At least one instance is promoted or, if `isWanted` is false, none is. */

@@ -69,7 +69,7 @@ export async function requestOfCopy(
   request: TransportRequest,
 ): ReturnType<Transport['request']> {
   const isStatus = request.method === 'GET' && request.path === routes.status;
-  const answer = isStatus ? statusOf(readCopy(copy), await whoAnswers(live)) : answerFrom(copy, request);
+  const answer = isStatus ? statusOf(readCopy(copy), await peerIdentity(live)) : answerFrom(copy, request);
   if (answer !== undefined) return { status: 200, body: JSON.stringify(answer) };
   if (request.method === 'POST') throw refusal(copy);
   return await live.request(request);
@@ -97,7 +97,7 @@ function change(copy: CopyInUse, request: ChangeRequest): unknown {
 type Identity = Pick<StatusReport, 'node' | 'cluster' | 'dc'>;
 
 /** Returns the node and cluster names, with placeholders if no daemon is running. */
-async function whoAnswers(live: Transport): Promise<Identity> {
+async function peerIdentity(live: Transport): Promise<Identity> {
   try {
     return await new Client(live).status();
   } catch (error) {

@@ -1,8 +1,8 @@
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
-import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
+import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
 import { renderStatus } from '../../src/render/status.ts';
-import { troubles } from '@systole/diagnostics/troubles/troubles';
+import { troubles } from '@systole/diagnostics/findings/findings';
 import { node, report, resource } from '../../../diagnostics/test/status-report.ts';
 
 const now = Date.parse('2026-06-01T12:00:00Z');

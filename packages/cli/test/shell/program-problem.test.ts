@@ -7,19 +7,19 @@ import { programProblem } from '../../src/shell/program-problem.ts';
 import { configured } from '../support.ts';
 
 test('an alert whose program cannot be run is told of', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'good'), '#!/bin/sh\n', { mode: 0o755 });
-  writeFileSync(join(folder, 'private'), '#!/bin/sh\n', { mode: 0o700 });
+  const directory = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'good'), '#!/bin/sh\n', { mode: 0o755 });
+  writeFileSync(join(directory, 'private'), '#!/bin/sh\n', { mode: 0o700 });
   const configuration = configured(`
-    alert good ${folder}/good
-    alert private ${folder}/private
-    alert gone ${folder}/gone
-    alert folder ${folder}
+    alert good ${directory}/good
+    alert private ${directory}/private
+    alert gone ${directory}/gone
+    alert folder ${directory}
     alert part bin/alert
     alert name tell-me`);
   const found = lintAlerts(configuration, programProblem);
-  expect(found.map(({ level, text }) => `${level}: ${text.replaceAll(folder, '')}`)).toEqual([
+  expect(found.map(({ level, text }) => `${level}: ${text.replaceAll(directory, '')}`)).toEqual([
     'warning: alert private: /private is not executable by the cluster user on this machine, so this node cannot send the alert',
     'warning: alert gone: /gone does not exist on this machine, so this node cannot send the alert',
     'warning: alert folder:  is not a regular file on this machine, so this node cannot send the alert',

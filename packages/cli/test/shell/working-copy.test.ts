@@ -15,9 +15,9 @@ import { readOptions } from '../../src/shell/options.ts';
 import { createShadow, readShadow } from '../../src/shell/shadow-copies.ts';
 import { configured } from '../support.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'systole-copy-'));
-const socket = join(folder, 'daemon.sock');
-const file = join(folder, 'cib.xml');
+const directory = mkdtempSync(join(tmpdir(), 'systole-copy-'));
+const socket = join(directory, 'daemon.sock');
+const file = join(directory, 'cib.xml');
 
 const configuration = configured(
   'node n1\nnode n2\nprimitive db Dummy params fake=1 op monitor interval=10s\nprimitive web Dummy op monitor interval=10s\nproperty stonith-enabled=false',
@@ -36,11 +36,11 @@ beforeAll(async () => {
 });
 afterAll(() => {
   daemon.close();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 beforeEach(() => {
-  vi.stubEnv('XDG_STATE_HOME', folder);
-  mkdirSync(join(folder, 'systole'), { recursive: true });
+  vi.stubEnv('XDG_STATE_HOME', directory);
+  mkdirSync(join(directory, 'systole'), { recursive: true });
   createShadow('test', cib, cib, true);
   writeFileSync(file, exportCib(cib));
   told.length = 0;
@@ -144,7 +144,7 @@ describe('the file that CIB_file names', () => {
   });
 
   test('must be there', async () => {
-    vi.stubEnv('CIB_file', join(folder, 'none.xml'));
+    vi.stubEnv('CIB_file', join(directory, 'none.xml'));
     const { status, said } = await run('resource stop db');
     expect(said).toContain('none.xml (from CIB_file)');
     expect(status).toBe(3);

@@ -1,7 +1,7 @@
 /** `crm_resource --cleanup`, `--refresh` and `--fail`; also `crm_failcount --delete`. */
 import { resourceIdOf } from '@systole/cib';
 import { nodeState } from '@systole/crm';
-import { rowsNamed } from '@systole/diagnostics/troubles/names';
+import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { topOf } from '@systole/pe';
 import { durationArgument } from '../call/arguments.ts';

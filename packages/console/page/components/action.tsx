@@ -1,5 +1,5 @@
 /** Buttons that change the cluster. Each opens a preview; nothing happens until the user applies it. */
-import type { Cure, Draft } from '@systole/api';
+import type { Remedy, Draft } from '@systole/api';
 import type { IconNode } from 'lucide';
 import { createContext, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
@@ -40,7 +40,7 @@ export function Action({ label, text, does, icon, variant = 'plain' }: Props): J
 }
 
 /** The first remedy is the likeliest, and is highlighted. */
-export const Remedies = ({ remedies }: { readonly remedies: readonly Cure[] }): JSX.Element => (
+export const Remedies = ({ remedies }: { readonly remedies: readonly Remedy[] }): JSX.Element => (
   <>
     {remedies.map(({ label, draft, command }, index) => (
       <Action key={command} label={label} does={draft} variant={index === 0 ? 'primary' : 'plain'} />

@@ -1,5 +1,5 @@
 /** Problem cards: the impact on the service, what failed and why, the agent's output, and the remedies. */
-import type { Trouble } from '@systole/api';
+import type { StatusFinding } from '@systole/api';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useCluster } from '../cluster.ts';
@@ -12,8 +12,8 @@ import { usePaged } from './layout.tsx';
 import { StatusIcon, StatusLine } from './status.tsx';
 import { Message, Output } from './text.tsx';
 
-const tones: Readonly<Record<Trouble['level'], Tone>> = { error: 'error', warning: 'warning', note: 'neutral' };
-const levels: Readonly<Record<Trouble['level'], string>> = { error: 'Error', warning: 'Warning', note: 'Note' };
+const tones: Readonly<Record<StatusFinding['level'], Tone>> = { error: 'error', warning: 'warning', note: 'neutral' };
+const levels: Readonly<Record<StatusFinding['level'], string>> = { error: 'Error', warning: 'Warning', note: 'Note' };
 
 /** With more problems than this, each kind is shown once and the rest is folded, so that one kind cannot hide another. */
 const unfoldedMax = 4;

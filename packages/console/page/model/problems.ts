@@ -1,5 +1,5 @@
 /** Combines the daemon's findings into problems: one failure is one problem, however many findings it causes. */
-import type { Cure, Trouble } from '@systole/api';
+import type { Remedy, StatusFinding } from '@systole/api';
 import { listOf } from '../format.ts';
 import { type Instance, isProblem, isUp, nodesOf } from './states.ts';
 
@@ -8,12 +8,12 @@ export interface Problem {
   readonly key: string;
   /** Problems of the same kind are folded together when there are many. */
   readonly kind: string;
-  readonly level: Trouble['level'];
+  readonly level: StatusFinding['level'];
   /** What the failure means for users of the service. Shown before anything else. */
   readonly impact?: { readonly isUp: boolean; readonly text: string };
   /** Most severe first. */
-  readonly findings: readonly [Trouble, ...Trouble[]];
-  readonly remedies: readonly Cure[];
+  readonly findings: readonly [StatusFinding, ...StatusFinding[]];
+  readonly remedies: readonly Remedy[];
 }
 
 const resourceFailures: ReadonlySet<string> = new Set(['resource.failed', 'resource.failures', 'resource.nowhere']);
@@ -21,19 +21,19 @@ const nodeFailures: ReadonlySet<string> = new Set(['node.offline', 'node.unclean
 
 /** `findings` must be sorted by severity, as the daemon sends them. Without quorum this node does not know what runs elsewhere. */
 export function problemsOf(
-  findings: readonly Trouble[],
+  findings: readonly StatusFinding[],
   instances: readonly Instance[],
   isQuorate: boolean,
 ): readonly Problem[] {
   const failedNodes = new Set(findings.filter(({ code }) => nodeFailures.has(code)).map(({ about }) => about.node));
-  const keyOf = ({ code, about: { resource, node }, text }: Trouble): string => {
+  const keyOf = ({ code, about: { resource, node }, text }: StatusFinding): string => {
     if (resource !== undefined && resourceFailures.has(code)) return `resource ${resource}`;
     const isOfFailedNode = nodeFailures.has(code) || (code.startsWith('fencing.') && failedNodes.has(node));
     return isOfFailedNode ? `node ${node}` : `other ${code} ${text}`;
   };
   const byName = Map.groupBy(instances, ({ name }) => name);
   return [...Map.groupBy(findings, keyOf)].map(([key, group]): Problem => {
-    const own = group as [Trouble, ...Trouble[]];
+    const own = group as [StatusFinding, ...StatusFinding[]];
     const [{ level, code, about }] = own;
     const { resource = '' } = about;
     const impact = !isQuorate
@@ -75,6 +75,6 @@ function nodeImpact(instances: readonly Instance[]): Problem['impact'] {
     : { isUp: false, text: `Not running normally: ${listOf(names)}` };
 }
 
-function remediesOf(findings: readonly Trouble[]): readonly Cure[] {
+function remediesOf(findings: readonly StatusFinding[]): readonly Remedy[] {
   return [...new Map(findings.flatMap(({ cures }) => cures).map((remedy) => [remedy.command, remedy])).values()];
 }

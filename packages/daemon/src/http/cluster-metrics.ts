@@ -3,9 +3,9 @@
  * cluster-wide metrics. Otherwise each series would appear once per node, with stale values next to current ones. All
  * metrics have a `cluster` label.
  */
-import { isFailureIgnored } from '@systole/diagnostics/troubles/running';
+import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
-import { baseOf } from '@systole/diagnostics/troubles/names';
+import { baseOf } from '@systole/diagnostics/findings/names';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';

@@ -12,7 +12,7 @@ import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { agentCatalog } from '../../src/host/answers/agent-catalog.ts';
 import { MemberHistory } from '../../src/host/answers/member-history.ts';
 import { answerQuestion } from '@systole/diagnostics/questions/answer-question';
-import { answerStory, type StoryAnswerTo } from '@systole/diagnostics/questions/answer-story';
+import { answerTimelineQuestion, type TimelineAnswerTo } from '@systole/diagnostics/questions/answer-timeline-question';
 import { Client, type ConsoleCeiling } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import { epoch, fail, instant, type Instant, ok, seededRandom, SystoleError } from '@systole/kernel';
@@ -101,8 +101,8 @@ export class OneNode {
       answers: {
         ask: (question, cib, present) => Promise.resolve(answerQuestion(question, cib, present, agents)),
         askHistory: async (question, history, now) => {
-          const value = answerStory(question, await new MemberHistory(history).upTo(now));
-          return { ok: true, value: value as StoryAnswerTo<typeof question> };
+          const value = answerTimelineQuestion(question, await new MemberHistory(history).upTo(now));
+          return { ok: true, value: value as TimelineAnswerTo<typeof question> };
         },
       },
       node: this.node,

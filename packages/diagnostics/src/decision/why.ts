@@ -1,10 +1,10 @@
 /** Answers the console's "why" question: a placement explanation with remedies for its obstacles. */
-import type { Cure, InstanceAnswer, Why } from '@systole/api';
+import type { Remedy, InstanceAnswer, Why } from '@systole/api';
 import { type Cib, withClusterFacts } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type Decision, schedule } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
-import { cleanUp, manage, start, takeBack } from '@systole/language/edits/cures';
+import { cleanUp, manage, start, removeConstraint } from '@systole/language/edits/remedies';
 import { explainNode } from './explain-node.ts';
 import { explainResource } from './explain.ts';
 import type { Present } from './plan.ts';
@@ -23,7 +23,7 @@ export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: P
   if (node !== undefined && !nodes.includes(node)) return fail(`there is no node "${node}"${didYouMean(node, nodes)}`);
   const answers = explainResource(decision, about).map((answer) => {
     const where = answer.where.filter((place) => node === undefined || place.node === node);
-    return { ...answer, where, ...curesOf(decision, cib, answer) };
+    return { ...answer, where, ...remediesOf(decision, cib, answer) };
   });
   if (answers.length > 0) return ok({ at: now, answers });
   if (nodes.includes(about)) return ok({ at: now, answers: [], node: explainNode(decision, about) });
@@ -31,7 +31,7 @@ export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: P
   return fail(`there is no resource or node named "${about}"${didYouMean(about, names)}`);
 }
 
-function curesOf(
+function remediesOf(
   { clusterState }: Decision,
   { configuration }: Cib,
   { resource }: InstanceAnswer,
@@ -42,11 +42,13 @@ function curesOf(
   const leftover = configuration.constraints.find(
     (one) => one.kind === 'location' && one.resource === name && /^cli-(?:ban|prefer)-/.test(one.id),
   );
-  const cures: readonly Cure[] = [
+  const cures: readonly Remedy[] = [
     ...(instance.isDisabled ? [start(name)] : []),
     ...(instance.isManaged || instance.isBlocked || instance.isMaintenance ? [] : [manage(name)]),
     ...(instance.isBlocked || instance.lastFailures.size > 0 ? [cleanUp(name)] : []),
-    ...(leftover === undefined ? [] : [takeBack(leftover.id.startsWith('cli-ban-') ? 'ban' : 'preference', name)]),
+    ...(leftover === undefined
+      ? []
+      : [removeConstraint(leftover.id.startsWith('cli-ban-') ? 'ban' : 'preference', name)]),
   ];
   return cures.length === 0 ? {} : { cures: cures.slice(0, 2) };
 }

@@ -41,7 +41,7 @@ export function concerns(row: EventRow, word: string): boolean {
   return row.event.includes(word) || row.text.split(/[\s,:()]+/).includes(word);
 }
 
-export interface TransitionTold {
+export interface TransitionRecord {
   readonly id: string;
   readonly number: string;
   readonly leader: string;
@@ -64,7 +64,7 @@ const count = (value: unknown): number => (typeof value === 'number' ? value : 0
  * Selects a transition by ID, by number, or relative to the latest (0 is the latest, -1 the one before). Numbers
  * restart with each DC, so the most recent match wins.
  */
-export function chooseTransition(rows: readonly TransitionTold[], wanted = '0'): TransitionTold | undefined {
+export function chooseTransition(rows: readonly TransitionRecord[], wanted = '0'): TransitionRecord | undefined {
   if (/^(0|-\d+)$/.test(wanted)) return rows[rows.length - 1 + Number(wanted)];
   return rows.findLast(({ number, id }) => number === wanted || id === wanted);
 }
@@ -79,8 +79,8 @@ export function tagsOf(events: readonly EventRow[]): readonly string[] {
 }
 
 /** Reconstructs the transitions from the DCs' events, so that they remain available after a DC change. */
-export function transitionsIn(rows: readonly TimelineRow[]): readonly TransitionTold[] {
-  const found = new Map<string, TransitionTold>();
+export function transitionsIn(rows: readonly TimelineRow[]): readonly TransitionRecord[] {
+  const found = new Map<string, TransitionRecord>();
   for (const { event, text, fields, at, tellers } of rows) {
     const id = word(fields['transition']);
     if (event === 'transition.started') {

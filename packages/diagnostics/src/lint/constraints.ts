@@ -19,7 +19,7 @@ export function constraints(configuration: Configuration, now: number, timeZone:
     ...found,
     ...contradictions(configuration.constraints),
     ...nowhere(configuration),
-    ...circles(configuration.constraints),
+    ...cycles(configuration.constraints),
   ];
 }
 
@@ -107,7 +107,7 @@ function nowhere(configuration: Configuration): readonly Finding[] {
 }
 
 /** Finds cycles of mandatory order constraints. */
-function circles(list: readonly Constraint[]): readonly Finding[] {
+function cycles(list: readonly Constraint[]): readonly Finding[] {
   const next = new Map<string, { readonly to: string; readonly id: string }[]>();
   for (const constraint of list) {
     if (
@@ -125,11 +125,11 @@ function circles(list: readonly Constraint[]): readonly Finding[] {
   const visit = (name: string, path: readonly string[], ids: readonly string[]): void => {
     const start = path.indexOf(name);
     if (start !== -1) {
-      const circle = [...path.slice(start), name].join(' → ');
+      const cycle = [...path.slice(start), name].join(' → ');
       found.push({
         level: 'error',
         id: ids.at(-1) ?? name,
-        text: `order constraints form a cycle: ${circle}`,
+        text: `order constraints form a cycle: ${cycle}`,
         advice: `delete one of ${ids.slice(start).join(', ')}`,
       });
       return;

@@ -12,7 +12,7 @@ interface Told {
 }
 
 /** Formats a finding, with its advice on the following line. */
-export const findingInWords = ({ level, text, advice }: Told): string =>
+export const formatLintFinding = ({ level, text, advice }: Told): string =>
   `${level}: ${text}${advice === undefined ? '' : `\n  → ${advice}`}`;
 
 /** Returns the findings of `after` that are not in `before`. */

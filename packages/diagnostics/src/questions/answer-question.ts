@@ -43,7 +43,7 @@ interface Answers {
   readonly print: ConfigurationText['items'];
 }
 
-export type AnswerTo<Asked extends Question> = Answers[Asked['type']];
+export type AnswerTo<Query extends Question> = Answers[Query['type']];
 
 /** The serializable result of a query, for passing between processes. */
 export type QuestionOutcome<T = unknown> =
@@ -55,14 +55,14 @@ export type QuestionOutcome<T = unknown> =
       readonly details?: Readonly<Record<string, unknown>>;
     };
 
-export function answerQuestion<Asked extends Question>(
-  question: Asked,
+export function answerQuestion<Query extends Question>(
+  question: Query,
   cib: Cib,
   present: Present,
   agents: AgentCatalog,
-): QuestionOutcome<AnswerTo<Asked>> {
+): QuestionOutcome<AnswerTo<Query>> {
   try {
-    return { ok: true, value: answer(question, cib, present, agents) as AnswerTo<Asked> };
+    return { ok: true, value: answer(question, cib, present, agents) as AnswerTo<Query> };
   } catch (error) {
     return refusal(error);
   }

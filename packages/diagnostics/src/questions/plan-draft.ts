@@ -18,7 +18,7 @@ import { admitChange } from '../admission/admit-change.ts';
 import { refusalOf } from '../admission/refusal.ts';
 import { diffItems } from '../decision/diff.ts';
 import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
-import { commandOf, effectOf } from '@systole/language/edits/cures';
+import { commandOf, effectOf } from '@systole/language/edits/remedies';
 import { finishOf } from '@systole/language/edits/finish';
 import { editByLines, type LineFacts } from '@systole/language/edits/line';
 import { beyondOperating } from '@systole/language/edits/operating';
@@ -29,7 +29,7 @@ import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
 import type { AgentLookup } from '../lint/parameters.ts';
 import { lintTimeouts } from '../lint/timeouts.ts';
-import { baseOf } from '../troubles/names.ts';
+import { baseOf } from '../findings/names.ts';
 import type { AgentCatalog } from './agent-forms.ts';
 
 export interface PlanInput {
@@ -238,7 +238,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
     const change = isRestart ? asRestart(planned) : planned;
     const text = changeText(change, after);
     const resource = (change.rsc ?? '').replace(/:\d+$/, '');
-    const isAway = ['move', 'restart', 'recover'].includes(change.change);
+    const isInterrupted = ['move', 'restart', 'recover'].includes(change.change);
     const why =
       isRestart || anyway.has(text) || explained++ >= explainedMax
         ? undefined
@@ -256,7 +256,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
           }),
       disturbs: isDisturbing(change),
       isAnyway: anyway.has(text),
-      ...(isAway && took.length > 0 ? { outageMs: took.reduce((sum, ms) => sum + ms, 0) } : {}),
+      ...(isInterrupted && took.length > 0 ? { outageMs: took.reduce((sum, ms) => sum + ms, 0) } : {}),
       ...(resource === '' ? {} : { resource }),
       ...(change.from === undefined ? {} : { from: change.from }),
       ...(change.to === undefined ? {} : { to: change.to }),
@@ -282,10 +282,10 @@ function harmed(draft: Draft, cib: Cib, after: Configuration, { now, timeZone }:
   }
   if (after === cib.configuration) return undefined;
   const left = new Set(fromConfiguration(after).map(({ id }) => id));
-  const gone = fromConfiguration(cib.configuration).filter(({ id, kind }) => kind === 'primitive' && !left.has(id));
-  if (gone.length === 0) return undefined;
+  const removed = fromConfiguration(cib.configuration).filter(({ id, kind }) => kind === 'primitive' && !left.has(id));
+  if (removed.length === 0) return undefined;
   const { instances } = readClusterState(cib, now, { timeZone });
-  return gone.find(({ id }) => instances.some((one) => one.configId === id && one.activeNodes.length > 0))?.id;
+  return removed.find(({ id }) => instances.some((one) => one.configId === id && one.activeNodes.length > 0))?.id;
 }
 
 /** Replaces each `******` with the parameter's current value, because the user was shown only the masked text. */

@@ -102,10 +102,10 @@ function run(command: AgentCommand, timeoutMs: number): Promise<Run> {
         : signal === null
           ? { type: 'exited', code: code ?? 0 }
           : { type: 'signalled', signal };
-      const patience = setTimeout(() => finish(outcome, durationMs, true), PIPES_MS);
+      const timer = setTimeout(() => finish(outcome, durationMs, true), PIPES_MS);
       // `close` fires once all output has been read.
       child.once('close', () => {
-        clearTimeout(patience);
+        clearTimeout(timer);
         finish(outcome, durationMs);
       });
     });

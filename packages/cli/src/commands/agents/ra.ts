@@ -127,10 +127,10 @@ export function validate(context: Context, args: readonly string[]): number {
     }),
   );
   const result = runAction(agentNamed(name), 'validate-all', 'validate', parameters);
-  return tell(context, 'validate-all', result);
+  return printResult(context, 'validate-all', result);
 }
 
-function tell(context: Context, action: string, { code, stdout, stderr }: ReturnType<typeof run>): number {
+function printResult(context: Context, action: string, { code, stdout, stderr }: ReturnType<typeof run>): number {
   const output = [stdout, stderr]
     .map((text) => text.trim())
     .filter((text) => text !== '')
@@ -167,7 +167,7 @@ async function primitiveOf(
 
 export async function validateResource(context: Context, args: readonly string[]): Promise<number> {
   const { agent, parameters } = await primitiveOf(context, args[0] ?? '');
-  return tell(context, 'validate-all', runAction(agent, 'validate-all', args[0] ?? '', parameters));
+  return printResult(context, 'validate-all', runAction(agent, 'validate-all', args[0] ?? '', parameters));
 }
 
 /**
@@ -184,5 +184,5 @@ export async function action(context: Context, args: readonly string[]): Promise
       `${id} is managed by the cluster, which would undo this action; first run: systole resource unmanage ${id}`,
     );
   }
-  return tell(context, operation, runAction(agent, operation, id, parameters));
+  return printResult(context, operation, runAction(agent, operation, id, parameters));
 }

@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import type { StatusReport } from '@systole/api';
 import { SystoleError, parseDuration } from '@systole/kernel';
-import { findingInWords } from '@systole/diagnostics/lint/finding';
-import { troubleInWords } from '@systole/diagnostics/troubles/in-words';
-import { troublesIn } from '@systole/diagnostics/troubles/troubles';
+import { formatLintFinding } from '@systole/diagnostics/lint/finding';
+import { formatStatusFinding } from '@systole/diagnostics/findings/format';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { UsageError, exitStatus } from '../../shell/failure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
@@ -102,7 +102,7 @@ export async function status(context: Context): Promise<void> {
 /** Checks the cluster status, the configuration and this machine. Other machines are not inspected. */
 export async function health(context: Context): Promise<number> {
   const report = await context.client.status();
-  const found = troublesIn(report);
+  const found = statusFindings(report);
   const [{ verifyFindings }, { quorumFacts }] = await Promise.all([
     import('../../editing/verify-findings.ts'),
     import('@systole/diagnostics/lint/split'),
@@ -110,8 +110,8 @@ export async function health(context: Context): Promise<number> {
   const findings = verifyFindings((await context.client.cib()).configuration, quorumFacts(report));
   const machine = preflight();
   const lines = [
-    ...found.map(troubleInWords),
-    ...findings.map(findingInWords),
+    ...found.map(formatStatusFinding),
+    ...findings.map(formatLintFinding),
     ...machine.map((text) => `this machine: ${text}`),
   ];
   context.answer({ troubles: found, findings, machine }, lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'));

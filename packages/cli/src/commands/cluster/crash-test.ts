@@ -13,7 +13,7 @@ import { exitStatus, UsageError } from '../../shell/failure.ts';
 
 /** Default timeout for recovery. A fenced machine can take minutes to boot. */
 const BACK_MS = 900_000;
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** Default length of the network partition; longer than any heartbeat timeout. */
 const CUT_MS = 20_000;
 /** Upper limit, so that a typo cannot isolate the node for long. */
@@ -45,13 +45,13 @@ async function needSound(context: Context, victim: string): Promise<StatusReport
   if (!report.quorate) throw new SystoleError('noQuorum', 'cannot run a crash test: the cluster has no quorum');
   if (report.transition.state !== 'idle')
     throw new SystoleError('refused', 'the cluster is busy; try again when it is idle (systole status wait)');
-  const away = report.nodes
+  const offline = report.nodes
     .filter(({ state, kind }) => kind === 'member' && state !== 'online')
     .map(({ name }) => name);
-  if (away.length > 0 && !context.options.isForced)
+  if (offline.length > 0 && !context.options.isForced)
     throw new SystoleError(
       'refused',
-      `already offline: ${away.join(', ')}; losing another node could cause a loss of quorum (use --force to proceed)`,
+      `already offline: ${offline.join(', ')}; losing another node could cause a loss of quorum (use --force to proceed)`,
     );
   const { devices } = await context.client.devices(victim);
   if (devices.length === 0)
@@ -79,7 +79,7 @@ async function fenceNode(context: Context, target: string): Promise<number> {
   const hasJoined = await until(context, target, async () =>
     (await context.client.status()).nodes.some(({ name, state }) => name === target && state === 'online'),
   );
-  return tell(
+  return printResult(
     context,
     'fence-node',
     isBack && hasJoined,
@@ -105,7 +105,7 @@ async function killDaemon(context: Context): Promise<number> {
     `killed process ${pid}; if this machine now reboots, fencing works (run systole history afterwards for details)`,
   );
   const isBack = await until(context, 'the daemon', async () => (await context.client.status()).quorate);
-  return tell(
+  return printResult(
     context,
     'kill-daemon',
     isBack,
@@ -140,7 +140,7 @@ async function cutOff(context: Context, word: string | undefined): Promise<numbe
     hasNoticed ? 'this node has lost quorum and is stopping its resources' : 'this node did not detect the partition',
   );
   const isBack = await until(context, 'the cluster', async () => (await context.client.status()).quorate);
-  return tell(
+  return printResult(
     context,
     'split-brain',
     hasNoticed && isBack,
@@ -163,7 +163,7 @@ async function until(context: Context, what: string, isSo: () => Promise<boolean
   const end = performance.now() + (context.options.waitMs ?? BACK_MS);
   try {
     while (performance.now() < end) {
-      await sleep(LOOK_MS);
+      await sleep(POLL_INTERVAL_MS);
       context.terminal.progress(`waiting for ${what}`);
       try {
         if (await isSo()) return true;
@@ -177,7 +177,7 @@ async function until(context: Context, what: string, isSo: () => Promise<boolean
   }
 }
 
-function tell(context: Context, test: string, hasPassed: boolean, text: string): number {
+function printResult(context: Context, test: string, hasPassed: boolean, text: string): number {
   context.answer({ test, hasPassed }, `${text}\n${hasPassed ? 'passed' : 'FAILED'}: ${test}`);
   return hasPassed ? exitStatus.done : exitStatus.failed;
 }

@@ -8,18 +8,18 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 
 /** Interval between polls of the rotation's progress. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** How long to wait before reporting what blocks the rotation. With all members online it takes well under a second. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 export async function rotateKey(context: Context, args: readonly string[]): Promise<void> {
   const without = readWithout(args);
   const { to } = await context.client.rotateKey(without);
   context.remark(`rotating to key ${to}: all members accept it, switch to it, and then discard the old key`);
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   let report = await context.client.keys();
   while (report.rotation?.to === to && performance.now() < end) {
-    await sleep(LOOK_MS);
+    await sleep(POLL_INTERVAL_MS);
     report = await context.client.keys();
   }
   if (report.rotation?.to === to) {

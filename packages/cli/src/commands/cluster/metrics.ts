@@ -7,7 +7,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 
-const folder = '/etc/prometheus';
+const directory = '/etc/prometheus';
 
 export async function enableMetrics(context: Context, args: readonly string[]): Promise<void> {
   const access = await context.client.enableMetrics(readRequest(args));
@@ -37,11 +37,11 @@ function readOpen(written: string): readonly OpenToAll[] {
 
 /** Setup instructions that can be pasted unchanged. */
 function instructions({ node, url, targets, token, authority, isUp, start }: MetricsAccess): string {
-  const file = (name: string, text: string): string => `cat >${folder}/${name} <<'END'\n${text.trim()}\nEND`;
+  const file = (name: string, text: string): string => `cat >${directory}/${name} <<'END'\n${text.trim()}\nEND`;
   const state = isUp
     ? `${node} serves /metrics, /health and /here/RESOURCE at ${url}`
     : `${node} will serve metrics at ${url} once systole-console is running: ${start ?? 'check systemctl status systole-console'}`;
-  const tls = authority === undefined ? '' : `    tls_config: { ca_file: ${folder}/systole.pem }\n`;
+  const tls = authority === undefined ? '' : `    tls_config: { ca_file: ${directory}/systole.pem }\n`;
   return `${state}
 Run this command on the other nodes too. The configuration below is the same for all nodes.
 
@@ -49,13 +49,13 @@ On the Prometheus server, run as root:
 
 ${[file('systole.token', token), ...(authority === undefined ? [] : [file('systole.pem', authority)])].join('\n')}
 
-Then add to ${folder}/prometheus.yml:
+Then add to ${directory}/prometheus.yml:
 
 rule_files: [systole-alerts.yaml]   # copy /usr/share/systole/monitoring/alerts.yaml from a node; grafana.json is in the same directory
 scrape_configs:
   - job_name: systole
     scheme: https
-    authorization: { credentials_file: ${folder}/systole.token }
+    authorization: { credentials_file: ${directory}/systole.token }
 ${tls}    static_configs: [{ targets: [${targets.map((target) => `'${target}'`).join(', ')}] }]
 `;
 }

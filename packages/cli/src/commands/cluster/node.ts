@@ -192,9 +192,9 @@ export async function remove(context: Context, args: readonly string[]): Promise
     draft.removeNode(target);
   });
   if (context.options.isDryRun) return;
-  const away = nodes.filter(({ name, state }) => name !== target && state === 'offline').map(({ name }) => name);
-  if (away.length > 0)
+  const offline = nodes.filter(({ name, state }) => name !== target && state === 'offline').map(({ name }) => name);
+  if (offline.length > 0)
     context.remark(
-      `offline nodes did not receive this change (${away.join(', ')}): before starting them, remove ${target} from \`nodes\` in their configuration files`,
+      `offline nodes did not receive this change (${offline.join(', ')}): before starting them, remove ${target} from \`nodes\` in their configuration files`,
     );
 }

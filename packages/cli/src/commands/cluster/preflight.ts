@@ -15,7 +15,7 @@ const RESOLVE_MS = 2000;
 const has = (program: string): boolean =>
   spawnSync('/bin/sh', ['-c', `command -v ${program}`], { stdio: 'ignore' }).status === 0;
 
-const says = (program: string, ...args: readonly string[]): string =>
+const outputOf = (program: string, ...args: readonly string[]): string =>
   spawnSync(program, args, { encoding: 'utf8', timeout: RESOLVE_MS }).stdout?.trim() ?? '';
 
 /** Returns warnings about this machine that do not depend on the network settings. */
@@ -23,13 +23,13 @@ export function preflight(): readonly string[] {
   const missing: string[] = [];
   if (!has('ip')) missing.push('the ip command (iproute2) is not installed, so floating IP addresses will not work');
   if (!has('systemctl')) missing.push('systemd is not available; start the daemon manually: systoled --config FILE');
-  if (says('systemctl', 'is-active', 'pacemaker') === 'active')
+  if (outputOf('systemctl', 'is-active', 'pacemaker') === 'active')
     missing.push(
       'Pacemaker is running, and two cluster managers would both start the same services; before defining resources, run systemctl disable --now pacemaker corosync, or migrate with systole takeover check',
     );
   if (!existsSync('/dev/watchdog'))
     missing.push('/dev/watchdog does not exist, so a hung node can only be stopped by a fence device');
-  if (says('timedatectl', 'show', '--property=NTPSynchronized', '--value') === 'no')
+  if (outputOf('timedatectl', 'show', '--property=NTPSynchronized', '--value') === 'no')
     missing.push(
       'the clock is not synchronized (use chrony or systemd-timesyncd): event times will not line up across nodes, and time-based rules will apply at different times',
     );
@@ -73,7 +73,7 @@ const names = ({ node, nodes }: NetworkPlan): readonly Promise<readonly string[]
   });
 
 function firewall({ port: number }: NetworkPlan): readonly string[] {
-  return says('firewall-cmd', '--state') === 'running'
+  return outputOf('firewall-cmd', '--state') === 'running'
     ? [
         `firewalld is running; allow cluster traffic with: firewall-cmd --permanent --add-port=${number}/udp --add-protocol=igmp`,
       ]
@@ -88,8 +88,8 @@ async function port({ address, port: number, multicast, isJoining }: NetworkPlan
     await bind(socket, number, multicast ?? address);
     if (multicast === undefined) return [];
     socket.addMembership(multicast, address);
-    const isHeard = isJoining && (await hears(socket));
-    return !isJoining || isHeard
+    const isReceiving = isJoining && (await hears(socket));
+    return !isJoining || isReceiving
       ? []
       : [
           `no cluster traffic received on ${multicast} port ${number} within ${LISTEN_MS / 1000} s; ` +

@@ -13,13 +13,13 @@ export async function status(context: Context): Promise<void> {
   const lines = [
     `${report.quorate ? 'partition has quorum' : 'NO QUORUM'}: ${report.quorum.reason}`,
     table(rows, '  '),
-    device === undefined ? '' : deviceInWords(device),
+    device === undefined ? '' : describeDevice(device),
     missing.length === 0 ? 'all nodes are online' : `missing: ${missing.join(', ')}`,
   ];
   context.answer(facts, lines.filter((line) => line !== '').join('\n'));
 }
 
-function deviceInWords({ kind, hasVoted }: NonNullable<StatusReport['quorum']['device']>): string {
+function describeDevice({ kind, hasVoted }: NonNullable<StatusReport['quorum']['device']>): string {
   if (kind === 'arbiter')
     return hasVoted ? 'the arbiter votes for this partition' : 'the arbiter is not voting for this partition';
   const name = kind === 'disk' ? 'the witness disk' : 'the HTTP witness';

@@ -15,7 +15,7 @@ import {
 import { SystoleError } from '@systole/kernel';
 import { parseDefinition } from '@systole/language/parse';
 import { readText } from '@systole/language/words';
-import { rowsNamed } from '@systole/diagnostics/troubles/names';
+import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../../render/table.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -65,7 +65,7 @@ interface Row extends Pick<Address, 'node'> {
   readonly text: string;
 }
 
-async function look(context: Context, { node, server, port }: Address): Promise<readonly Row[]> {
+async function checkRemote(context: Context, { node, server, port }: Address): Promise<readonly Row[]> {
   const { parts, missing } = await context.client.checkRemote(node, server, port);
   return [
     ...parts.map((part) => ({
@@ -84,20 +84,20 @@ async function look(context: Context, { node, server, port }: Address): Promise<
 }
 
 /** Checks a guest node from its host only. Returns a single failure row if the guest's resource is not running. */
-async function lookInside(context: Context, address: Address, machine: string): Promise<readonly Row[]> {
+async function checkGuest(context: Context, address: Address, machine: string): Promise<readonly Row[]> {
   const { resources } = await context.client.status();
   const hosts = new Set(rowsNamed(resources, machine).flatMap(({ nodes }) => nodes));
   if (hosts.size === 0)
     return [{ node: address.node, member: '-', isReached: false, text: `UNREACHABLE: ${machine} is not running` }];
-  return (await look(context, address)).filter(({ member }) => hosts.has(member));
+  return (await checkRemote(context, address)).filter(({ member }) => hosts.has(member));
 }
 
 function words({ remote, problem = 'unknown (the member may be running an older release)' }: GatheredPart): string {
   if (remote === undefined) return problem;
   if (remote.problem !== undefined) return `UNREACHABLE: ${remote.problem}`;
   const { holder, heardMs = 0, durationMs } = remote;
-  const heard = heardMs < 0 ? '' : `, last contact ${(heardMs / 1000).toFixed(1)} s ago`;
-  const state = holder === undefined ? 'waiting for a first connection' : `controlled by ${holder}${heard}`;
+  const lastContact = heardMs < 0 ? '' : `, last contact ${(heardMs / 1000).toFixed(1)} s ago`;
+  const state = holder === undefined ? 'waiting for a first connection' : `controlled by ${holder}${lastContact}`;
   return `reached in ${durationMs} ms; ${state}`;
 }
 
@@ -116,7 +116,9 @@ export async function checkRemotes(context: Context, [node, address]: readonly s
     );
   const rows = (
     await Promise.all(
-      wanted.map((one) => (one.machine === undefined ? look(context, one) : lookInside(context, one, one.machine))),
+      wanted.map((one) =>
+        one.machine === undefined ? checkRemote(context, one) : checkGuest(context, one, one.machine),
+      ),
     )
   ).flat();
   context.answer(rows, () =>
@@ -129,7 +131,7 @@ export async function checkRemotes(context: Context, [node, address]: readonly s
 
 export async function addRemote(context: Context, [node = '', given = '']: readonly string[]): Promise<void> {
   const address = readAddress(node, given);
-  const rows = await look(context, address);
+  const rows = await checkRemote(context, address);
   for (const { member, text: said, isReached } of rows) if (!isReached) context.remark(`from ${member}: ${said}`);
   if (!rows.some(({ isReached }) => isReached) && !context.options.isForced) {
     const { cluster } = await context.client.remoteKey(node);

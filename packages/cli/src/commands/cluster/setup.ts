@@ -13,7 +13,7 @@ import { detectPlatform } from '../../shell/platform.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
 
-export const FOLDER = '/etc/systole';
+export const DIRECTORY = '/etc/systole';
 const PORT = 5405;
 /** Default multicast group, from the administratively scoped range (RFC 2365). */
 const GROUP = '239.255.77.1';
@@ -210,8 +210,8 @@ function readPort(text: string | undefined): number {
  * path.
  */
 async function setUp(context: Context, token: Token, values: InitValues, isJoining: boolean): Promise<string> {
-  const folder = values.dir ?? FOLDER;
-  const file = joinPath(folder, 'systole.yaml');
+  const directory = values.dir ?? DIRECTORY;
+  const file = joinPath(directory, 'systole.yaml');
   if (existsSync(file))
     throw new SystoleError('refused', `${file} already exists: this machine is already a cluster node`);
   const { address } = values;
@@ -231,9 +231,9 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
   }
   const node = values.node ?? hostname().split('.')[0] ?? hostname();
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o755 });
+    mkdirSync(directory, { recursive: true, mode: 0o755 });
   } catch (error) {
-    throw new SystoleError('permission', `cannot create ${folder}: ${(error as Error).message}`, { cause: error });
+    throw new SystoleError('permission', `cannot create ${directory}: ${(error as Error).message}`, { cause: error });
   }
   const nodes = token.nodes ?? [];
   if (nodes.length > 0 && !nodes.includes(node)) {
@@ -261,11 +261,11 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
   const text = `# Systole node configuration. docs/reference/configuration.md explains every field.
 cluster: ${scalar(token.cluster)}
 ${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
-${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(folder, 'key'))}
+${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(directory, 'key'))}
 ${network}
 ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   checkNodeFile(context, file, text);
-  writeKey(joinPath(folder, 'key'), token.key);
+  writeKey(joinPath(directory, 'key'), token.key);
   // Remove the membership marker of any previous node on this machine: this node is new.
   rmSync(`${file}.member`, { force: true });
   writeFileSync(file, text, { mode: 0o644, flag: 'wx' });
@@ -287,7 +287,7 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
 /** Prints the join token of this machine's cluster. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
   const { values } = readInitOptions(args, 0);
-  const file = context.options.config ?? joinPath(values.dir ?? FOLDER, 'systole.yaml');
+  const file = context.options.config ?? joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   const { parse } = await import('yaml');
   let settings: NodeFile;
   let key: string;

@@ -174,20 +174,20 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
 /**
  * How long to wait for a ticket request. An unused ticket moves within a second, but stopping resources takes longer.
  */
-const orderPatienceMs = 60_000;
-const lookMs = 300;
+const requestTimeoutMs = 60_000;
+const pollIntervalMs = 300;
 
 /**
  * Waits until the DC has executed the pending request. @throws SystoleError with the reason if the grant was denied.
  */
 async function untilCarriedOut(context: Context, id: string): Promise<void> {
-  const end = Date.now() + orderPatienceMs;
+  const end = Date.now() + requestTimeoutMs;
   const watch = async (): Promise<string | undefined> => {
     for (;;) {
       const { other = {} } = (await context.client.cib()).status.tickets.find((ticket) => ticket.id === id) ?? {};
       if (other[siteTicketNames.order] === undefined) return other[siteTicketNames.note];
       if (Date.now() > end) return undefined;
-      await sleep(lookMs);
+      await sleep(pollIntervalMs);
     }
   };
   const note = await interruptible(

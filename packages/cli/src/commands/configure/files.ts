@@ -7,13 +7,13 @@ import { LanguageProblem } from '@systole/language/problem';
 import { Session, withoutPrompt } from '@systole/language/session';
 import { readText } from '@systole/language/words';
 import { isQuitting } from '../../interpreter/script.ts';
-import { findingInWords } from '@systole/diagnostics/lint/finding';
+import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { addedViolations } from '@systole/diagnostics/lint/rules';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { readStandardInput } from '../../shell/terminal.ts';
-import { asStatement, host, tellRemarks } from '../../editing/editing-session.ts';
+import { asStatement, host, printRemarks } from '../../editing/editing-session.ts';
 
 interface FileOptions {
   readonly base?: string;
@@ -60,9 +60,9 @@ export function toXml(context: Context, args: readonly string[]): void {
   if (file !== undefined) runFile(session, host(context).readFile(file), file);
   if (own.length > 0) session.execute(asStatement(own));
   const configuration = session.draft.finish();
-  tellRemarks(context, session);
+  printRemarks(context, session);
   for (const finding of addedViolations(base.configuration, configuration))
-    context.remark(findingInWords({ ...finding, level: 'warning' }));
+    context.remark(formatLintFinding({ ...finding, level: 'warning' }));
   context.out(exportCib({ ...base, configuration }));
 }
 

@@ -5,7 +5,7 @@
 import { type Configuration, type ConnectedNode, connectedNodes, resourcesPreferring } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { connections } from '@systole/diagnostics/lint/connections';
-import { addedFindings, findingInWords } from '@systole/diagnostics/lint/finding';
+import { addedFindings, formatLintFinding } from '@systole/diagnostics/lint/finding';
 import type { Context } from '../../shell/context.ts';
 
 /**
@@ -17,7 +17,8 @@ export async function agreeToConnections(
   before: Configuration,
   after: Configuration,
 ): Promise<boolean> {
-  for (const finding of addedFindings(connections(before), connections(after))) context.remark(findingInWords(finding));
+  for (const finding of addedFindings(connections(before), connections(after)))
+    context.remark(formatLintFinding(finding));
   const old = new Set(connectedNodes(before).map(({ name }) => name));
   for (const node of connectedNodes(after)) {
     if (node.kind === 'bundle' || old.has(node.name)) continue;
@@ -34,8 +35,8 @@ async function isStoppedThere(
 ): Promise<boolean> {
   if (context.options.isForced || context.options.isDryRun) return true;
   const [names, it] = [resources.join(', '), resources.length === 1 ? 'it is' : 'they are'];
-  const sight = kind === 'remote' ? 'cannot probe that node without systole-remote' : 'cannot probe that node';
-  const text = `${names} may be running on ${name} and will also be started on a member, because the cluster ${sight}.`;
+  const limitation = kind === 'remote' ? 'cannot probe that node without systole-remote' : 'cannot probe that node';
+  const text = `${names} may be running on ${name} and will also be started on a member, because the cluster ${limitation}.`;
   if (!context.terminal.isInteractive) {
     throw new SystoleError(
       'refused',

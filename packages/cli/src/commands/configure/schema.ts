@@ -4,7 +4,7 @@ import { SystoleError } from '@systole/kernel';
 import { upgradeItem } from '@systole/language/upgrade';
 import type { Context } from '../../shell/context.ts';
 import { commitSession } from '../../editing/commit.ts';
-import { isCollecting, openSession, tellRemarks } from '../../editing/editing-session.ts';
+import { isCollecting, openSession, printRemarks } from '../../editing/editing-session.ts';
 
 export async function schema(context: Context, [wanted]: readonly string[]): Promise<void> {
   if (wanted !== undefined && wanted !== schemaWritten) {
@@ -30,7 +30,7 @@ export async function upgrade(context: Context): Promise<void> {
     draft.update(upgraded);
     for (const change of changes) draft.remark(change);
   }
-  tellRemarks(context, session, before);
+  printRemarks(context, session, before);
   if (!isCollecting(context)) await commitSession(context, 'configure upgrade');
   else if (draft.remarks.length === before) context.remark('nothing to upgrade');
 }

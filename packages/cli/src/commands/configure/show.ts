@@ -116,8 +116,8 @@ export async function edit(context: Context, args: readonly string[]): Promise<v
   const session = await openSession(context);
   const items = selectItems(session.draft, args, session.baseItems);
   const before = printItems(items, session.draft.items, { showsChosenIds: true });
-  const folder = mkdtempSync(join(tmpdir(), 'systole-'));
-  const file = join(folder, 'configuration.crm');
+  const directory = mkdtempSync(join(tmpdir(), 'systole-'));
+  const file = join(directory, 'configuration.crm');
   try {
     writeFileSync(file, before, { mode: 0o600 });
     for (;;) {
@@ -138,7 +138,7 @@ export async function edit(context: Context, args: readonly string[]): Promise<v
       }
     }
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
   if (!isCollecting(context)) await commitSession(context, `configure edit ${args.join(' ')}`.trim());
 }

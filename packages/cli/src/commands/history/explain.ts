@@ -9,7 +9,7 @@ import { type Decision, schedule } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
-import { lockingAgents, lockWaits } from '@systole/diagnostics/troubles/lock-waits';
+import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
 import { table } from '../../render/table.ts';
 import { liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';

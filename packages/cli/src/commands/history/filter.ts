@@ -29,7 +29,7 @@ export function limit(context: Context, args: readonly string[]): void {
     ...(from === undefined ? {} : { from }),
     ...(to === undefined ? {} : { to }),
   };
-  tell(context);
+  printFilter(context);
 }
 
 export async function setNodes(context: Context, args: readonly string[]): Promise<void> {
@@ -40,7 +40,7 @@ export async function setNodes(context: Context, args: readonly string[]): Promi
     throw new UsageError(`there is no node "${stranger}"; the nodes are ${[...known].join(', ')}`);
   const { nodes: _, ...rest } = context.filter;
   context.filter = args.length === 0 ? rest : { ...rest, nodes: args };
-  tell(context);
+  printFilter(context);
 }
 
 export function exclude(context: Context, [text]: readonly string[]): void {
@@ -49,7 +49,7 @@ export function exclude(context: Context, [text]: readonly string[]): void {
   const { exclude: before, ...rest } = context.filter;
   const now = text === undefined ? before : expression;
   context.filter = now === undefined ? rest : { ...rest, exclude: now };
-  tell(context);
+  printFilter(context);
 }
 
 function readExpression(text: string): RegExp {
@@ -60,7 +60,7 @@ function readExpression(text: string): RegExp {
   }
 }
 
-function tell(context: Context): void {
+function printFilter(context: Context): void {
   const { from, to, nodes, exclude: left } = context.filter;
   const facts = { from: from ?? null, to: to ?? null, nodes: nodes ?? null, exclude: left?.source ?? null };
   context.answer(facts, sentence(context.filter));

@@ -10,7 +10,7 @@ import { formatBytes, formatTime } from '@systole/diagnostics/text/time';
 import {
   chooseTransition,
   type TimelineRow,
-  type TransitionTold,
+  type TransitionRecord,
   transitionsIn,
 } from '@systole/diagnostics/history/timeline';
 import type { Context } from '../../shell/context.ts';
@@ -22,22 +22,22 @@ import { readSince } from './since.ts';
 import { timeline } from './timeline.ts';
 
 /** A policy engine input and the node that stores it. */
-export interface KeptInput extends InputRow {
+export interface SavedInput extends InputRow {
   readonly node: string;
 }
 
 /** Returns the inputs stored on all members, oldest first. */
-export async function keptInputs(context: Context, filter: HistoryFilter = {}): Promise<readonly KeptInput[]> {
+export async function savedInputs(context: Context, filter: HistoryFilter = {}): Promise<readonly SavedInput[]> {
   const { parts, missing } = await context.client.gather('inputs', filter.from ?? 0);
   if (missing.length > 0)
     context.remark(`no response from ${missing.join(', ')}; inputs stored only there are not listed`);
-  return keptIn(parts, filter);
+  return savedInputsIn(parts, filter);
 }
 
-export const keptIn = (
+export const savedInputsIn = (
   parts: readonly GatheredPart[],
   { from = 0, to, nodes }: HistoryFilter = {},
-): readonly KeptInput[] =>
+): readonly SavedInput[] =>
   parts
     .filter(({ node }) => nodes === undefined || nodes.includes(node))
     .flatMap(({ node, inputs = [] }) => inputs.map((row) => ({ ...row, node })))
@@ -54,9 +54,9 @@ export async function peinputs(context: Context, args: readonly string[]): Promi
   const filter = since === undefined ? context.filter : { ...context.filter, from: since };
   const isAsked = ({ number }: InputRow): boolean =>
     ranges.length === 0 || ranges.some(([from, to]) => number >= from && number <= to);
-  const rows = (await keptInputs(context, filter)).filter(isAsked);
-  const told = isVerbose ? transitionsIn(await timeline(context, 0)) : [];
-  const facts = rows.map((row) => ({ ...row, ...whyOf(told, row) }));
+  const rows = (await savedInputs(context, filter)).filter(isAsked);
+  const recorded = isVerbose ? transitionsIn(await timeline(context, 0)) : [];
+  const facts = rows.map((row) => ({ ...row, ...whyOf(recorded, row) }));
   context.answer(facts, () =>
     rows.length === 0
       ? 'no stored policy engine inputs match'
@@ -65,15 +65,15 @@ export async function peinputs(context: Context, args: readonly string[]): Promi
 }
 
 function whyOf(
-  told: readonly TransitionTold[],
+  recorded: readonly TransitionRecord[],
   { transition }: InputRow,
-): Pick<Partial<TransitionTold>, 'outcome' | 'cause'> {
-  const found = told.find(({ id }) => id === transition);
+): Pick<Partial<TransitionRecord>, 'outcome' | 'cause'> {
+  const found = recorded.find(({ id }) => id === transition);
   if (found === undefined) return {};
   return { cause: found.cause, ...(found.outcome === undefined ? {} : { outcome: found.outcome }) };
 }
 
-const inputCells = ({ number, at, node, transition, bytes }: KeptInput): readonly string[] => [
+const inputCells = ({ number, at, node, transition, bytes }: SavedInput): readonly string[] => [
   number === 0 ? 'failed' : String(number),
   formatTime(at),
   node,
@@ -98,19 +98,19 @@ export async function findTransition(
   context: Context,
   wanted = 'last',
   given?: readonly TimelineRow[],
-): Promise<TransitionTold> {
+): Promise<TransitionRecord> {
   const word = wanted === 'last' ? '0' : wanted;
   const events = given ?? (await timeline(context, 0, context.filter));
-  const told = chooseTransition(transitionsIn(events), word);
-  if (told !== undefined) return told;
+  const recorded = chooseTransition(transitionsIn(events), word);
+  if (recorded !== undefined) return recorded;
   // The transition's events may have been rotated out while its input is still stored.
-  const kept = chooseTransition((await keptInputs(context, context.filter)).map(toldOf), word);
-  if (kept !== undefined) return kept;
+  const saved = chooseTransition((await savedInputs(context, context.filter)).map(recordOf), word);
+  if (saved !== undefined) return saved;
   const text = word === '0' ? 'there have been no transitions yet' : `there is no transition ${wanted}`;
   throw new SystoleError('notFound', text);
 }
 
-const toldOf = ({ transition, number, node, at }: KeptInput): TransitionTold => ({
+const recordOf = ({ transition, number, node, at }: SavedInput): TransitionRecord => ({
   id: transition,
   number: String(number),
   leader: node,
@@ -122,7 +122,7 @@ const toldOf = ({ transition, number, node, at }: KeptInput): TransitionTold => 
 /** Fetches a transition's policy engine input. If no member has it, prints the reason and returns undefined. */
 export async function inputOf(
   context: Context,
-  { id, number, leader }: TransitionTold,
+  { id, number, leader }: TransitionRecord,
 ): Promise<StoredDecision | undefined> {
   const { parts, missing } = await context.client.gatherInput(id);
   const found = parts.find(({ input }) => input !== undefined)?.input;
@@ -137,10 +137,10 @@ export async function inputOf(
 /** Loads a policy engine input by transition or file name. @throws SystoleError `notFound` */
 export async function decidedFrom(context: Context, wanted: string | undefined): Promise<StoredDecision> {
   if (wanted !== undefined && !namesTransition(wanted)) return await inputFile(context, wanted);
-  const told = await findTransition(context, wanted);
-  const input = await inputOf(context, told);
+  const recorded = await findTransition(context, wanted);
+  const input = await inputOf(context, recorded);
   if (input === undefined)
-    throw new SystoleError('notFound', `the policy engine input of transition ${told.number} is not available`);
+    throw new SystoleError('notFound', `the policy engine input of transition ${recorded.number} is not available`);
   return input;
 }
 

@@ -5,7 +5,7 @@ import { maskSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
 import { describeFailure } from '../../shell/failure.ts';
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
-import { keptIn, type KeptInput } from './policy-inputs.ts';
+import { savedInputsIn, type SavedInput } from './policy-inputs.ts';
 
 /** Limits on the number and stored size of inputs: enough to find a cause, while keeping the archive small. */
 const inputsMax = 50;
@@ -14,7 +14,7 @@ const bytesMax = 8 * 1024 * 1024;
  * Time budget for all inputs; the rest are skipped. Each request takes 8 s if a member is not responding, and 1 s for a
  * huge CIB.
  */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 /**
  * Writes each input into the directory of the node that stores it, newest first. @returns descriptions of what is
@@ -25,11 +25,11 @@ export async function collectInputs(
   known: readonly string[],
   write: (file: string, text: string) => void,
 ): Promise<readonly string[]> {
-  const wanted = newest(keptIn((await context.client.gather('inputs')).parts));
+  const wanted = newest(savedInputsIn((await context.client.gather('inputs')).parts));
   const begin = performance.now();
   const lost: string[] = [];
   for (const [index, row] of wanted.entries()) {
-    if (performance.now() - begin > patienceMs) {
+    if (performance.now() - begin > timeoutMs) {
       lost.push(`inputs of ${wanted.length - index} transitions: timed out`);
       break;
     }
@@ -40,7 +40,7 @@ export async function collectInputs(
   return lost;
 }
 
-function newest(rows: readonly KeptInput[]): readonly KeptInput[] {
+function newest(rows: readonly SavedInput[]): readonly SavedInput[] {
   let bytes = 0;
   return rows
     .slice(-inputsMax)
@@ -50,7 +50,7 @@ function newest(rows: readonly KeptInput[]): readonly KeptInput[] {
 
 async function collectInput(
   context: Context,
-  { node, number, transition }: KeptInput,
+  { node, number, transition }: SavedInput,
   known: readonly string[],
   write: (file: string, text: string) => void,
 ): Promise<string | undefined> {

@@ -11,7 +11,7 @@ import { printableJson, printableLines, SystoleError } from '@systole/kernel';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { verifyFindings } from '../../editing/verify-findings.ts';
 import { printConfiguration } from '@systole/language/session';
-import { findingInWords } from '@systole/diagnostics/lint/finding';
+import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { renderStatus } from '../../render/status.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -25,8 +25,8 @@ import { timeline } from './timeline.ts';
 export async function report(context: Context, args: readonly string[]): Promise<void> {
   const name = `systole-report-${new Date().toISOString().replace(/[:T]/g, '-').slice(0, 19)}`;
   const archive = resolve(args[0] ?? `${name}.tar.gz`);
-  const folder = mkdtempSync(join(tmpdir(), 'systole-report-'));
-  const own = join(folder, name);
+  const directory = mkdtempSync(join(tmpdir(), 'systole-report-'));
+  const own = join(directory, name);
   mkdirSync(own);
   const known = await knownSecrets(context);
   const write = (file: string, text: string): void => {
@@ -35,13 +35,13 @@ export async function report(context: Context, args: readonly string[]): Promise
   };
   try {
     await collect(context, known, write);
-    const packed = join(folder, 'report.tar.gz');
-    const { status, stderr, error } = spawnSync('tar', ['-czf', packed, '-C', folder, name], { encoding: 'utf8' });
+    const packed = join(directory, 'report.tar.gz');
+    const { status, stderr, error } = spawnSync('tar', ['-czf', packed, '-C', directory, name], { encoding: 'utf8' });
     if (error !== undefined || status !== 0)
       throw new SystoleError('failed', `cannot write ${archive}: ${error?.message ?? stderr.trim()}`);
     writePrivateFile(archive, readFileSync(packed));
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
   context.answer(
     { file: archive },
@@ -82,7 +82,7 @@ async function collect(
       'verify.txt',
       async () =>
         verifyFindings((await context.client.cib()).configuration, await liveQuorumFacts(context))
-          .map(findingInWords)
+          .map(formatLintFinding)
           .join('\n'),
     ],
     [
@@ -146,10 +146,12 @@ async function collectNodes(context: Context, write: (file: string, text: string
   const [{ parts, missing }, { nodes }] = await Promise.all([context.client.gather('files'), context.client.status()]);
   for (const { node, files = {} } of parts)
     for (const [name, text] of Object.entries(files)) write(join(basename(node), basename(name)), text);
-  const told = new Set(parts.map(({ node }) => node));
-  const away = nodes.filter(({ name, kind }) => kind === 'member' && !told.has(name) && !missing.includes(name));
+  const responded = new Set(parts.map(({ node }) => node));
+  const offline = nodes.filter(
+    ({ name, kind }) => kind === 'member' && !responded.has(name) && !missing.includes(name),
+  );
   return [
     ...missing.map((node) => `${node}: timed out`),
-    ...away.map(({ name }) => `${name}: not currently a member; run systole report on that node`),
+    ...offline.map(({ name }) => `${name}: not currently a member; run systole report on that node`),
   ];
 }

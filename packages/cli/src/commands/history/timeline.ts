@@ -5,7 +5,7 @@ import {
   concerns,
   mergeTimelines,
   type TimelineRow,
-  type TransitionTold,
+  type TransitionRecord,
   transitionsIn,
 } from '@systole/diagnostics/history/timeline';
 import type { Context } from '../../shell/context.ts';
@@ -55,7 +55,7 @@ export async function transitions(context: Context): Promise<void> {
   context.answer(rows, rows.length === 0 ? 'there have been no transitions yet' : table(rows.map(transitionCells)));
 }
 
-const transitionCells = (row: TransitionTold): readonly string[] => [
+const transitionCells = (row: TransitionRecord): readonly string[] => [
   row.number,
   formatTime(row.startedAt),
   row.endedAt === undefined ? 'running' : formatSpan(row.endedAt - row.startedAt),

@@ -13,12 +13,12 @@ import { graphAsDot } from '../../render/graph.ts';
 import { renderDecision } from '../../render/simulation.ts';
 import { table } from '../../render/table.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
-import { type TimelineRow, type TransitionTold, tagsOf } from '@systole/diagnostics/history/timeline';
+import { type TimelineRow, type TransitionRecord, tagsOf } from '@systole/diagnostics/history/timeline';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { type ReplayedDecision, type StoredDecision, replayDecision } from '../../shell/stored-decision.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { decidedFrom, findTransition, inputFile, inputOf, keptInputs, namesTransition } from './policy-inputs.ts';
+import { decidedFrom, findTransition, inputFile, inputOf, savedInputs, namesTransition } from './policy-inputs.ts';
 import { createShadow } from '../../shell/shadow-copies.ts';
 import { eventCells, memberCount, timeline } from './timeline.ts';
 
@@ -88,7 +88,7 @@ async function show(context: Context, words: readonly string[]): Promise<void> {
     warn(context, input, again);
     return;
   }
-  const { row, during } = await toldOf(context, wanted);
+  const { row, during } = await loadTransitions(context, wanted);
   const input = await inputOf(context, row);
   if (input?.origin?.failure !== undefined) {
     showFailure(context, input, input.origin.failure);
@@ -101,7 +101,7 @@ async function show(context: Context, words: readonly string[]): Promise<void> {
     [
       heading(row),
       ...(input && again ? [originOf(input), renderDecision(again.decision, options).trimEnd()] : []),
-      troubleIn(during, all, row),
+      findingIn(during, all, row),
     ].join('\n'),
   );
   if (input && again) warn(context, input, again);
@@ -128,7 +128,7 @@ function decidedNow(input: StoredDecision): readonly [object, string] {
   }
 }
 
-function heading(row: TransitionTold): string {
+function heading(row: TransitionRecord): string {
   const counts = [`${row.done ?? 0} done`, `${row.failed ?? 0} failed`, `${row.skipped ?? 0} skipped`].join(', ');
   const reason = row.reason === undefined ? '' : `: ${row.reason}`;
   return (
@@ -145,7 +145,7 @@ const originOf = ({ cib, at, origin }: StoredDecision): string => {
 };
 
 /** Lists the warnings and errors logged during the transition, and points to the full log. */
-function troubleIn(during: readonly TimelineRow[], all: number, { number }: TransitionTold): string {
+function findingIn(during: readonly TimelineRow[], all: number, { number }: TransitionRecord): string {
   const trouble = during.filter(({ level }) => level !== 'info');
   const lines =
     trouble.length === 0
@@ -182,16 +182,16 @@ function warn(context: Context, { origin, mayBeMasked }: StoredDecision, { isSam
  */
 const clocksMs = 1000;
 
-async function toldOf(context: Context, wanted: string | undefined) {
-  const told = await timeline(context, 0, context.filter);
-  const row = await findTransition(context, wanted, told);
+async function loadTransitions(context: Context, wanted: string | undefined) {
+  const rows = await timeline(context, 0, context.filter);
+  const row = await findTransition(context, wanted, rows);
   const end = row.endedAt === undefined ? Number.MAX_SAFE_INTEGER : row.endedAt + clocksMs;
-  return { row, during: told.filter(({ at }) => at >= row.startedAt && at <= end) };
+  return { row, during: rows.filter(({ at }) => at >= row.startedAt && at <= end) };
 }
 
 async function log(context: Context, words: readonly string[]): Promise<void> {
   few('log', words, 1);
-  const { during } = await toldOf(context, transitionOnly('log', words[0]));
+  const { during } = await loadTransitions(context, transitionOnly('log', words[0]));
   const all = await memberCount(context);
   context.answer(during, () =>
     during.length === 0 ? 'no events found' : table(during.map((row) => eventCells(row, all))),
@@ -200,7 +200,7 @@ async function log(context: Context, words: readonly string[]): Promise<void> {
 
 async function tags(context: Context, words: readonly string[]): Promise<void> {
   few('tags', words, 1);
-  const { during } = await toldOf(context, transitionOnly('tags', words[0]));
+  const { during } = await loadTransitions(context, transitionOnly('tags', words[0]));
   const found = tagsOf(during);
   context.answer(found, found.join(' '));
 }
@@ -312,9 +312,9 @@ async function pairOf(context: Context, [first, second]: readonly string[]): Pro
   if (first !== undefined && !namesTransition(first))
     return [await cibOf(context, first), await cibOf(context, 'live')];
   const { id, number } = await findTransition(context, first);
-  const kept = await keptInputs(context, context.filter);
-  const at = kept.findIndex(({ transition: each }) => each === id);
-  const earlier = kept[at - 1];
+  const saved = await savedInputs(context, context.filter);
+  const at = saved.findIndex(({ transition: each }) => each === id);
+  const earlier = saved[at - 1];
   if (earlier === undefined) {
     const text =
       at < 0

@@ -2,7 +2,7 @@
  * `systole resource move`, `ban`, `clear` and `relocate`. A move adds a location constraint, waits until the resource
  * has moved, and removes the constraint if the resource would stay without it.
  */
-import type { ResourceRow, Trouble } from '@systole/api';
+import type { ResourceRow, StatusFinding } from '@systole/api';
 import { type Cib, type Configuration, diff, INFINITY } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { fromConfiguration, toConfiguration } from '@systole/language/items';
@@ -37,9 +37,9 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   const wanted = placedElsewhere(id, node, at);
   const { waitMs = MOVE_WAIT_MS, ...options } = context.options;
   // If the constraint will be removed afterwards, this function does the waiting instead of `changeConfiguration`.
-  const isTakenBack = !isKept && duration === undefined && context.copy === undefined;
+  const isTemporary = !isKept && duration === undefined && context.copy === undefined;
   const committed = await changeConfiguration(
-    isTakenBack ? context.withOptions(options) : context,
+    isTemporary ? context.withOptions(options) : context,
     command,
     (draft, cib) => {
       ids.push(...moveResource(draft, id, { ...(node === undefined ? {} : { node }), at, ...lifetime(duration) }));
@@ -52,32 +52,32 @@ export async function move(context: Context, args: readonly string[]): Promise<v
     const { describeInstalled, whyNoMigration } = await import('./why-no-migration.ts');
     for (const text of whyNoMigration(planned, await describeInstalled())) context.remark(text);
   }
-  if (committed === undefined || !isTakenBack) return;
+  if (committed === undefined || !isTemporary) return;
   context.committed = committed.version;
   try {
     await waitUntilIdle(context, waitMs, wanted);
   } catch (error) {
     // `failed` means that the cluster is idle and will not move the resource. After any other error it still might.
     if (error instanceof SystoleError && error.code === 'failed') {
-      await takeBack(context, command, id, ids);
+      await removeConstraints(context, command, id, ids);
       throw notMoved(error, id);
     }
     context.remark(`${ids.join(', ')} remains in effect; remove it with: systole resource clear ${id}`);
     throw error;
   }
-  await takeBack(context, command, id, ids);
+  await removeConstraints(context, command, id, ids);
 }
 
 /** Builds the error for a failed move, dropping the finding about the constraint that has just been removed. */
 function notMoved({ code, message, details }: SystoleError, id: string): SystoleError {
-  const all = (details['troubles'] ?? []) as readonly Trouble[];
+  const all = (details['troubles'] ?? []) as readonly StatusFinding[];
   const troubles = all.filter((one) => one.code !== 'move.leftover' || one.about.resource !== id);
   return new SystoleError(code, `${message}; for details: systole explain ${id}`, {
     details: { ...details, troubles },
   });
 }
 
-const keptOff = (id: string, node: string): WantedState => ({
+const bannedFrom = (id: string, node: string): WantedState => ({
   concerns: ({ resources }) => rowsOf(resources, id),
   unmet: ({ resources }) => (placesOf(resources, id).includes(node) ? [`${id} is still on ${node}`] : []),
 });
@@ -108,7 +108,7 @@ export function placesOf(rows: readonly ResourceRow[], id: string): readonly str
 }
 
 /** Removes the move's constraints if no resource would move as a result. Otherwise explains why they are kept. */
-async function takeBack(context: Context, command: string, id: string, ids: readonly string[]): Promise<void> {
+async function removeConstraints(context: Context, command: string, id: string, ids: readonly string[]): Promise<void> {
   const cib = await liveCib(context);
   const after: Cib = {
     ...cib,
@@ -201,7 +201,7 @@ export async function ban(context: Context, args: readonly string[]): Promise<vo
       banResource(draft, id, { node: target, ...lifetime(duration) });
     },
     [],
-    () => keptOff(id, target),
+    () => bannedFrom(id, target),
   );
   if (duration === undefined)
     context.remark(`${id} is banned from ${target} until you run: systole resource clear ${id}`);

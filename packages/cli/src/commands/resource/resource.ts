@@ -6,7 +6,7 @@ import { Draft } from '@systole/language/draft';
 import { fromConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 import { didYouMean } from '@systole/language/suggest';
-import { baseOf, rowsNamed } from '@systole/diagnostics/troubles/names';
+import { baseOf, rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import { type ResourceRole, setResourceMeta, setRole } from '@systole/language/edits/resource-meta';
@@ -241,10 +241,10 @@ const setMeta = async (
 
 // --- failures --------------------------------------------------------------------------------------------------
 
-export const cleanUp = (context: Context, args: readonly string[]): Promise<void> => forget(context, args, false);
-export const refresh = (context: Context, args: readonly string[]): Promise<void> => forget(context, args, true);
+export const cleanUp = (context: Context, args: readonly string[]): Promise<void> => clearHistory(context, args, false);
+export const refresh = (context: Context, args: readonly string[]): Promise<void> => clearHistory(context, args, true);
 
-async function forget(context: Context, args: readonly string[], isWhole: boolean): Promise<void> {
+async function clearHistory(context: Context, args: readonly string[], isWhole: boolean): Promise<void> {
   const [given, node] = args;
   const { nodes, resources, failures } = await context.client.status();
   // A guest node's connection has the node's name and is not listed among the resources.
@@ -306,7 +306,7 @@ export async function failCount(context: Context, args: readonly string[]): Prom
     context.answer(failures, rows.length === 0 ? `${id} has no failures` : table(rows));
     return;
   }
-  if (action === 'delete') return await forget(context, node === undefined ? [id] : [id, node], false);
+  if (action === 'delete') return await clearHistory(context, node === undefined ? [id] : [id, node], false);
   if (node === undefined || value === undefined) throw new UsageError('failcount set requires a node and a count');
   const count = /^(?:INFINITY|\d+)$/i.test(value) ? value.toUpperCase() : undefined;
   if (count === undefined) throw new UsageError(`invalid fail count "${value}"; expected a number or INFINITY`);

@@ -4,7 +4,7 @@
  */
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
-import { SecretFiles, secretMark, secretsFolder } from '../../shell/secret-files.ts';
+import { SecretFiles, secretMark, secretsDirectory } from '../../shell/secret-files.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -17,7 +17,7 @@ type Action = 'set' | 'stash' | 'unstash' | 'delete' | 'check' | 'show';
 export async function secret(
   context: Context,
   args: readonly string[],
-  files = new SecretFiles(secretsFolder),
+  files = new SecretFiles(secretsDirectory),
 ): Promise<number> {
   const [resource = '', action = '', parameter, given] = args;
   if (parameter === undefined)

@@ -30,13 +30,13 @@ async function setTrace(context: Context, args: readonly string[], value: string
   context.remark(
     touchesStart
       ? `${id} will be restarted because its parameters changed, unless its agent supports reload`
-      : `traces are written to ${TRACE_FOLDER} on the node that runs ${id}`,
+      : `traces are written to ${TRACE_DIRECTORY} on the node that runs ${id}`,
   );
 }
 
 const TRACE = 'trace_ra';
 /** The directory in which OCF agents write traces. */
-const TRACE_FOLDER = '/var/lib/heartbeat/trace_ra';
+const TRACE_DIRECTORY = '/var/lib/heartbeat/trace_ra';
 
 function withTracedOperation(
   item: ItemOf<'primitive'>,

@@ -20,26 +20,26 @@ import {
 } from '@systole/takeover/corosync-conf';
 import { corosyncGrace } from '@systole/takeover/corosync-grace';
 import { siteEnvironment } from '@systole/takeover/site-environment';
-import { FOLDER, newKey, readToken, writeKey, writeToken } from '../cluster/setup.ts';
+import { DIRECTORY, newKey, readToken, writeKey, writeToken } from '../cluster/setup.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
-import { says, textOf } from './machine.ts';
+import { outputOf, textOf } from './machine.ts';
 
 /** Corosync is still using the default port, 5405. */
 const PORT = 5415;
-const stateFolder = '/var/lib/systole';
+const stateDirectory = '/var/lib/systole';
 
 export async function begin(context: Context, [text]: readonly string[]): Promise<void> {
-  const file = join(FOLDER, 'systole.yaml');
-  const folder = join(stateFolder, 'takeover');
-  const isDone = existsSync(file) && existsSync(folder);
+  const file = join(DIRECTORY, 'systole.yaml');
+  const directory = join(stateDirectory, 'takeover');
+  const isDone = existsSync(file) && existsSync(directory);
   if (existsSync(file) && !isDone)
     throw new SystoleError('refused', `${file} already exists: this machine is already a Systole cluster node`);
   const { settings, notes } = await translated();
   const joined = text === undefined ? undefined : readToken(text);
   const environment = siteEnvironment(textOf);
   const hasEnvironment = Object.keys(environment.variables).length > 0;
-  const environmentFile = join(FOLDER, 'environment');
-  const paths = { key: join(FOLDER, 'key'), ...(hasEnvironment ? { environment_file: environmentFile } : {}) };
+  const environmentFile = join(DIRECTORY, 'environment');
+  const paths = { key: join(DIRECTORY, 'key'), ...(hasEnvironment ? { environment_file: environmentFile } : {}) };
   const content = `# Systole node configuration, generated from ${corosyncConf}. docs/reference/configuration.md explains every field.\n${stringify({ ...settings, ...paths })}`;
   for (const note of notes) context.remark(`note: ${note}`);
   for (const line of environment.skipped)
@@ -55,17 +55,17 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     const plan = { node: settings.node, nodes: settings.nodes, address: link?.address, port: PORT, isJoining: false };
     for (const remark of await networkPreflight(plan)) context.remark(`note: ${remark}`);
   }
-  const key = isDone ? readFileSync(join(FOLDER, 'key'), 'utf8').trim() : (joined?.key ?? newKey());
+  const key = isDone ? readFileSync(join(DIRECTORY, 'key'), 'utf8').trim() : (joined?.key ?? newKey());
   if (!isDone) {
-    mkdirSync(FOLDER, { recursive: true, mode: 0o755 });
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    writeFileSync(join(folder, 'beside'), '');
-    writeKey(join(FOLDER, 'key'), key);
+    mkdirSync(DIRECTORY, { recursive: true, mode: 0o755 });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    writeFileSync(join(directory, 'beside'), '');
+    writeKey(join(DIRECTORY, 'key'), key);
     if (hasEnvironment) writeFileSync(environmentFile, formatEnvironment(environment.variables), { mode: 0o600 });
     rmSync(`${file}.member`, { force: true }); // remove the membership marker of any previous node: this node is new
     writeFileSync(file, content, { mode: 0o644, flag: 'wx' });
   }
-  if (says('systemctl', 'start', 'systoled') === undefined)
+  if (outputOf('systemctl', 'start', 'systoled') === undefined)
     context.remark(`cannot start systoled with systemctl; start it manually: systoled --config ${file}`);
   const token = writeToken({ cluster: settings.cluster, key, port: PORT, nodes: settings.nodes });
   const others = settings.nodes.filter((name) => name !== settings.node);
@@ -122,7 +122,7 @@ async function resolved(conf: Section): Promise<ReadonlyMap<string, string>> {
 /** `crm_node --list` prints `1 n1 member`. */
 const namesByNumber = (): ReadonlyMap<string, string> =>
   new Map(
-    (says('crm_node', '--list') ?? '').split('\n').flatMap((line): readonly (readonly [string, string])[] => {
+    (outputOf('crm_node', '--list') ?? '').split('\n').flatMap((line): readonly (readonly [string, string])[] => {
       const [number = '', name = ''] = line.trim().split(/\s+/);
       return /^\d+$/.test(number) && name !== '' ? [[number, name]] : [];
     }),

@@ -78,7 +78,7 @@ async function engineFindings(context: Context, xml: string, cib: Cib): Promise<
   try {
     for (const question of questionsFor(cib)) {
       const there = await engine.ask(question, now);
-      if (!there.ok) return [...told(answers), unasked(there.error)];
+      if (!there.ok) return [...findingsFor(answers), unasked(there.error)];
       answers.push({ question, there: there.value, here: planOf(cib, question, now, clusterTimeZone()) });
     }
   } finally {
@@ -86,10 +86,10 @@ async function engineFindings(context: Context, xml: string, cib: Cib): Promise<
   }
   const count = answers.length;
   if (!context.isJson) context.remark(`compared both policy engines on ${count} scenario${count === 1 ? '' : 's'}`);
-  return told(answers);
+  return findingsFor(answers);
 }
 
-function told(answers: readonly Answers[]): readonly TakeoverFinding[] {
+function findingsFor(answers: readonly Answers[]): readonly TakeoverFinding[] {
   const [now] = answers;
   return [...(now === undefined ? [] : restless(now)), ...compareEngines(answers)];
 }

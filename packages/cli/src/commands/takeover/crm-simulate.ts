@@ -15,22 +15,22 @@ import { environment } from './machine.ts';
 const ANSWER_MS = 120_000;
 
 export class PacemakersEngine {
-  readonly #folder: string;
+  readonly #directory: string;
 
-  private constructor(folder: string) {
-    this.#folder = folder;
+  private constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** @param xml The CIB exactly as Pacemaker wrote it. */
   static async open(xml: string): Promise<PacemakersEngine> {
-    const folder = await mkdtemp(join(tmpdir(), 'systole-takeover-')); // mode 0700, because a CIB contains secrets
-    const engine = new PacemakersEngine(folder);
-    await writeFile(join(folder, 'cib.xml'), xml, { mode: 0o600 });
+    const directory = await mkdtemp(join(tmpdir(), 'systole-takeover-')); // mode 0700, because a CIB contains secrets
+    const engine = new PacemakersEngine(directory);
+    await writeFile(join(directory, 'cib.xml'), xml, { mode: 0o600 });
     return engine;
   }
 
   async close(): Promise<void> {
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 
   /**
@@ -40,8 +40,8 @@ export class PacemakersEngine {
    * @param now Unix time in milliseconds.
    */
   async ask(question: Question, now: number): Promise<Result<readonly PlannedAction[], string>> {
-    const [cib, graph] = ['asked.xml', 'graph.xml'].map((name) => join(this.#folder, name)) as [string, string];
-    await writeFile(cib, await readFile(join(this.#folder, 'cib.xml')), { mode: 0o600 });
+    const [cib, graph] = ['asked.xml', 'graph.xml'].map((name) => join(this.#directory, name)) as [string, string];
+    await writeFile(cib, await readFile(join(this.#directory, 'cib.xml')), { mode: 0o600 });
     await rm(graph, { force: true });
     const awake = ['crm_attribute', '--type', 'crm_config', '--name', 'maintenance-mode', '--update', 'false'];
     const date = new Date(now).toISOString().replace(/\.\d+Z$/, 'Z');

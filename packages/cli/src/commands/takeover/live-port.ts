@@ -18,7 +18,7 @@ import type { Phase, Step, World } from '@systole/takeover/steps';
 import { type AdoptionReport, adoptServices } from '../configure/cib-adopt.ts';
 import { configurationAfter, readXml } from '../configure/cib-import.ts';
 import { withCorosyncGrace } from './grace.ts';
-import { freezeOld, hasController, lookAtOld, restoreOld } from './old-cluster.ts';
+import { freezeOld, hasController, inspectOldCluster, restoreOld } from './old-cluster.ts';
 
 /** Timeout for the cluster to become idle while it releases the resources. */
 const RELEASE_MS = 30_000;
@@ -55,7 +55,7 @@ export class LivePort implements Port {
     }
   }
 
-  async look(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World> {
+  async poll(orders: Extract<Step, { type: 'orders' }>['orders']): Promise<World> {
     if (this.#isInterrupted) {
       this.#isInterrupted = false;
       throw new SystoleError('timedOut', 'interrupted');
@@ -65,7 +65,7 @@ export class LivePort implements Port {
     const machines = new Map<string, TakeoverFacts | undefined>(status.nodes.map(({ name }) => [name, undefined]));
     for (const { node, takeover } of gathered.parts) machines.set(node, takeover);
     const running = [...machines].filter(([, facts]) => facts?.units.pacemaker === 'running').map(([name]) => name);
-    const old = running.includes(status.node) ? await lookAtOld(running) : undefined;
+    const old = running.includes(status.node) ? await inspectOldCluster(running) : undefined;
     // After a start or stop command, Corosync may be unresponsive even though its unit is active.
     this.#hasToldCorosync ||= orders.some(({ act }) => act.type === 'unit' && act.unit === 'corosync');
     const isStopped = [...machines.values()].every((facts) => (facts?.units.pacemaker ?? 'stopped') === 'stopped');
@@ -172,7 +172,7 @@ export class LivePort implements Port {
     await sleep(ms);
   }
 
-  tell(_phase: Phase, text: string): void {
+  reportProgress(_phase: Phase, text: string): void {
     this.#context.remark(text);
   }
 }

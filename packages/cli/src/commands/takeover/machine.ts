@@ -15,7 +15,7 @@ import { scsiEvidence } from '../configure/scsi-evidence.ts';
 export const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
 
 /** Returns a program's standard output, or undefined if it is missing or fails. */
-export function says(program: string, ...args: readonly string[]): string | undefined {
+export function outputOf(program: string, ...args: readonly string[]): string | undefined {
   const { status, stdout } = spawnSync(program, args, {
     env: environment,
     encoding: 'utf8',
@@ -29,7 +29,7 @@ const lastCib = '/var/lib/pacemaker/cib/cib.xml';
 
 /** Returns the local Pacemaker CIB, live if possible and otherwise from disk. Undefined if there is none. */
 export function pacemakersCib(): { readonly xml: string; readonly isLive: boolean } | undefined {
-  const live = says('cibadmin', '--query');
+  const live = outputOf('cibadmin', '--query');
   if (live !== undefined) return { xml: live, isLive: true };
   return existsSync(lastCib) ? { xml: readFileSync(lastCib, 'utf8'), isLive: false } : undefined;
 }
@@ -96,17 +96,18 @@ function sharedFileSystems(): readonly TakeoverFinding[] {
 }
 
 function watchdog(): readonly TakeoverFinding[] {
-  const problem = says('systemctl', 'is-active', '--quiet', 'sbd') === undefined ? undefined : sbdStopProblem(textOf);
+  const problem =
+    outputOf('systemctl', 'is-active', '--quiet', 'sbd') === undefined ? undefined : sbdStopProblem(textOf);
   return problem === undefined ? [] : [{ head: 'lost', about: 'sbd', ...problem }];
 }
 
 function scsiKeys({ configuration }: Cib): readonly TakeoverFinding[] {
-  const self = says('crm_node', '--name')?.trim();
+  const self = outputOf('crm_node', '--name')?.trim();
   const nodelist = self === undefined ? undefined : scsiNodelist(configuration, scsiEvidence(self));
   return nodelist === undefined || nodelist.ok ? [] : [{ head: 'lost', about: 'fence_scsi', ...nodelist.error }];
 }
 
-const isEnabled = (unit: string): boolean => says('systemctl', 'is-enabled', '--quiet', unit) !== undefined;
+const isEnabled = (unit: string): boolean => outputOf('systemctl', 'is-enabled', '--quiet', unit) !== undefined;
 
 function units({ configuration }: Cib): readonly TakeoverFinding[] {
   const managed = allPrimitives(configuration.resources).filter(({ agent }) => agent?.class === 'systemd');

@@ -37,7 +37,7 @@ export const freezeOld = async (isOn: boolean): Promise<void> => {
  *
  * @param members The nodes on which Pacemaker is running.
  */
-export async function lookAtOld(members: readonly string[]): Promise<OldCluster | undefined> {
+export async function inspectOldCluster(members: readonly string[]): Promise<OldCluster | undefined> {
   try {
     const [cib, dc] = await Promise.all([oldCib(), pacemakers('crmadmin', '--quiet', '--dc_lookup')]);
     // Query this last: a DC that is idle after all nodes have joined has finished probing them.

@@ -32,7 +32,7 @@ export const switchManagers = (context: Context): Promise<number> => alone(conte
 
 async function switchAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
-  const world = await port.look([]);
+  const world = await port.poll([]);
   const attempt = attemptFor(world);
   if (context.options.isDryRun) return await rehearse(context, world, (rehearsal) => switchOver(rehearsal, attempt));
   if (world.old !== undefined) await refuseLosses(context);
@@ -114,7 +114,7 @@ export const finish = (context: Context): Promise<number> => alone(context, fini
 
 async function finishAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
-  const [world, live] = [await port.look([]), await liveCib(context)];
+  const [world, live] = [await port.poll([]), await liveCib(context)];
   if (!world.isAdopted)
     throw new SystoleError(
       'refused',
@@ -181,7 +181,7 @@ export const back = (context: Context): Promise<number> => alone(context, backAl
 
 async function backAlone(context: Context): Promise<number> {
   const port = new LivePort(context);
-  const world = await port.look([]);
+  const world = await port.poll([]);
   if (context.options.isDryRun) return await rehearse(context, world, (rehearsal) => drive(nextOfBack, rehearsal));
   if (!world.isAdopted && world.old?.isRestored === true) {
     await drive(nextOfBack, port);
@@ -227,7 +227,7 @@ async function agreeToOldConfiguration(context: Context, file: string): Promise<
 
 export async function forget(context: Context): Promise<number> {
   const port = new LivePort(context);
-  const world = await port.look([]);
+  const world = await port.poll([]);
   const open = [...world.machines].filter(([, facts]) => facts?.isOpen === true).map(([name]) => name);
   const orders = open.map((node) => ({ node, act: { type: 'forget' } as const }));
   const isOurs = [...world.machines.values()].every((facts) => facts === undefined || facts.boot === 'systole');
@@ -247,7 +247,7 @@ export async function forget(context: Context): Promise<number> {
     ))
   )
     return exitStatus.failed;
-  await port.look(orders);
+  await port.poll(orders);
   const missing = silent(world);
   const packages = ['pacemaker', 'corosync', 'corosync-qdevice', 'sbd', 'crmsh', 'pcs'];
   context.answer(

@@ -12,7 +12,7 @@ import { findingsOf, pacemakersOwn } from './check.ts';
  * The CIB is polled frequently. An unchanged CIB is still compared periodically, because date rules and failure
  * timeouts change decisions.
  */
-const LOOK_MS = 2000;
+const POLL_INTERVAL_MS = 2000;
 const AGAIN_MS = 60_000;
 
 export async function watch(context: Context, [text]: readonly string[]): Promise<number> {
@@ -33,7 +33,7 @@ export async function watch(context: Context, [text]: readonly string[]): Promis
         if (!context.isJson) context.remark(`${new Date().toISOString()} ${finding.text}\n  → ${finding.cure}`);
       }
     }
-    await interruptible(sleep(Math.min(LOOK_MS, Math.max(0, end - performance.now()))), 'nothing was changed');
+    await interruptible(sleep(Math.min(POLL_INTERVAL_MS, Math.max(0, end - performance.now()))), 'nothing was changed');
   }
   const findings = [...known.values()];
   context.answer({ questions, findings }, `ran ${questions} comparisons and found ${findings.length} differences`);

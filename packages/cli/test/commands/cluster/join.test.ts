@@ -10,41 +10,41 @@ import { parse } from 'yaml';
 const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
 
 test('a machine joins by the token with the same key and network, and only once', { timeout: 120_000 }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-join-'));
+  const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
   const systole = (node: string, line: string) =>
     spawnSync(
       process.execPath,
-      [program, ...line.split(' '), '--node', node, '--address', '127.0.0.1', '--dir', join(folder, node)],
+      [program, ...line.split(' '), '--node', node, '--address', '127.0.0.1', '--dir', join(directory, node)],
       { encoding: 'utf8' },
     );
-  const fileOf = (node: string, name: string): string => readFileSync(join(folder, node, name), 'utf8');
+  const fileOf = (node: string, name: string): string => readFileSync(join(directory, node, name), 'utf8');
   try {
     const made = systole('n1', '--format=json cluster init --name harbour --nodes n1,n2 --two-node');
     const { token } = JSON.parse(made.stdout) as { readonly token: string };
     expect(systole('n2', `cluster join ${token}`).status).toBe(0);
     expect(fileOf('n2', 'key')).toBe(fileOf('n1', 'key'));
     const [first, second] = ['n1', 'n2'].map((node) => parse(fileOf(node, 'systole.yaml')) as Record<string, unknown>);
-    expect(second).toEqual({ ...first, node: 'n2', key: join(folder, 'n2', 'key') });
+    expect(second).toEqual({ ...first, node: 'n2', key: join(directory, 'n2', 'key') });
     expect(systole('n2', `cluster join ${token}`)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining('is already a cluster node') as string,
     });
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 });
 
 test('nodes that speak through Corosync need no address, and the token says so', { timeout: 120_000 }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-join-'));
+  const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
   const systole = (node: string, line: string) =>
-    spawnSync(process.execPath, [program, ...line.split(' '), '--node', node, '--dir', join(folder, node)], {
+    spawnSync(process.execPath, [program, ...line.split(' '), '--node', node, '--dir', join(directory, node)], {
       encoding: 'utf8',
     });
   try {
     const made = systole('n1', '--format=json cluster init --name harbour --nodes n1,n2 --corosync');
     const { token } = JSON.parse(made.stdout) as { readonly token: string };
     expect(systole('n2', `cluster join ${token}`).status).toBe(0);
-    const file = parse(readFileSync(join(folder, 'n2', 'systole.yaml'), 'utf8')) as Record<string, unknown>;
+    const file = parse(readFileSync(join(directory, 'n2', 'systole.yaml'), 'utf8')) as Record<string, unknown>;
     expect(file).toMatchObject({ cluster: 'harbour', node: 'n2', nodes: ['n1', 'n2'], messaging: 'corosync' });
     expect(file).not.toHaveProperty('links');
     expect(systole('n3', `cluster join ${token} --address 127.0.0.1`)).toMatchObject({
@@ -52,7 +52,7 @@ test('nodes that speak through Corosync need no address, and the token says so',
       stderr: expect.stringContaining('--address cannot be used with Corosync') as string,
     });
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 });
 
@@ -60,21 +60,21 @@ test(
   'cluster init quotes what YAML would misread, and writes nothing that the daemon refuses',
   { timeout: 120_000 },
   () => {
-    const folder = mkdtempSync(join(tmpdir(), 'systole-join-'));
+    const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
     const binaries = fileURLToPath(new URL('../../../../../node_modules/.bin', import.meta.url));
     const init = (line: string) =>
-      spawnSync(process.execPath, [program, 'cluster', 'init', ...line.split(' '), '--corosync', '--dir', folder], {
+      spawnSync(process.execPath, [program, 'cluster', 'init', ...line.split(' '), '--corosync', '--dir', directory], {
         encoding: 'utf8',
         env: { ...process.env, PATH: `${binaries}:${process.env['PATH']}` },
       });
     try {
       expect(init('--name c --node n1 --nodes N1,N2').stderr).toContain('it would be counted twice');
-      expect(readdirSync(folder)).toEqual([]);
+      expect(readdirSync(directory)).toEqual([]);
       expect(init('--name 2024 --node 1 --nodes 1,true').status).toBe(0);
-      const written: unknown = parse(readFileSync(join(folder, 'systole.yaml'), 'utf8'));
+      const written: unknown = parse(readFileSync(join(directory, 'systole.yaml'), 'utf8'));
       expect(written).toMatchObject({ cluster: '2024', node: '1', nodes: ['1', 'true'] });
     } finally {
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     }
   },
 );

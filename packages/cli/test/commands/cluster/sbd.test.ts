@@ -7,20 +7,20 @@ import { afterAll, expect, test } from 'vitest';
 import { diskFolder, newDiskFile } from '../../../../../test/support/disk-folder.ts';
 
 const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
-const folder = diskFolder('sbd');
+const directory = diskFolder('sbd');
 afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-const file = join(folder, 'systole.yaml');
-const disk = newDiskFile(folder, 'disk');
+const file = join(directory, 'systole.yaml');
+const disk = newDiskFile(directory, 'disk');
 writeFileSync(
   file,
   '# by hand\ncluster: trial\nnode: n1\nlinks:\n  - { address: 127.0.0.1, multicast: 239.255.77.9 }\n',
 );
 
 function systole(...words: readonly string[]): { readonly code: number | null; readonly text: string } {
-  const options = ['--config', file, '--socket', join(folder, 'none')];
+  const options = ['--config', file, '--socket', join(directory, 'none')];
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...options, ...words], { encoding: 'utf8' });
   return { code: status, text: `${stdout}${stderr}` };
 }
@@ -49,11 +49,11 @@ test(
 );
 
 test('a file in JSON stays JSON, and names the socket still', () => {
-  const other = join(folder, 'other.yaml');
-  writeFileSync(other, JSON.stringify({ cluster: 'trial', node: 'n1', run: folder, links: [] }));
+  const other = join(directory, 'other.yaml');
+  writeFileSync(other, JSON.stringify({ cluster: 'trial', node: 'n1', run: directory, links: [] }));
   const run = (...words: readonly string[]) =>
     spawnSync(process.execPath, [program, '--config', other, ...words], { encoding: 'utf8' });
   expect(run('sbd', 'configure', 'watchdog-timeout=5s').status).toBe(0);
   expect(JSON.parse(readFileSync(other, 'utf8'))).toMatchObject({ watchdog_timeout: '5s' });
-  expect(run('status').stderr).toContain(join(folder, 'systole.sock'));
+  expect(run('status').stderr).toContain(join(directory, 'systole.sock'));
 });

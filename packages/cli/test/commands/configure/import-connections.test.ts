@@ -14,14 +14,14 @@ const xml = `<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nod
   <primitive id="db" class="ocf" provider="heartbeat" type="pgsql"/>
   </resources><constraints><rsc_location id="l1" rsc="web" node="r1" score="INFINITY"/></constraints></configuration><status/></cib>`;
 
-let folder = '';
+let directory = '';
 let file = '';
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-import-'));
-  file = join(folder, 'cib.xml');
+  directory = mkdtempSync(join(tmpdir(), 'systole-import-'));
+  file = join(directory, 'cib.xml');
   writeFileSync(file, xml);
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 function terminal(options: { isForced?: boolean; answer?: string } = {}) {
   const live: Cib = {

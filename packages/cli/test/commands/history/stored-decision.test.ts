@@ -11,19 +11,19 @@ import { simulate } from '../../../src/commands/simulate.ts';
 import { collectInputs } from '../../../src/commands/history/report-inputs.ts';
 import { readShadow, readShadowBase } from '../../../src/shell/shadow-copies.ts';
 import { transition } from '../../../src/commands/history/transition.ts';
-import { cib, inputs, played, stored } from './remembered.ts';
+import { cib, inputs, played, stored } from './recorded-history.ts';
 
-let folder = '';
+let directory = '';
 let file = '';
 const before = process.env['XDG_STATE_HOME'];
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-decided-'));
-  process.env['XDG_STATE_HOME'] = folder;
-  file = join(folder, 'two.json.gz');
+  directory = mkdtempSync(join(tmpdir(), 'systole-decided-'));
+  process.env['XDG_STATE_HOME'] = directory;
+  file = join(directory, 'two.json.gz');
   writeFileSync(file, gzipSync(JSON.stringify(inputs[1])));
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   if (before === undefined) delete process.env['XDG_STATE_HOME'];
   else process.env['XDG_STATE_HOME'] = before;
 });
@@ -73,7 +73,7 @@ describe('cib import', () => {
   });
 
   test("makes one of a CIB in Pacemaker's XML if it is given a name", async () => {
-    const xml = join(folder, 'a.xml');
+    const xml = join(directory, 'a.xml');
     writeFileSync(xml, exportCib(cib(4, '100')));
     const { context } = played();
     await importCopy(context, [xml, 'named']);
@@ -131,7 +131,7 @@ describe('what a report has of decisions', () => {
     expect(JSON.parse(files.get('n1/policy-inputs/transition-2-tr_2.json') ?? '')).toEqual(inputs[1]);
 
     // One with secrets can still be looked at, as such.
-    const masked = join(folder, 'masked.json');
+    const masked = join(directory, 'masked.json');
     writeFileSync(masked, files.get('n1/policy-inputs/transition-4-tr_4.json') ?? '');
     expect(JSON.parse(readFileSync(masked, 'utf8'))).toMatchObject({ isMasked: true });
     const { context: other, said, remarks } = played();

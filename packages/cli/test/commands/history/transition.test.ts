@@ -10,18 +10,18 @@ import { peinputs } from '../../../src/commands/history/policy-inputs.ts';
 import { readShadow } from '../../../src/shell/shadow-copies.ts';
 import { transition } from '../../../src/commands/history/transition.ts';
 import { replayDecision } from '../../../src/shell/stored-decision.ts';
-import { begin, inputs, played } from './remembered.ts';
+import { begin, inputs, played } from './recorded-history.ts';
 
 const bzip2 = needs('bzip2');
 
-let folder = '';
+let directory = '';
 const before = process.env['XDG_STATE_HOME'];
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-transition-'));
-  process.env['XDG_STATE_HOME'] = folder;
+  directory = mkdtempSync(join(tmpdir(), 'systole-transition-'));
+  process.env['XDG_STATE_HOME'] = directory;
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   if (before === undefined) delete process.env['XDG_STATE_HOME'];
   else process.env['XDG_STATE_HOME'] = before;
 });
@@ -156,8 +156,8 @@ describe('history transition', () => {
   test('graph is for Graphviz, to standard output or a file', async () => {
     expect(await answerTo('graph', '2')).toMatch(/^digraph transition \{\n(?:.*\n)*.*web_start_0 n2/);
     expect(await answerTo('showdot', '2')).toMatch(/^digraph/);
-    expect(await answerTo('2', 'graph', join(folder, 'g.dot'))).toBe('');
-    expect(readFileSync(join(folder, 'g.dot'), 'utf8')).toMatch(/^digraph/);
+    expect(await answerTo('2', 'graph', join(directory, 'g.dot'))).toBe('');
+    expect(readFileSync(join(directory, 'g.dot'), 'utf8')).toMatch(/^digraph/);
   });
 
   test('save makes a shadow copy of the configuration, without what the cluster added', async () => {
@@ -171,7 +171,7 @@ describe('history transition', () => {
 
   test('what is saved to a file is shown from it, and decides the same; for its owner only', async () => {
     for (const name of ['two.json.gz', 'two.json']) {
-      const file = join(folder, name);
+      const file = join(directory, name);
       await answerTo('save', '2', file);
       expect(statSync(file).mode & 0o777).toBe(0o600);
       const { context, said, remarks } = played([], ['--format', 'json']);
@@ -183,16 +183,16 @@ describe('history transition', () => {
       });
       expect(remarks).toEqual([]);
     }
-    const xml = join(folder, 'two.xml');
+    const xml = join(directory, 'two.xml');
     await answerTo('save', '2', xml);
     expect(readFileSync(xml, 'utf8')).toContain(`execution-date="${begin / 1000 + 120}"`);
     expect(await answerTo(xml)).toMatch(/at 2026-01-01T00:02:00.000Z\n(?:.*\n)*Changes:\n +start +web +n2/);
-    writeFileSync(join(folder, 'packed'), gzipSync(readFileSync(xml)));
-    expect(await answerTo(join(folder, 'packed'))).toMatch(/start +web +n2/);
+    writeFileSync(join(directory, 'packed'), gzipSync(readFileSync(xml)));
+    expect(await answerTo(join(directory, 'packed'))).toMatch(/start +web +n2/);
   });
 
   test.skipIf(bzip2.areMissing)(`reads what bzip2 has packed, as Pacemaker does${bzip2.note}`, async () => {
-    const xml = join(folder, 'pe-input-2');
+    const xml = join(directory, 'pe-input-2');
     await answerTo('save', '2', `${xml}.xml`);
     writeFileSync(`${xml}.bz2`, spawnSync('bzip2', ['-c', `${xml}.xml`]).stdout);
     expect(await answerTo(`${xml}.bz2`)).toMatch(/start +web +n2/);
@@ -202,7 +202,7 @@ describe('history transition', () => {
 
   test('of a file that is none says what is wrong', async () => {
     await expect(answerTo('/nowhere/x')).rejects.toMatchObject({ code: 'notFound' });
-    const file = join(folder, 'bad.json');
+    const file = join(directory, 'bad.json');
     writeFileSync(file, JSON.stringify({ ...inputs[0], format: 'systole-input/9' }));
     await expect(answerTo(file)).rejects.toThrow('not a policy engine input in a format that this release supports');
     writeFileSync(file, JSON.stringify({ ...inputs[0], cib: { configuration: 3 } }));

@@ -10,21 +10,21 @@ import type { Terminal } from '../../../src/shell/terminal.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { configured, quietTerminal } from '../../support.ts';
 
-let folder: string;
+let directory: string;
 let files: SecretFiles;
 let cib: Cib;
 let commands: (string | undefined)[];
 let said: string[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'systole-'));
-  files = new SecretFiles(folder);
+  directory = mkdtempSync(join(tmpdir(), 'systole-'));
+  files = new SecretFiles(directory);
   commands = [];
   said = [];
   const configuration = configured('primitive db ocf:heartbeat:Dummy params passwd=open state=/tmp/x');
   cib = { ...emptyCib, configuration };
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 /** The command on node n1 of a cluster with these nodes. */
 async function run(line: string, { nodes = ['n1'], input = '' } = {}): Promise<number> {
@@ -59,8 +59,8 @@ const passwd = (): string | undefined => {
 describe('a secret', () => {
   test('that is set is in a file that only root reads, and the configuration says where it is', async () => {
     await run('db set passwd s3cret');
-    expect(readFileSync(join(folder, 'db', 'passwd'), 'utf8')).toBe('s3cret');
-    expect(statSync(join(folder, 'db', 'passwd')).mode & 0o777).toBe(0o600);
+    expect(readFileSync(join(directory, 'db', 'passwd'), 'utf8')).toBe('s3cret');
+    expect(statSync(join(directory, 'db', 'passwd')).mode & 0o777).toBe(0o600);
     expect(passwd()).toBe('lrm://');
     expect(await run('db check passwd')).toBe(0);
   });
@@ -89,7 +89,7 @@ describe('a secret', () => {
     expect(passwd()).toBe('lrm://');
     await run('db unstash passwd');
     expect(passwd()).toBe('open');
-    expect(existsSync(join(folder, 'db', 'passwd'))).toBe(false);
+    expect(existsSync(join(directory, 'db', 'passwd'))).toBe(false);
   });
 
   test('that is deleted is gone from both', async () => {
@@ -101,7 +101,7 @@ describe('a secret', () => {
 
   test('whose file was changed by other means is noticed', async () => {
     await run('db set passwd s3cret');
-    writeFileSync(join(folder, 'db', 'passwd'), 'other');
+    writeFileSync(join(directory, 'db', 'passwd'), 'other');
     expect(await run('db check passwd')).toBe(1);
   });
 
@@ -111,7 +111,7 @@ describe('a secret', () => {
 
   test('changes nothing in a dry run', async () => {
     await run('db set passwd s3cret --dry-run');
-    expect(existsSync(join(folder, 'db', 'passwd'))).toBe(false);
+    expect(existsSync(join(directory, 'db', 'passwd'))).toBe(false);
     expect(passwd()).toBe('open');
   });
 });

@@ -5,7 +5,7 @@
  */
 import process from 'node:process';
 import { answerQuestion, type QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
-import { answerStory } from '@systole/diagnostics/questions/answer-story';
+import { answerTimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
 import { agentCatalog } from './agent-catalog.ts';
@@ -25,7 +25,7 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
     const { story, history, ...now } = message;
     if (history !== undefined) knownHistory = new MemberHistory(history);
     if (knownHistory === undefined) throw new Error('no history has been received');
-    return { ok: true, value: answerStory(story, await knownHistory.upTo(now)) };
+    return { ok: true, value: answerTimelineQuestion(story, await knownHistory.upTo(now)) };
   }
   const { question, present, cib } = message;
   knownCib = cib ?? knownCib;

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { AnswerTo, Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
-import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
+import type { TimelineAnswerTo, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
 import { endProtection } from '@systole/linux/processes/oom-protection';
@@ -61,18 +61,18 @@ export class Answers {
   }
 
   /** Pass the same history object until the members are queried again, so that it is sent only once. */
-  async askHistory<Asked extends StoryQuestion>(
+  async askHistory<Asked extends TimelineQuestion>(
     story: Asked,
     history: PackedHistory,
     now: HistoryContext,
     shell: string,
-  ): Promise<QuestionOutcome<StoryAnswerTo<Asked>>> {
+  ): Promise<QuestionOutcome<TimelineAnswerTo<Asked>>> {
     const outcome = await this.#inTurn(() => {
       const message = { story, ...now, ...(history === this.#history ? {} : { history }) };
       this.#history = history;
       return message;
     }, shell);
-    return outcome as QuestionOutcome<StoryAnswerTo<Asked>>;
+    return outcome as QuestionOutcome<TimelineAnswerTo<Asked>>;
   }
 
   /**

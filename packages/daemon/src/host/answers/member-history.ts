@@ -1,6 +1,6 @@
 /** The history of all members, decompressed once and shared by all queries. Runs in `answers-process`. */
 import { mergeTimelines } from '@systole/diagnostics/history/timeline';
-import type { Story } from '@systole/diagnostics/questions/answer-story';
+import type { MergedHistory } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { EventRow, Gathered } from '@systole/api';
 import type { PackedHistory, HistoryContext } from './messages.ts';
 import { unpackAnswers } from './unpack-answers.ts';
@@ -9,7 +9,7 @@ const isShown = ({ level }: EventRow): boolean => level !== 'debug';
 
 export class MemberHistory {
   readonly #gathered: Promise<Gathered>;
-  #last: { readonly number: number; readonly rows: Story['rows'] } | undefined;
+  #last: { readonly number: number; readonly rows: MergedHistory['rows'] } | undefined;
 
   constructor(packed: PackedHistory) {
     this.#gathered = unpackAnswers({ ok: true, value: packed }).then((answer) => {
@@ -18,7 +18,7 @@ export class MemberHistory {
     });
   }
 
-  async upTo({ self, newer, now, resources }: HistoryContext): Promise<Story> {
+  async upTo({ self, newer, now, resources }: HistoryContext): Promise<MergedHistory> {
     const { parts, missing } = await this.#gathered;
     const number = newer.at(-1)?.number ?? 0;
     if (this.#last?.number !== number) this.#last = { number, rows: merge(parts, self, newer) };
@@ -26,7 +26,7 @@ export class MemberHistory {
   }
 }
 
-const merge = (parts: Gathered['parts'], self: string, newer: readonly EventRow[]): Story['rows'] =>
+const merge = (parts: Gathered['parts'], self: string, newer: readonly EventRow[]): MergedHistory['rows'] =>
   mergeTimelines(
     parts.map((part) => {
       if (part.node !== self) return part;

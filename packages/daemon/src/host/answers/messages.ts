@@ -1,7 +1,7 @@
 /** Messages between the daemon and `answers-process`. */
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
-import type { Story, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
+import type { MergedHistory, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { EventRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Part } from '@systole/node';
@@ -14,7 +14,7 @@ export interface PackedHistory {
 }
 
 /** The current state that complements the history. */
-export interface HistoryContext extends Pick<Story, 'now' | 'resources'> {
+export interface HistoryContext extends Pick<MergedHistory, 'now' | 'resources'> {
   readonly self: string;
   /** This node's events since the members were queried. */
   readonly newer: readonly EventRow[];
@@ -23,7 +23,7 @@ export interface HistoryContext extends Pick<Story, 'now' | 'resources'> {
 /** If the CIB or the history is omitted, the process uses the last one that it received. */
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
-  | ({ readonly story: StoryQuestion; readonly history?: PackedHistory } & HistoryContext)
+  | ({ readonly story: TimelineQuestion; readonly history?: PackedHistory } & HistoryContext)
 );
 
 export interface AnswerMessage {

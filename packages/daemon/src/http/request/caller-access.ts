@@ -4,7 +4,7 @@
  * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
-import { baseOf } from '@systole/diagnostics/troubles/names';
+import { baseOf } from '@systole/diagnostics/findings/names';
 import type { NetworkChange, StatusReport } from '@systole/api';
 import {
   type AccessRequest,

@@ -1,6 +1,6 @@
 /** The history of all members, fetched once for all clients and extended with this node's newer events. */
 import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
-import type { StoryAnswerTo, StoryQuestion } from '@systole/diagnostics/questions/answer-story';
+import type { TimelineAnswerTo, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { EventRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { PackedHistory } from '../../host/answers/messages.ts';
@@ -27,7 +27,10 @@ export class SharedTimeline {
   }
 
   /** @throws SystoleError if the members cannot be queried or the query is too expensive. */
-  async answer<Question extends StoryQuestion>(question: Question, shell: string): Promise<StoryAnswerTo<Question>> {
+  async answer<Question extends TimelineQuestion>(
+    question: Question,
+    shell: string,
+  ): Promise<TimelineAnswerTo<Question>> {
     const gathering = this.#gather();
     const history = await gathering.history;
     const newer = this.#backend.events.from(gathering.number + 1).filter(({ level }) => level !== 'debug');
@@ -42,7 +45,7 @@ export class SharedTimeline {
   }
 
   async #compute(
-    question: StoryQuestion,
+    question: TimelineQuestion,
     history: PackedHistory,
     newer: readonly EventRow[],
     shell: string,

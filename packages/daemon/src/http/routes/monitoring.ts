@@ -1,5 +1,5 @@
 /** Routes for monitoring and load balancers. `systole-console` checks the tokens before it forwards these requests. */
-import { simpleStatus } from '@systole/diagnostics/troubles/simple-status';
+import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
 import { monitoringRoutes as paths } from '@systole/api';
 import { resourceIds } from '@systole/status/configured-resources';
 import { placeOf, readWantedRole } from '@systole/status/place';

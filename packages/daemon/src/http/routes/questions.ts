@@ -1,5 +1,5 @@
 /** The console's routes that need the whole CIB: explanations, the configuration and node details. */
-import { baseOf } from '@systole/diagnostics/troubles/names';
+import { baseOf } from '@systole/diagnostics/findings/names';
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';

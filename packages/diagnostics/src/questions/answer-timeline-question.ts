@@ -10,7 +10,7 @@ import { isProtocolEvent } from '../history/protocol-events.ts';
 import { concerns } from '../history/timeline.ts';
 
 /** All times are Unix times in milliseconds. */
-export type StoryQuestion =
+export type TimelineQuestion =
   | {
       readonly type: 'timeline';
       readonly levels: readonly EventRow['level'][];
@@ -22,7 +22,7 @@ export type StoryQuestion =
   | { readonly type: 'failovers'; readonly since: number }
   | { readonly type: 'availability'; readonly since?: number; readonly until?: number };
 
-export interface Story {
+export interface MergedHistory {
   /** Oldest first. */
   readonly rows: readonly TimelineRow[];
   /** Members that did not respond in time. */
@@ -32,32 +32,35 @@ export interface Story {
   readonly now: number;
 }
 
-interface StoryAnswers {
+interface TimelineAnswers {
   readonly timeline: Timeline;
   readonly failovers: Failovers;
   readonly availability: Availabilities;
 }
 
-export type StoryAnswerTo<Asked extends StoryQuestion> = StoryAnswers[Asked['type']];
+export type TimelineAnswerTo<Query extends TimelineQuestion> = TimelineAnswers[Query['type']];
 
-export function answerStory(question: StoryQuestion, story: Story): StoryAnswers[StoryQuestion['type']] {
-  const { now } = story;
-  const resources = story.resources.map((id) => ({ id }));
+export function answerTimelineQuestion(
+  question: TimelineQuestion,
+  history: MergedHistory,
+): TimelineAnswers[TimelineQuestion['type']] {
+  const { now } = history;
+  const resources = history.resources.map((id) => ({ id }));
   switch (question.type) {
     case 'timeline': {
-      const { rows, hasEarlier } = lastOf(story.rows, question);
-      const failovers = failoversIn(story.rows, resources, now).filter(({ from, to }) =>
+      const { rows, hasEarlier } = lastOf(history.rows, question);
+      const failovers = failoversIn(history.rows, resources, now).filter(({ from, to }) =>
         rows.some(({ at }) => at >= from && at <= to),
       );
-      return { rows, missing: story.missing, hasEarlier, failovers };
+      return { rows, missing: history.missing, hasEarlier, failovers };
     }
     case 'failovers':
-      return { failovers: failoversIn(story.rows, resources, now).filter(({ to }) => to >= question.since) };
+      return { failovers: failoversIn(history.rows, resources, now).filter(({ to }) => to >= question.since) };
     case 'availability': {
       const { type: _type, ...period } = question;
       return {
-        resources: measure({ events: story.rows, resources, now, ...period }),
-        nodes: nodeOutagesIn(story.rows, now),
+        resources: measure({ events: history.rows, resources, now, ...period }),
+        nodes: nodeOutagesIn(history.rows, now),
         at: now,
       };
     }
@@ -69,8 +72,8 @@ export function answerStory(question: StoryQuestion, story: Story): StoryAnswers
  * none.
  */
 function lastOf(
-  all: Story['rows'],
-  { levels, about, before = Infinity, limit, hidesProtocol = false }: Extract<StoryQuestion, { type: 'timeline' }>,
+  all: MergedHistory['rows'],
+  { levels, about, before = Infinity, limit, hidesProtocol = false }: Extract<TimelineQuestion, { type: 'timeline' }>,
 ): Pick<Timeline, 'rows' | 'hasEarlier'> {
   const found = all.filter(
     (row) =>

@@ -1,10 +1,12 @@
 /** Reports the actions that have not started, grouped by what they are waiting for. */
-import type { StatusReport, Trouble } from '@systole/api';
+import type { StatusReport, StatusFinding } from '@systole/api';
 import { listed } from './names.ts';
 
 type WaitingAction = NonNullable<StatusReport['transition']['waiting']>[number];
 
-export function waitingNotes({ transition: { waiting = [], waitingUnlisted } }: StatusReport): readonly Trouble[] {
+export function waitingNotes({
+  transition: { waiting = [], waitingUnlisted },
+}: StatusReport): readonly StatusFinding[] {
   const notes = [...Map.groupBy(waiting, causeOf)].map(([cause, actions]) => {
     const resource = actions[0]?.waitsFor?.resource;
     return note(`waiting for ${cause}: ${listed(actions.map(nameOf))}`, resource === undefined ? {} : { resource });
@@ -14,7 +16,7 @@ export function waitingNotes({ transition: { waiting = [], waitingUnlisted } }: 
     : [...notes, note(`${waitingUnlisted} more actions are waiting`, {})];
 }
 
-const note = (text: string, about: Trouble['about']): Trouble => ({
+const note = (text: string, about: StatusFinding['about']): StatusFinding => ({
   code: 'action.waiting',
   level: 'note',
   text,

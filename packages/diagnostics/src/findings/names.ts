@@ -2,18 +2,18 @@
 import type { ResourceRow } from '@systole/api';
 
 /** Maximum number of names listed in one line. */
-const NAMES_TOLD = 8;
+const MAX_NAMES_SHOWN = 8;
 
 export const listed = (names: readonly string[]): string =>
-  names.length <= NAMES_TOLD
+  names.length <= MAX_NAMES_SHOWN
     ? names.join(', ')
-    : `${names.slice(0, NAMES_TOLD).join(', ')} and ${names.length - NAMES_TOLD} more`;
+    : `${names.slice(0, MAX_NAMES_SHOWN).join(', ')} and ${names.length - MAX_NAMES_SHOWN} more`;
 
 /** Up to this many names each get their own finding and remedy; more share one finding. */
 const ALONE = 3;
 
 /** Groups names into those that share a finding. */
-export const told = (names: readonly string[]): readonly (readonly string[])[] =>
+export const groupNames = (names: readonly string[]): readonly (readonly string[])[] =>
   names.length <= ALONE ? names.map((name) => [name]) : [names];
 
 /** Strips the instance number from an ID. */

@@ -1,9 +1,9 @@
 /**
  * Findings about DLM lockspaces that are blocked. Cluster file systems and shared volume groups hang in the meantime.
  */
-import type { LockspaceRow, Trouble } from '@systole/api';
+import type { LockspaceRow, StatusFinding } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
-import { certainlyOff } from '@systole/language/edits/cures';
+import { certainlyOff } from '@systole/language/edits/remedies';
 
 /** Shorter waits are a normal part of a membership change. */
 const shortMs = 1000;
@@ -11,12 +11,12 @@ const shortMs = 1000;
 /** Agents of resources that use DLM locks. */
 export const lockingAgents: readonly string[] = ['controld', 'lvmlockd', 'LVM-activate', 'Filesystem'];
 
-export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Trouble[] =>
-  lockspaces.flatMap(({ name, waitsFor }): readonly Trouble[] => {
+export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly StatusFinding[] =>
+  lockspaces.flatMap(({ name, waitsFor }): readonly StatusFinding[] => {
     if (waitsFor === undefined || waitsFor.forMs < shortMs) return [];
     const { what, nodes, forMs } = waitsFor;
     const [first = ''] = nodes;
-    const who = nodes.join(', ');
+    const nodeList = nodes.join(', ');
     const since = `lockspace ${name} has been blocked for ${formatSpan(forMs)}`;
     const rest = { about: first === '' ? {} : { node: first }, cures: [] };
     switch (what) {
@@ -26,7 +26,7 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.proof',
             level: 'error',
-            text: `${since}: waiting until ${who} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
+            text: `${since}: waiting until ${nodeList} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
             advice: 'check whether fencing is in progress: systole stonith history',
             cures: [certainlyOff(first)],
           },
@@ -47,7 +47,7 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.report',
             level: 'warning',
-            text: `${since}: waiting for ${who} to report its lockspaces`,
+            text: `${since}: waiting for ${nodeList} to report its lockspaces`,
             advice: 'if that node runs a release without lock manager support, upgrade it',
           },
         ];
@@ -57,7 +57,7 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly Tr
             ...rest,
             code: 'locks.stop',
             level: 'warning',
-            text: `${since}: waiting for the kernel on ${who} to stop the lockspace`,
+            text: `${since}: waiting for the kernel on ${nodeList} to stop the lockspace`,
             advice: 'check that node: dmesg, systole history events',
           },
         ];

@@ -2,7 +2,7 @@
  * Remedies for findings. Each has a button label, a draft that the console can apply, and the equivalent shell command.
  */
 import { sh } from '@systole/kernel';
-import type { Cure, Draft } from '@systole/api';
+import type { Remedy, Draft } from '@systole/api';
 
 /** Returns the shell command that is equivalent to a draft. */
 export function commandOf(draft: Draft): string {
@@ -54,32 +54,34 @@ function whatIfCommand({
   return `systole simulate${flags.join('')}`;
 }
 
-const cure = (label: string, draft: Draft): Cure => ({ label, draft, command: commandOf(draft) });
+const cure = (label: string, draft: Draft): Remedy => ({ label, draft, command: commandOf(draft) });
 
 /** The configuration language reads quotes as a shell does, so one quoted line serves both. */
-const cureByLine = (label: string, line: string): Cure => cure(label, { lines: [line] });
+const commandRemedy = (label: string, line: string): Remedy => cure(label, { lines: [line] });
 
-export const cleanUp = (resource: string, node?: string): Cure =>
+export const cleanUp = (resource: string, node?: string): Remedy =>
   cure(`Clean up ${resource}${node === undefined ? '' : ` on ${node}`}`, {
     act: 'cleanUp',
     resource,
     ...(node === undefined ? {} : { node }),
   });
 
-export const testDevice = (device: string): Cure => cure(`Test ${device}`, { act: 'testDevice', device });
-export const fenceAgain = (node: string): Cure => cure('Retry fencing', { act: 'fence', node, action: 'reboot' });
-export const fenceNow = (node: string): Cure => cure('Fence now', { act: 'fence', node, action: 'reboot' });
-export const switchOn = (node: string): Cure => cure('Power on', { act: 'fence', node, action: 'on' });
-export const certainlyOff = (node: string): Cure =>
+export const testDevice = (device: string): Remedy => cure(`Test ${device}`, { act: 'testDevice', device });
+export const fenceAgain = (node: string): Remedy => cure('Retry fencing', { act: 'fence', node, action: 'reboot' });
+export const fenceNow = (node: string): Remedy => cure('Fence now', { act: 'fence', node, action: 'reboot' });
+export const switchOn = (node: string): Remedy => cure('Power on', { act: 'fence', node, action: 'on' });
+export const certainlyOff = (node: string): Remedy =>
   cure(`Confirm that ${node} is powered off…`, { act: 'confirmDown', node });
-export const forgetFencing = (node: string): Cure => cure('Dismiss', { act: 'forgetFencing', node });
-export const endStandby = (node: string): Cure => cureByLine(`Take ${node} out of standby`, sh`node online ${node}`);
-export const endNodeMaintenance = (node: string): Cure => cureByLine('End maintenance', sh`node ready ${node}`);
-export const endMaintenance = cureByLine('End maintenance', 'maintenance off');
-export const startAll = cureByLine('Start all', 'configure property stop-all-resources=false');
-export const start = (resource: string): Cure => cureByLine(`Start ${resource}`, sh`resource start ${resource}`);
-export const manage = (resource: string): Cure => cureByLine(`Manage ${resource}`, sh`resource manage ${resource}`);
-export const endResourceMaintenance = (resource: string): Cure =>
-  cureByLine('End maintenance', sh`resource maintenance ${resource} off`);
-export const takeBack = (what: 'ban' | 'preference', resource: string): Cure =>
-  cureByLine(`Remove the ${what}`, sh`resource clear ${resource}`);
+export const forgetFencing = (node: string): Remedy => cure('Dismiss', { act: 'forgetFencing', node });
+export const endStandby = (node: string): Remedy =>
+  commandRemedy(`Take ${node} out of standby`, sh`node online ${node}`);
+export const endNodeMaintenance = (node: string): Remedy => commandRemedy('End maintenance', sh`node ready ${node}`);
+export const endMaintenance = commandRemedy('End maintenance', 'maintenance off');
+export const startAll = commandRemedy('Start all', 'configure property stop-all-resources=false');
+export const start = (resource: string): Remedy => commandRemedy(`Start ${resource}`, sh`resource start ${resource}`);
+export const manage = (resource: string): Remedy =>
+  commandRemedy(`Manage ${resource}`, sh`resource manage ${resource}`);
+export const endResourceMaintenance = (resource: string): Remedy =>
+  commandRemedy('End maintenance', sh`resource maintenance ${resource} off`);
+export const removeConstraint = (what: 'ban' | 'preference', resource: string): Remedy =>
+  commandRemedy(`Remove the ${what}`, sh`resource clear ${resource}`);

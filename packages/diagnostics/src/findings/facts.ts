@@ -5,7 +5,7 @@
 import type { FailureRow, Finding } from '@systole/api';
 import type { AuthorOf } from './author.ts';
 
-export interface TroubleFacts {
+export interface FindingFacts {
   /** How each offline node left the cluster. */
   readonly departures: ReadonlyMap<string, Departure>;
   /** When quorum was lost, as Unix time in milliseconds; absent while the partition has quorum. */
@@ -50,7 +50,7 @@ export interface Leftover {
 }
 
 /** The facts to use when only a status report is available. */
-export const noFacts: TroubleFacts = {
+export const noFacts: FindingFacts = {
   departures: new Map(),
   endings: new Map(),
   authorOf: () => undefined,

@@ -4,15 +4,15 @@
  */
 import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
-import { type AuthorOf, authorsIn } from '@systole/diagnostics/troubles/author';
-import type { Leftover, TroubleFacts } from '@systole/diagnostics/troubles/facts';
+import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
+import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { type Configuration, isFenceHost, type ReplicaState } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';
 import type { StatusSources } from './status-sources.ts';
 
-type ConfigurationFacts = Pick<TroubleFacts, 'authorOf' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'>;
+type ConfigurationFacts = Pick<FindingFacts, 'authorOf' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'>;
 
 /** Caches the facts from the configuration until it changes or a date rule changes its meaning. */
 export class ConfigurationReader {
@@ -62,7 +62,7 @@ const leftoversIn = ({ constraints }: Configuration): readonly Leftover[] =>
 export function memberFacts(
   { peers, view }: EngineStatus,
   nameOf: (id: number) => string | undefined,
-): Pick<TroubleFacts, 'downLinks' | 'clocks'> {
+): Pick<FindingFacts, 'downLinks' | 'clocks'> {
   const members = peers.flatMap((peer) => {
     const name = nameOf(peer.node);
     return name !== undefined && view.members.some(({ node }) => node === peer.node) ? [{ ...peer, name }] : [];

@@ -1,57 +1,61 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
-import type { StatusReport, Trouble } from '@systole/api';
+import type { StatusReport, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { machineTroubles, storageAdvice } from './machine-troubles.ts';
+import { machineFindings, storageAdvice } from './machines.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
-import { endMaintenance, startAll, takeBack } from '@systole/language/edits/cures';
-import { noFacts, type TroubleFacts } from './facts.ts';
-import { fencingTroubles } from './fencing-troubles.ts';
-import { configurationTroubles } from './invalid-configuration.ts';
+import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
+import { noFacts, type FindingFacts } from './facts.ts';
+import { fencingFindings } from './fencing.ts';
+import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
-import { outdatedTroubles } from './outdated-copies.ts';
-import { listed, told } from './names.ts';
-import { nameTroubles, nodeTroubles, watchdogTroubles } from './node-troubles.ts';
-import { orderedBy } from './ordered-by.ts';
-import { resourceTroubles } from './resource-troubles.ts';
+import { outdatedFindings } from './outdated-copies.ts';
+import { listed, groupNames } from './names.ts';
+import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
+import { requestedBy } from './requested-by.ts';
+import { resourceFindings } from './resources.ts';
 import { waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
-export const troublesIn = (report: StatusReport, now = Date.now()): readonly Trouble[] =>
+export const statusFindings = (report: StatusReport, now = Date.now()): readonly StatusFinding[] =>
   report.troubles ?? troubles(report, now);
 
 /** Returns all findings, most severe first. `now` is Unix time in milliseconds. */
-export function troubles(report: StatusReport, now = Date.now(), facts: TroubleFacts = noFacts): readonly Trouble[] {
-  const found: readonly Trouble[] = [
-    ...corosyncTroubles(report, facts),
+export function troubles(
+  report: StatusReport,
+  now = Date.now(),
+  facts: FindingFacts = noFacts,
+): readonly StatusFinding[] {
+  const found: readonly StatusFinding[] = [
+    ...corosyncFindings(report, facts),
     ...quorumLoss(report, facts),
-    ...changeTroubles(report),
-    ...twiceTroubles(report),
-    ...quorumTroubles(report),
-    ...modeTroubles(report, facts),
-    ...report.nodes.flatMap((node) => [...nameTroubles(node), ...nodeTroubles(node, report, facts)]),
-    ...watchdogTroubles(report, facts),
-    ...machineTroubles(report),
-    ...resourceTroubles(report, facts),
+    ...changeFindings(report),
+    ...multipleActiveFindings(report),
+    ...quorumFindings(report),
+    ...modeFindings(report, facts),
+    ...report.nodes.flatMap((node) => [...nameFindings(node), ...nodeFindings(node, report, facts)]),
+    ...watchdogFindings(report, facts),
+    ...machineFindings(report),
+    ...resourceFindings(report, facts),
     ...moveNotes(report, facts),
     ...waitingNotes(report),
-    ...linkTroubles(report, facts),
-    ...configurationTroubles(facts),
-    ...clockTroubles(report, facts),
-    ...diskTroubles(report),
-    ...alertTroubles(report),
-    ...certificateTroubles(report, facts),
-    ...siteTroubles(report),
-    ...outdatedTroubles(report),
+    ...linkFindings(report, facts),
+    ...configurationFindings(facts),
+    ...clockFindings(report, facts),
+    ...diskFindings(report),
+    ...alertFindings(report),
+    ...certificateFindings(report, facts),
+    ...siteFindings(report),
+    ...outdatedFindings(report),
     ...lockWaits(report.lockspaces),
     ...report.messages.map(({ level, text }) => ({ code: 'configuration.message', level, text, about: {}, cures: [] })),
-    ...fencingTroubles(report, now),
+    ...fencingFindings(report, now),
   ];
   return found.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
 }
 
-const urgency: Readonly<Record<Trouble['level'], number>> = { error: 0, warning: 1, note: 2 };
+const urgency: Readonly<Record<StatusFinding['level'], number>> = { error: 0, warning: 1, note: 2 };
 
-function quorumLoss(report: StatusReport, { quorumLostAt }: TroubleFacts): readonly Trouble[] {
+function quorumLoss(report: StatusReport, { quorumLostAt }: FindingFacts): readonly StatusFinding[] {
   const { quorate, quorum, dc, nodes } = report;
   const rest = { about: {}, cures: [] };
   if (quorate) {
@@ -66,7 +70,7 @@ function quorumLoss(report: StatusReport, { quorumLostAt }: TroubleFacts): reado
       code: 'quorum.lost',
       level: 'error',
       text: `no quorum: ${reason}`,
-      ...(keptOut(report) ?? whoIsMissing(nodes)),
+      ...(exclusion(report) ?? missingNodes(nodes)),
       ...(quorumLostAt === undefined ? {} : { since: quorumLostAt }),
     },
     ...(loss === undefined || loss === reason
@@ -75,7 +79,7 @@ function quorumLoss(report: StatusReport, { quorumLostAt }: TroubleFacts): reado
   ];
 }
 
-function whoIsMissing(nodes: StatusReport['nodes']): Pick<Trouble, 'cause' | 'advice'> {
+function missingNodes(nodes: StatusReport['nodes']): Pick<StatusFinding, 'cause' | 'advice'> {
   const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
   return {
     ...(missing.length === 0 ? {} : { cause: `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing` }),
@@ -83,7 +87,7 @@ function whoIsMissing(nodes: StatusReport['nodes']): Pick<Trouble, 'cause' | 'ad
   };
 }
 
-function keptOut({ node, nodes }: StatusReport): Pick<Trouble, 'cause' | 'advice'> | undefined {
+function exclusion({ node, nodes }: StatusReport): Pick<StatusFinding, 'cause' | 'advice'> | undefined {
   const others = nodes.filter(({ keepsOut }) => keepsOut === true).map(({ name }) => name);
   if (others.length === 0) return undefined;
   return {
@@ -92,7 +96,10 @@ function keptOut({ node, nodes }: StatusReport): Pick<Trouble, 'cause' | 'advice
   };
 }
 
-const corosyncTroubles = ({ node }: StatusReport, { isWithoutCorosync = false }: TroubleFacts): readonly Trouble[] =>
+const corosyncFindings = (
+  { node }: StatusReport,
+  { isWithoutCorosync = false }: FindingFacts,
+): readonly StatusFinding[] =>
   isWithoutCorosync
     ? [
         {
@@ -106,7 +113,10 @@ const corosyncTroubles = ({ node }: StatusReport, { isWithoutCorosync = false }:
       ]
     : [];
 
-function certificateTroubles({ node }: StatusReport, { certificateProblem: cause }: TroubleFacts): readonly Trouble[] {
+function certificateFindings(
+  { node }: StatusReport,
+  { certificateProblem: cause }: FindingFacts,
+): readonly StatusFinding[] {
   if (cause === undefined) return [];
   const text = `the TLS certificate that ${node} uses for the console and metrics must be renewed`;
   const advice =
@@ -115,9 +125,9 @@ function certificateTroubles({ node }: StatusReport, { certificateProblem: cause
 }
 
 /** Reports that configuration changes are being refused, or that some were superseded. */
-function changeTroubles(report: StatusReport): readonly Trouble[] {
+function changeFindings(report: StatusReport): readonly StatusFinding[] {
   const { changesRefused, gaveWay } = report;
-  const found: Trouble[] = [];
+  const found: StatusFinding[] = [];
   if (changesRefused !== undefined)
     found.push({
       code: 'configuration.refused',
@@ -141,7 +151,7 @@ function changeTroubles(report: StatusReport): readonly Trouble[] {
   return found;
 }
 
-const twiceTroubles = ({ ranTwice = [] }: StatusReport): readonly Trouble[] =>
+const multipleActiveFindings = ({ ranTwice = [] }: StatusReport): readonly StatusFinding[] =>
   ranTwice.map(({ resource, nodes, at }) => ({
     code: 'resource.twice',
     level: 'error',
@@ -155,10 +165,10 @@ const twiceTroubles = ({ ranTwice = [] }: StatusReport): readonly Trouble[] =>
 /**
  * Reports quorum conditions that would make the next node failure worse, and any delay that the cluster is waiting out.
  */
-function quorumTroubles({ quorum, quorate, transition }: StatusReport): readonly Trouble[] {
+function quorumFindings({ quorum, quorate, transition }: StatusReport): readonly StatusFinding[] {
   const { device, warnings = [] } = quorum;
   const rest = { about: {}, cures: [] };
-  const found: Trouble[] = warnings.map((text) => ({
+  const found: StatusFinding[] = warnings.map((text) => ({
     ...rest,
     code: 'quorum.setting',
     level: 'warning',
@@ -184,15 +194,15 @@ function quorumTroubles({ quorum, quorate, transition }: StatusReport): readonly
 }
 
 /** Reports cluster-wide modes in which the cluster does less than operators would expect. */
-const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts): readonly Trouble[] =>
-  modes.map((mode): Trouble => {
+const modeFindings = ({ modes = [] }: StatusReport, { authorOf }: FindingFacts): readonly StatusFinding[] =>
+  modes.map((mode): StatusFinding => {
     switch (mode) {
       case 'maintenance':
         return {
           code: 'cluster.maintenance',
           level: 'warning',
           text: 'the cluster is in maintenance mode: no resource is monitored, recovered or moved',
-          ...orderedBy(authorOf(undefined, 'maintenance-mode')),
+          ...requestedBy(authorOf(undefined, 'maintenance-mode')),
           about: {},
           cures: [endMaintenance],
         };
@@ -201,7 +211,7 @@ const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts):
           code: 'cluster.stopped',
           level: 'warning',
           text: 'stop-all-resources is set: all resources are kept stopped',
-          ...orderedBy(authorOf(undefined, 'stop-all-resources')),
+          ...requestedBy(authorOf(undefined, 'stop-all-resources')),
           about: {},
           cures: [startAll],
         };
@@ -209,8 +219,8 @@ const modeTroubles = ({ modes = [] }: StatusReport, { authorOf }: TroubleFacts):
   });
 
 /** Reports moves in progress, and constraints that earlier moves left in the configuration. */
-function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: TroubleFacts): readonly Trouble[] {
-  const notes = moving.map(({ resource, from, to, orderedBy: dc }): Trouble => ({
+function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: FindingFacts): readonly StatusFinding[] {
+  const notes = moving.map(({ resource, from, to, orderedBy: dc }): StatusFinding => ({
     code: 'resource.moving',
     level: 'note',
     text: `${resource} is moving from ${from} to ${to}${dc === undefined ? '' : ` (initiated by ${dc})`}`,
@@ -219,24 +229,24 @@ function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: Tro
   }));
   if (transition.state !== 'idle') return notes;
   const kept = leftovers.filter(({ isBan }) => !isBan);
-  if (told(kept.map(({ id }) => id)).length < kept.length) {
+  if (groupNames(kept.map(({ id }) => id)).length < kept.length) {
     const text = `constraints from earlier moves are still in effect: ${listed(kept.map(({ id }) => id))}`;
     const advice = 'to remove one: systole resource clear RESOURCE';
     return [...notes, { code: 'move.leftover', level: 'note', text, advice, about: {}, cures: [] }];
   }
   return [
     ...notes,
-    ...kept.map(({ id, resource, node }): Trouble => ({
+    ...kept.map(({ id, resource, node }): StatusFinding => ({
       code: 'move.leftover',
       level: 'note',
       text: `${id} from an earlier move still pins ${resource}${node === undefined ? '' : ` to ${node}`}`,
       about: { resource },
-      cures: [takeBack('preference', resource)],
+      cures: [removeConstraint('preference', resource)],
     })),
   ];
 }
 
-const linkTroubles = ({ node }: StatusReport, { downLinks }: TroubleFacts): readonly Trouble[] =>
+const linkFindings = ({ node }: StatusReport, { downLinks }: FindingFacts): readonly StatusFinding[] =>
   downLinks.map(({ link, peer }) => ({
     code: 'link.down',
     level: 'warning',
@@ -252,7 +262,7 @@ const linkTroubles = ({ node }: StatusReport, { downLinks }: TroubleFacts): read
  */
 const skewMs = 5000;
 
-const clockTroubles = ({ node }: StatusReport, { clocks }: TroubleFacts): readonly Trouble[] =>
+const clockFindings = ({ node }: StatusReport, { clocks }: FindingFacts): readonly StatusFinding[] =>
   clocks
     .filter(({ aheadMs }) => Math.abs(aheadMs) >= skewMs)
     .map(({ peer, aheadMs }) => ({
@@ -265,7 +275,7 @@ const clockTroubles = ({ node }: StatusReport, { clocks }: TroubleFacts): readon
     }));
 
 /** Reports SBD disks that the local node cannot read. */
-const diskTroubles = ({ node, selfFencing }: StatusReport): readonly Trouble[] =>
+const diskFindings = ({ node, selfFencing }: StatusReport): readonly StatusFinding[] =>
   (selfFencing?.disks ?? [])
     .filter(({ isSeen }) => !isSeen)
     .map(({ disk, problem }) => ({
@@ -282,8 +292,8 @@ const diskTroubles = ({ node, selfFencing }: StatusReport): readonly Trouble[] =
  * Reports voters that have not confirmed a ticket's lease. Only the node that requests leases for the site has this
  * information.
  */
-const siteTroubles = ({ site }: StatusReport): readonly Trouble[] =>
-  (site?.tickets ?? []).flatMap(({ id, lentBy, missing }): readonly Trouble[] =>
+const siteFindings = ({ site }: StatusReport): readonly StatusFinding[] =>
+  (site?.tickets ?? []).flatMap(({ id, lentBy, missing }): readonly StatusFinding[] =>
     missing.length === 0
       ? []
       : [
@@ -298,7 +308,7 @@ const siteTroubles = ({ site }: StatusReport): readonly Trouble[] =>
         ],
   );
 
-const alertTroubles = ({ node, alertFailures = [] }: StatusReport): readonly Trouble[] =>
+const alertFindings = ({ node, alertFailures = [] }: StatusReport): readonly StatusFinding[] =>
   alertFailures.map(({ alert, recipient, count, at, problem }) => ({
     code: 'alert.failed',
     level: 'warning',

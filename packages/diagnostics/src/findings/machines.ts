@@ -1,5 +1,5 @@
 /** Problems that members report about their own machines: the state disk and name resolution. */
-import type { NodeRow, StatusReport, Trouble } from '@systole/api';
+import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
 
 type DiskState = NonNullable<NodeRow['disk']>['state'];
 
@@ -24,7 +24,7 @@ export function storageAdvice({ nodes }: StatusReport): string {
   return [...steps, 'resources keep running and are still recovered'].join('; ');
 }
 
-function diskTrouble(node: NodeRow, { changesRefused }: StatusReport): readonly Trouble[] {
+function diskFinding(node: NodeRow, { changesRefused }: StatusReport): readonly StatusFinding[] {
   const { name } = node;
   const disk = diskOf(node);
   if (disk === undefined) return [];
@@ -50,7 +50,7 @@ function diskTrouble(node: NodeRow, { changesRefused }: StatusReport): readonly 
   return [disk.state === 'hung' ? { ...broken, code: 'disk.hung' } : { ...broken, code: 'disk.failed' }];
 }
 
-const nameTrouble = ({ name, dnsProblem }: NodeRow): readonly Trouble[] =>
+const nameFinding = ({ name, dnsProblem }: NodeRow): readonly StatusFinding[] =>
   dnsProblem === undefined
     ? []
     : [
@@ -64,5 +64,5 @@ const nameTrouble = ({ name, dnsProblem }: NodeRow): readonly Trouble[] =>
         },
       ];
 
-export const machineTroubles = (report: StatusReport): readonly Trouble[] =>
-  report.nodes.flatMap((node) => [...diskTrouble(node, report), ...nameTrouble(node)]);
+export const machineFindings = (report: StatusReport): readonly StatusFinding[] =>
+  report.nodes.flatMap((node) => [...diskFinding(node, report), ...nameFinding(node)]);

@@ -1,16 +1,16 @@
 /** Findings about resources: failures, and temporary states such as unmanaged that should not be forgotten. */
-import type { FailureRow, ResourceRow, StatusReport, Trouble } from '@systole/api';
+import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { cleanUp, commandOf, endResourceMaintenance, manage, takeBack } from '@systole/language/edits/cures';
-import type { TroubleFacts } from './facts.ts';
-import { baseOf, listed, told } from './names.ts';
-import { orderedBy } from './ordered-by.ts';
+import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
+import type { FindingFacts } from './facts.ts';
+import { baseOf, listed, groupNames } from './names.ts';
+import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored, isKnownToRun } from './running.ts';
 
 /** The fail count INFINITY, which bans the resource from the node. */
 export const failCountInfinity = 1_000_000;
 
-export function resourceTroubles(report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
+export function resourceFindings(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const failures = Map.groupBy(report.failures, ({ resource }) => resource);
   const instances = Map.groupBy(report.resources, ({ id }) => baseOf(id));
   const seen = new Set<string>();
@@ -22,20 +22,26 @@ export function resourceTroubles(report: StatusReport, facts: TroubleFacts): rea
         ...[...new Set([id, baseOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
         ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
       ];
-      if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => withheldTrouble(row, own));
+      if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => withheldFinding(row, own));
       // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
-      const found = troublesOfOne(resource, own, instances.get(baseOf(id)) ?? []).filter(({ text }) => !seen.has(text));
+      const found = findingsForResource(resource, own, instances.get(baseOf(id)) ?? []).filter(
+        ({ text }) => !seen.has(text),
+      );
       for (const { text } of found) seen.add(text);
       return found.map((finding) => withOutput(finding, own, facts));
     }),
-    ...nowhereTroubles(report, facts),
-    ...unpromotedTroubles(report),
+    ...unplacedFindings(report, facts),
+    ...unpromotedFindings(report),
     ...unmanagedNotes(report, facts),
   ];
 }
 
 /** Adds the output of the failure that a finding is about. */
-function withOutput(finding: Trouble, failures: readonly FailureRow[], { outputOf }: TroubleFacts): Trouble {
+function withOutput(
+  finding: StatusFinding,
+  failures: readonly FailureRow[],
+  { outputOf }: FindingFacts,
+): StatusFinding {
   const outputs = failures
     .filter(({ node, last }) => node === finding.about.node && last * 1000 === finding.since)
     .flatMap((failure) => outputOf?.(failure) ?? []);
@@ -43,10 +49,10 @@ function withOutput(finding: Trouble, failures: readonly FailureRow[], { outputO
   return output === undefined ? finding : { ...finding, output: output.split('\n') };
 }
 
-function withheldTrouble(
+function withheldFinding(
   { resource, node, reason }: NonNullable<StatusReport['withheldFencing']>[number],
   failures: readonly FailureRow[],
-): Trouble {
+): StatusFinding {
   const name = baseOf(resource);
   const failure = failures.filter((one) => one.node === node).toSorted((a, b) => b.last - a.last)[0];
   const failed = failure?.reason === undefined ? '' : `${failure.operation} failed: ${failure.reason}; `;
@@ -63,11 +69,11 @@ function withheldTrouble(
 }
 
 /** @param instances All rows of the same resource, including this one. */
-function troublesOfOne(
+function findingsForResource(
   resource: ResourceRow,
   failures: readonly FailureRow[],
   instances: readonly ResourceRow[],
-): readonly Trouble[] {
+): readonly StatusFinding[] {
   const { id, flags, nodes, role } = resource;
   const name = baseOf(id);
   const at = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
@@ -108,18 +114,18 @@ function troublesOfOne(
   }
   if (isFailureIgnored(resource)) {
     const text = `${id} has failed${at} and is not being recovered because of on-fail=ignore`;
-    return [{ ...rest, code: 'resource.failed', text, advice: whereToLook(resource, node) }];
+    return [{ ...rest, code: 'resource.failed', text, advice: logAdvice(resource, node) }];
   }
   if (resource.failed)
-    return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: whereToLook(resource, node) }];
-  return failures.map((failure) => failureTrouble(resource, failure, instances));
+    return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: logAdvice(resource, node) }];
+  return failures.map((failure) => failureFinding(resource, failure, instances));
 }
 
-const sinceOf = (failure: FailureRow | undefined): Pick<Trouble, 'since'> =>
+const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> =>
   failure === undefined || failure.last === 0 ? {} : { since: failure.last * 1000 };
 
 /** Suggests where to find the cause: the unit's journal, or the agent's output in the history. */
-function whereToLook({ id, agent = '' }: ResourceRow, node: string | undefined): string {
+function logAdvice({ id, agent = '' }: ResourceRow, node: string | undefined): string {
   const there = node === undefined ? '' : ` on ${node}`;
   const unit = /^(?:systemd|service|lsb):(.+)$/.exec(agent)?.[1];
   return unit === undefined
@@ -135,7 +141,7 @@ const executorAdvice =
 const isCopy = (resource: ResourceRow, instances: readonly ResourceRow[]): boolean =>
   resource.within !== undefined && instances.filter(({ id }) => id === resource.id).length <= resource.nodes.length;
 
-function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: readonly ResourceRow[]): Trouble {
+function failureFinding(resource: ResourceRow, failure: FailureRow, instances: readonly ResourceRow[]): StatusFinding {
   // For a bundle replica, name the component that failed.
   const id = resource.parts === undefined ? resource.id : failure.resource;
   const { node, operation, count, reason } = failure;
@@ -166,14 +172,14 @@ function failureTrouble(resource: ResourceRow, failure: FailureRow, instances: r
     advice:
       resource.inside !== undefined && id === resource.id && operation === 'start'
         ? executorAdvice
-        : whereToLook({ ...resource, id }, node),
+        : logAdvice({ ...resource, id }, node),
     about: { resource: baseOf(resource.id), node },
     cures: [cleanUp(id, node)],
   };
 }
 
 /** Reports resources that should be running but are not, although the cluster is idle. */
-function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFacts): readonly Trouble[] {
+function unplacedFindings(report: StatusReport, { endings, leftovers }: FindingFacts): readonly StatusFinding[] {
   if (report.transition.state !== 'idle' || !report.quorate || report.modes?.includes('stop-all') === true) return [];
   const running = new Set(
     report.resources.filter(({ nodes, inside }) => nodes.length > 0 && inside === undefined).map((row) => row.id),
@@ -183,7 +189,7 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
       role === 'Stopped' && !failed && !running.has(id) && !flags.includes('disabled') && !flags.includes('blocked'),
   );
   const rows = new Map(idle.filter((row) => !awaitsTicket(row)).map((row) => [baseOf(row.id), row]));
-  const nowhere = told([...rows.keys()]).map((names): Trouble => {
+  const nowhere = groupNames([...rows.keys()]).map((names): StatusFinding => {
     const [name = ''] = names;
     const isAlone = names.length === 1;
     const ban = leftovers.find(({ resource, isBan }) => isBan && resource === name);
@@ -210,7 +216,7 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
       advice: `for details: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
       about: isAlone ? { resource: name } : {},
       cures: [
-        ...(isAlone && ban !== undefined ? [takeBack('ban', name)] : []),
+        ...(isAlone && ban !== undefined ? [removeConstraint('ban', name)] : []),
         ...(isAlone && isUnmanaged ? [manage(configured(report, name))] : []),
       ],
     };
@@ -221,7 +227,7 @@ function nowhereTroubles(report: StatusReport, { endings, leftovers }: TroubleFa
 const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');
 
 /** Waiting for a ticket is only a note, because it is the normal state at all sites but one. */
-const ticketNotes = (waiting: readonly ResourceRow[]): readonly Trouble[] =>
+const ticketNotes = (waiting: readonly ResourceRow[]): readonly StatusFinding[] =>
   [...Map.groupBy(waiting, ({ ticket }) => ticket)].map(([ticket, rows]) => {
     const names = [...new Set(rows.map(({ id }) => baseOf(id)))];
     const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} waiting for ticket ${ticket}, which is not active at this site`;
@@ -232,9 +238,9 @@ const ticketNotes = (waiting: readonly ResourceRow[]): readonly Trouble[] =>
  * Reports running promotable clones that have no promoted instance. In a multi-site cluster, that is normal at all
  * sites but one.
  */
-function unpromotedTroubles({ transition, quorate, resources, site }: StatusReport): readonly Trouble[] {
+function unpromotedFindings({ transition, quorate, resources, site }: StatusReport): readonly StatusFinding[] {
   if (transition.state !== 'idle' || !quorate) return [];
-  return [...Map.groupBy(resources, ({ within }) => within)].flatMap(([clone, rows]): readonly Trouble[] => {
+  return [...Map.groupBy(resources, ({ within }) => within)].flatMap(([clone, rows]): readonly StatusFinding[] => {
     if (clone === undefined || rows.some(({ role }) => role === 'Promoted')) return [];
     if (!rows.some(({ role, flags }) => role === 'Unpromoted' && flags.length === 0)) return [];
     return [
@@ -254,7 +260,7 @@ function unpromotedTroubles({ transition, quorate, resources, site }: StatusRepo
 const configured = ({ resources }: StatusReport, name = ''): string =>
   resources.find(({ id, parts }) => id === name && parts !== undefined)?.within ?? name;
 
-function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
+function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   if (report.modes?.includes('maintenance') === true) return [];
   const quiet = new Set(report.nodes.filter((node) => node.maintenance === true).map(({ name }) => name));
   const namesWith = (flag: string): readonly string[] => [
@@ -264,19 +270,23 @@ function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Tro
         .map(({ id }) => id),
     ),
   ];
-  const note = (names: readonly string[], rest: Pick<Trouble, 'code' | 'text' | 'cures'>, setting: string): Trouble => {
+  const note = (
+    names: readonly string[],
+    rest: Pick<StatusFinding, 'code' | 'text' | 'cures'>,
+    setting: string,
+  ): StatusFinding => {
     const [name = ''] = names;
     const isAlone = names.length === 1;
     return {
       ...rest,
       level: 'note',
-      ...(isAlone ? orderedBy(facts.authorOf(baseOf(name), setting)) : {}),
+      ...(isAlone ? requestedBy(facts.authorOf(baseOf(name), setting)) : {}),
       about: isAlone ? { resource: baseOf(name) } : {},
     };
   };
   const are = (names: readonly string[]): string => `${listed(names)} ${names.length === 1 ? 'is' : 'are'}`;
   return [
-    ...told(namesWith('unmanaged')).map((names) => {
+    ...groupNames(namesWith('unmanaged')).map((names) => {
       const text = `${are(names)} unmanaged: monitored, but not started, stopped or recovered`;
       return note(
         names,
@@ -284,7 +294,7 @@ function unmanagedNotes(report: StatusReport, facts: TroubleFacts): readonly Tro
         'is-managed',
       );
     }),
-    ...told(namesWith('maintenance')).map((names) => {
+    ...groupNames(namesWith('maintenance')).map((names) => {
       const text = `${are(names)} in maintenance mode: not managed or monitored`;
       const cures = [endResourceMaintenance(configured(report, names[0]))];
       return note(names, { code: 'resource.maintenance', text, cures }, 'maintenance');

@@ -1,22 +1,22 @@
 /** Findings about nodes: failures, and temporary states such as standby that should not be forgotten. */
-import type { NodeRow, StatusReport, Trouble } from '@systole/api';
+import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/cures';
-import type { TroubleFacts } from './facts.ts';
-import { absenceTroubles } from './fencing-troubles.ts';
+import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/remedies';
+import type { FindingFacts } from './facts.ts';
+import { absenceFindings } from './fencing.ts';
 import { listed } from './names.ts';
-import { orderedBy } from './ordered-by.ts';
+import { requestedBy } from './requested-by.ts';
 
-export function nodeTroubles(node: NodeRow, report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
+export function nodeFindings(node: NodeRow, report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const { name, state, health } = node;
   const about = { node: name };
   // This node's view of that node is stale. The quorum finding explains the situation.
   if (node.keepsOut === true) return [];
-  const absence = absenceTroubles(node, report, facts);
+  const absence = absenceFindings(node, report, facts);
   if (absence.length > 0) return absence;
   // A bundle replica is reported as a resource instead.
   if (node.kind === 'guest' && !report.resources.some(({ id }) => id === name)) {
-    const unreached = guestTroubles(node, report);
+    const unreached = guestFindings(node, report);
     if (unreached.length > 0) return unreached;
   }
   // An offline remote node is reported through its connection resource, and a guest node through its virtual machine.
@@ -30,7 +30,7 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
         code: 'node.maintenance',
         level: 'note',
         text: `node ${name} is in maintenance mode: its resources are not managed`,
-        ...orderedBy(facts.authorOf(name, 'maintenance')),
+        ...requestedBy(facts.authorOf(name, 'maintenance')),
         about,
         cures: [endNodeMaintenance(name)],
       },
@@ -44,7 +44,7 @@ export function nodeTroubles(node: NodeRow, report: StatusReport, facts: Trouble
 }
 
 /** Reports failed connections to a guest node. The connection is implicit, so no resource row shows its failures. */
-function guestTroubles({ name, machine = name, state }: NodeRow, { failures }: StatusReport): readonly Trouble[] {
+function guestFindings({ name, machine = name, state }: NodeRow, { failures }: StatusReport): readonly StatusFinding[] {
   const own = failures.filter(({ resource }) => resource === name).toSorted((a, b) => b.last - a.last);
   const [latest] = own;
   if (latest === undefined) return [];
@@ -64,11 +64,11 @@ function guestTroubles({ name, machine = name, state }: NodeRow, { failures }: S
   ];
 }
 
-function offline({ name }: NodeRow, { departures, devicesFor }: TroubleFacts): Trouble {
-  const gone = departures.get(name);
+function offline({ name }: NodeRow, { departures, devicesFor }: FindingFacts): StatusFinding {
+  const departure = departures.get(name);
   // With fencing enabled, the node would be unclean. Without it, its resources were started elsewhere even if they
   // still run there.
-  const isUnproven = gone?.isLost === true;
+  const isUnproven = departure?.isLost === true;
   const doubt = isUnproven
     ? '; fencing is disabled, so its resources may be running both there and on other nodes (split brain)'
     : '';
@@ -76,7 +76,7 @@ function offline({ name }: NodeRow, { departures, devicesFor }: TroubleFacts): T
     code: 'node.offline',
     level: 'warning',
     text: `node ${name} is offline`,
-    ...(gone === undefined ? {} : { cause: `${gone.text}${doubt}`, since: gone.at }),
+    ...(departure === undefined ? {} : { cause: `${departure.text}${doubt}`, since: departure.at }),
     advice: isUnproven
       ? 'make sure that the machine is powered off, or start its daemon to stop any duplicate resources: systole cluster start'
       : 'power it on, or start its daemon: systole cluster start',
@@ -86,7 +86,7 @@ function offline({ name }: NodeRow, { departures, devicesFor }: TroubleFacts): T
 }
 
 /** This kind of standby ends when the failure is cleaned up; `node online` has no effect on it. */
-function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): Trouble {
+function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): StatusFinding {
   const failed = [...new Set(failures.filter(({ node }) => node === name).map(({ resource }) => resource))];
   return {
     code: 'node.standby',
@@ -102,12 +102,12 @@ function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): Troubl
  * Resources still on the node are expected while a transition is in progress. Once the cluster is idle, they are a
  * problem.
  */
-function standby({ name }: NodeRow, { resources, transition }: StatusReport, facts: TroubleFacts): Trouble {
+function standby({ name }: NodeRow, { resources, transition }: StatusReport, facts: FindingFacts): StatusFinding {
   const left = [...new Set(resources.filter((row) => row.nodes.includes(name)).map(({ id }) => id))];
   const [first] = left;
   const rest = {
     code: 'node.standby',
-    ...orderedBy(facts.authorOf(name, 'standby')),
+    ...requestedBy(facts.authorOf(name, 'standby')),
     about: { node: name },
     cures: [endStandby(name)],
   };
@@ -123,7 +123,7 @@ function standby({ name }: NodeRow, { resources, transition }: StatusReport, fac
 }
 
 /** Reports a second machine that uses an existing node's name. */
-export function nameTroubles({ name, claimedFrom }: NodeRow): readonly Trouble[] {
+export function nameFindings({ name, claimedFrom }: NodeRow): readonly StatusFinding[] {
   if (claimedFrom === undefined) return [];
   const text = `another machine, ${claimedFrom}, is using the node name ${name} and cannot join`;
   const advice = `give it a unique name or shut it down; to let it replace ${name}: ${sh`systole node readmit ${name}`}`;
@@ -134,11 +134,11 @@ export function nameTroubles({ name, claimedFrom }: NodeRow): readonly Trouble[]
  * Reports nodes whose only fencing method is an unusable watchdog. Their resources cannot be recovered if they are
  * lost.
  */
-export function watchdogTroubles({ nodes }: StatusReport, { devicesFor }: TroubleFacts): readonly Trouble[] {
+export function watchdogFindings({ nodes }: StatusReport, { devicesFor }: FindingFacts): readonly StatusFinding[] {
   const bare = nodes.filter(
     ({ name, watchdogProblem }) => watchdogProblem !== undefined && devicesFor(name).length === 0,
   );
-  return [...Map.groupBy(bare, ({ watchdogProblem }) => watchdogProblem)].map(([problem, rows]): Trouble => {
+  return [...Map.groupBy(bare, ({ watchdogProblem }) => watchdogProblem)].map(([problem, rows]): StatusFinding => {
     const names = rows.map(({ name }) => name);
     return {
       code: 'node.watchdog',

@@ -1,12 +1,12 @@
 /** A stored or imported configuration that admission control would not accept as a change. */
-import type { Trouble } from '@systole/api';
-import type { TroubleFacts } from './facts.ts';
+import type { StatusFinding } from '@systole/api';
+import type { FindingFacts } from './facts.ts';
 
 /** Maximum number of violations that the status lists; `verify` lists all. */
 const listedMax = 5;
 
 /** Only warnings, because the cluster runs as it did before these rules existed. */
-export function configurationTroubles({ violations = [], cibSize }: TroubleFacts): readonly Trouble[] {
+export function configurationFindings({ violations = [], cibSize }: FindingFacts): readonly StatusFinding[] {
   const rest = { level: 'warning', about: {}, cures: [] } as const;
   const more = violations.length - listedMax;
   return [

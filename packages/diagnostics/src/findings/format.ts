@@ -1,20 +1,20 @@
 /** Formats findings as text for terminals, monitoring and alerts. */
-import type { Trouble } from '@systole/api';
+import type { StatusFinding } from '@systole/api';
 import { formatSpan, formatTime } from '../text/time.ts';
 
 /** The problem and its cause, on one line. */
-export const troubleText = ({ text, cause }: Pick<Trouble, 'text' | 'cause'>): string =>
+export const findingText = ({ text, cause }: Pick<StatusFinding, 'text' | 'cause'>): string =>
   cause === undefined ? text : `${text}${text.includes(': ') ? '; ' : ': '}${cause}`;
 
 /** The problem, followed by one line per remedy. */
-export const troubleInWords = (trouble: Trouble): string =>
-  [`${trouble.level}: ${troubleText(trouble)}`, ...remedies(trouble)].join('\n  → ');
+export const formatStatusFinding = (trouble: StatusFinding): string =>
+  [`${trouble.level}: ${findingText(trouble)}`, ...remedies(trouble)].join('\n  → ');
 
 /**
  * Returns `since 03:07:40 (3min 2s)`, including the date if it is not today, or an empty string if the time is unknown.
  * `now` is Unix time in milliseconds.
  */
-export const sinceText = ({ since }: Pick<Trouble, 'since'>, now: number): string =>
+export const sinceText = ({ since }: Pick<StatusFinding, 'since'>, now: number): string =>
   since === undefined ? '' : `since ${briefTime(since, now)} (${formatSpan(Math.max(0, now - since))})`;
 
 function briefTime(at: number, now: number): string {
@@ -26,7 +26,7 @@ function briefTime(at: number, now: number): string {
 export const remedies = ({
   advice,
   cures,
-}: Pick<Trouble, 'advice'> & Partial<Pick<Trouble, 'cures'>>): readonly string[] => [
+}: Pick<StatusFinding, 'advice'> & Partial<Pick<StatusFinding, 'cures'>>): readonly string[] => [
   ...(advice === undefined ? [] : [advice]),
   ...(cures ?? []).map(({ label, command }) => `${label.replace(/…$/u, '')}: ${command}`),
 ];

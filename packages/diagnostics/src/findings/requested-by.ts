@@ -1,8 +1,8 @@
 /** Adds the author and time of the configuration change behind a finding. */
-import type { Trouble } from '@systole/api';
+import type { StatusFinding } from '@systole/api';
 import type { Author } from './author.ts';
 
-export const orderedBy = (author: Author | undefined): Pick<Trouble, 'cause' | 'since'> =>
+export const requestedBy = (author: Author | undefined): Pick<StatusFinding, 'cause' | 'since'> =>
   author === undefined
     ? {}
     : {

@@ -31,12 +31,12 @@ export function authorsIn({ cib: { configuration }, records }: ReplicaState): Au
 /** Returns the IDs of the name-value pairs for a setting. A change that touches a pair contains its ID. */
 function pairIds(configuration: Configuration, owner: string | undefined, setting: string): readonly string[] {
   const found: string[] = [];
-  const look = (set: AttributeSet): AttributeSet => {
+  const visit = (set: AttributeSet): AttributeSet => {
     for (const { id, name } of set.pairs) if (name === setting && id !== undefined) found.push(id);
     return set;
   };
   for (const item of fromConfiguration(configuration)) {
-    if (owner === undefined ? item.kind === 'options' : item.id === owner) mapSets(item, look);
+    if (owner === undefined ? item.kind === 'options' : item.id === owner) mapSets(item, visit);
   }
   return found;
 }

@@ -4,7 +4,7 @@
  */
 
 /** Something an operator should act on. */
-export interface Trouble {
+export interface StatusFinding {
   /** Stable identifier: `resource.failed`, `node.offline`, … */
   readonly code: string;
   /** A `note` is a reminder of a deliberate state such as standby. It does not indicate a failure. */
@@ -20,10 +20,10 @@ export interface Trouble {
   readonly output?: readonly string[];
   readonly about: { readonly resource?: string; readonly node?: string };
   /** At most two remedies, the more likely first. */
-  readonly cures: readonly Cure[];
+  readonly cures: readonly Remedy[];
 }
 
-export interface Cure {
+export interface Remedy {
   /** Button text, for example `Clean up www on n1`. */
   readonly label: string;
   readonly draft: Draft;

@@ -3,9 +3,9 @@
  * failover.
  */
 import { sh } from '@systole/kernel';
-import type { StatusReport, Trouble } from '@systole/api';
+import type { StatusReport, StatusFinding } from '@systole/api';
 
-export const outdatedTroubles = ({ outdatedCopies = [] }: StatusReport): readonly Trouble[] =>
+export const outdatedFindings = ({ outdatedCopies = [] }: StatusReport): readonly StatusFinding[] =>
   outdatedCopies.map(({ resource, current, constraint }) => ({
     code: 'copies.outdated',
     level: 'warning',

@@ -1,9 +1,9 @@
 /** What the status says of votes, names and fencing. */
 import type { FencingRow, StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
-import { type Departure, noFacts } from '../../src/troubles/facts.ts';
-import { troubleInWords } from '../../src/troubles/in-words.ts';
-import { troubles } from '../../src/troubles/troubles.ts';
+import { type Departure, noFacts } from '../../src/findings/facts.ts';
+import { formatStatusFinding } from '../../src/findings/format.ts';
+import { troubles } from '../../src/findings/findings.ts';
 import { node, report } from '../status-report.ts';
 
 const now = Date.parse('2026-06-01T12:00:00Z');
@@ -22,7 +22,7 @@ const fencing = (more: Partial<FencingRow> = {}): FencingRow => ({
 });
 const said = (more: Partial<StatusReport>): string =>
   troubles(report(more), now)
-    .map((each) => troubleInWords(each).replaceAll('\n ', ''))
+    .map((each) => formatStatusFinding(each).replaceAll('\n ', ''))
     .join('\n');
 const unclean = { nodes: [node('n1'), node('n2', { state: 'offline', unclean: true })] } as const;
 
@@ -44,7 +44,7 @@ describe('the status', () => {
     const away = report({ nodes: [node('n1'), node('n2', { state: 'offline' })] });
     const told = (departure: Departure): string =>
       troubles(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
-        .map(troubleInWords)
+        .map(formatStatusFinding)
         .join('\n');
     expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(
       /fencing is disabled.*may be running both there and on other nodes/,

@@ -1,21 +1,21 @@
 /** Findings about fencing that is pending, has failed or has recently completed. */
-import type { FencingRow, NodeRow, StatusReport, Trouble } from '@systole/api';
+import type { FencingRow, NodeRow, StatusReport, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
-import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/cures';
-import type { TroubleFacts } from './facts.ts';
+import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/remedies';
+import type { FindingFacts } from './facts.ts';
 
 /**
  * How long the status shows why a node was fenced, unless `stonith cleanup` clears it first. The history keeps it
  * longer.
  */
-const causeToldMs = 24 * 3_600_000;
+const causeRetentionMs = 24 * 3_600_000;
 
 /** Names the requester of a fencing operation. Records use `te` for the cluster itself. */
 const requester = ({ client }: FencingRow): string =>
   client === 'te' ? 'the cluster' : client === '' ? 'an unknown client' : client;
 
-function inWords(row: FencingRow): string {
+function describeFencing(row: FencingRow): string {
   const { action, startedAt, actsFrom, originator, cause } = row;
   const why = cause === undefined ? '' : `, because ${cause}`;
   const wait = actsFrom === undefined ? '' : `; delayed until ${formatTime(actsFrom)}`;
@@ -29,7 +29,7 @@ function newestOf({ fencing }: StatusReport): readonly FencingRow[] {
 }
 
 /** Findings for a node that must be fenced, is being fenced, or is running but not allowed to join. */
-export function absenceTroubles(node: NodeRow, report: StatusReport, facts: TroubleFacts): readonly Trouble[] {
+export function absenceFindings(node: NodeRow, report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const { name, state, unclean = false, keptOutMs, release } = node;
   const about = { node: name };
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
@@ -61,7 +61,7 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
         code: 'node.unclean',
         level: 'error',
         text: `node ${name} is unclean: ${what}`,
-        cause: pending === undefined ? whyNotFenced(report) : inWords(pending),
+        cause: pending === undefined ? whyNotFenced(report) : describeFencing(pending),
         ...(since === undefined ? {} : { since }),
         about,
         cures:
@@ -80,7 +80,7 @@ export function absenceTroubles(node: NodeRow, report: StatusReport, facts: Trou
         code: 'node.fencing',
         level: 'warning',
         text,
-        cause: inWords(pending),
+        cause: describeFencing(pending),
         since: pending.startedAt,
         about,
         cures: [],
@@ -101,7 +101,7 @@ function whyNotFenced({ quorate, modes = [] }: StatusReport): string {
     : 'no fencing is in progress';
 }
 
-function otherRelease(name: string, release: 'earlier' | 'later'): Trouble {
+function otherRelease(name: string, release: 'earlier' | 'later'): StatusFinding {
   const isEarlier = release === 'earlier';
   return {
     code: 'node.otherRelease',
@@ -119,12 +119,12 @@ function otherRelease(name: string, release: 'earlier' | 'later'): Trouble {
  * Findings about each node's most recent fencing operation. A failure is shown until it is cleared, the node rejoins or
  * a later attempt succeeds.
  */
-export function fencingTroubles(report: StatusReport, now: number): readonly Trouble[] {
+export function fencingFindings(report: StatusReport, now: number): readonly StatusFinding[] {
   const isBack = (name: string): boolean =>
     report.nodes.some((node) => node.name === name && node.state === 'online' && node.unclean !== true);
   return newestOf(report)
     .slice(0, 3)
-    .flatMap((row): readonly Trouble[] => {
+    .flatMap((row): readonly StatusFinding[] => {
       const { target, action, startedAt, state, reason, cause, setbacks = [], devices } = row;
       const rest = { since: startedAt, about: { node: target } };
       const because = cause === undefined ? {} : { cause: afterwards(cause) };
@@ -143,7 +143,7 @@ export function fencingTroubles(report: StatusReport, now: number): readonly Tro
           },
         ];
       }
-      if (setbacks.length === 0 && (cause === undefined || startedAt < now - causeToldMs)) return [];
+      if (setbacks.length === 0 && (cause === undefined || startedAt < now - causeRetentionMs)) return [];
       if (setbacks.length === 0) {
         const text = `${target} was fenced (${action})`;
         return [

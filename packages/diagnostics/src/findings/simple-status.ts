@@ -1,13 +1,13 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
 import type { StatusReport } from '@systole/api';
 import { printableValues } from '@systole/kernel';
-import { troubleText } from './in-words.ts';
+import { findingText } from './format.ts';
 import { isFailureIgnored } from './running.ts';
-import { troublesIn } from './troubles.ts';
+import { statusFindings } from './findings.ts';
 
-export function simpleStatus(told: StatusReport): string {
-  const report = printableValues(told);
-  const found = troublesIn(report).filter(({ level }) => level !== 'note');
+export function simpleStatus(rawReport: StatusReport): string {
+  const report = printableValues(rawReport);
+  const found = statusFindings(report).filter(({ level }) => level !== 'note');
   const online = report.nodes.filter((node) => node.state === 'online').length;
   const running = report.resources.filter(
     (resource) => resource.nodes.length > 0 && !isFailureIgnored(resource),
@@ -16,5 +16,5 @@ export function simpleStatus(told: StatusReport): string {
   const [worst] = found;
   if (worst === undefined) return `OK: ${counts}`;
   const word = worst.level === 'error' ? 'CRITICAL' : 'WARNING';
-  return `${word}: ${found.map(troubleText).join('; ')} (${counts})`;
+  return `${word}: ${found.map(findingText).join('; ')} (${counts})`;
 }
