@@ -7,7 +7,7 @@
  */
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { type Plan, planFor, primitivesOf, run as simulate, shipped } from '@systole/simulator';
+import { type FaultPlan, planFor, primitivesOf, run as simulate, shipped } from '@systole/simulator';
 
 const NODES = 5;
 const RESOURCES = 20;
@@ -18,7 +18,7 @@ const GAP_MS = { least: 1300, most: 2800 };
  * Yields plans from the first seeds that match the required shape, padded with primitives to the required number of
  * resources.
  */
-function* plans(faultsMs: number): Generator<Plan> {
+function* plans(faultsMs: number): Generator<FaultPlan> {
   for (let seed = 1; ; seed += 1) {
     const plan = planFor(seed, { faultsMs, nodesMax: NODES });
     const gap = plan.faultsMs / plan.entries.length;

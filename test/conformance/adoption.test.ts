@@ -1,4 +1,4 @@
-/** Services in 600 cluster states change their manager: what is carried over is enough for every decision to stay as it was. */
+/** A takeover of 600 cluster states: the state that is carried over must be enough to reproduce every decision. */
 import { type Cib, importCib } from '@systole/cib';
 import { timeFor } from '@systole/pe';
 import { readFileSync } from 'node:fs';
@@ -12,13 +12,13 @@ import { shared, sharedMissing } from '../support/repository.ts';
 const suite = join(shared, 'scheduler-suite');
 const missing = sharedMissing('scheduler-suite/cases.json');
 
-/** A node that was told to leave, or to be fenced, is told so no more. */
+/** A pending shutdown or fencing request is not carried over. */
 const isLeaving = ({ status }: Cib): boolean =>
   status.nodes
     .flatMap(({ transientAttributes }) => transientAttributes.flatMap((set) => set.pairs))
     .some(({ name, value }) => (name === 'shutdown' && value !== '0') || name === 'terminate');
 
-test.skipIf(missing !== undefined)('nothing is done otherwise after a takeover, in any cluster state', () => {
+test.skipIf(missing !== undefined)('a takeover changes no decision in any cluster state', () => {
   const { cases } = JSON.parse(readFileSync(join(suite, 'cases.json'), 'utf8')) as {
     readonly cases: readonly { readonly name: string; readonly at: string }[];
   };

@@ -1,6 +1,6 @@
 /**
- * Our `crm_mon` beside the installed one, on the same CIBs: both read a file, so no cluster is needed. Compared are whole lines,
- * apart from what must differ: the time of day, ids that Pacemaker had as words, and versions.
+ * Compares our `crm_mon` with the installed one on the same CIBs. Both read a file, so no cluster is needed. Whole
+ * lines are compared, except for what must differ: the time of day, Pacemaker's non-numeric ids, and versions.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,10 @@ import { shared, sharedMissing } from '../support/repository.ts';
 
 const run = promisify(execFile);
 
-/** Groups, clones, promoted and failed instances, bundles, guests; written for releases near the installed one. */
+/**
+ * Covers groups, clones, promoted and failed instances, bundles and guests. All were written for releases close to the
+ * installed one.
+ */
 const cases = [
   'bundle-interleave-promote',
   'clone-recover-no-shuffle-2',
@@ -59,7 +62,7 @@ const comparable = (text: string): string =>
 describe.skipIf(missing !== undefined)(`crm_mon${missing === undefined ? '' : ` (${missing})`}`, () => {
   test.for(cases)('shows %s as Pacemaker does', async (name) => {
     const written = readFileSync(join(shared, 'scheduler-suite/xml', `${name}.xml`), 'utf8');
-    const text = written.replaceAll('name="fencing-enabled"', 'name="stonith-enabled"'); // its name then
+    const text = written.replaceAll('name="fencing-enabled"', 'name="stonith-enabled"'); // its name in that release
     const path = join(mkdtempSync(join(tmpdir(), 'systole-crm-mon-')), 'cib.xml');
     writeFileSync(path, text);
     for (const argv of [['-1', '--output-as=xml'], ['-1'], ['-1', '-r', '-c']]) {

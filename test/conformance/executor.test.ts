@@ -1,6 +1,7 @@
 /**
- * The executor cases of the agents suite, on our local resource manager with real processes. Cases that sleep do so side
- * by side. A silence is watched for long enough to see a monitor that goes on, rather than for the suite's nine seconds.
+ * Runs the executor cases of the agents suite against our local resource manager, with real processes. Cases that sleep
+ * run concurrently. Where a case expects no event, the test waits long enough to notice a recurring monitor instead of
+ * the suite's nine seconds.
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -62,12 +63,12 @@ interface Event {
 }
 
 const exceptions: Readonly<Record<string, string>> = {
-  'exec-stonith-component-fail': 'the fencer is a part of the daemon; it cannot die without it',
+  'exec-stonith-component-fail': 'the fencer is part of the daemon and cannot fail separately',
 };
 
-/** Where a case's expectation is not ours, with the reason. */
+/** Cases in which we deliberately differ from the suite, with the reason. */
 const deviations: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
-  // Issue 5 asks for TERM and then KILL; an agent may clean up for a second.
+  // On a timeout we send SIGTERM before SIGKILL, so an agent has a second to clean up.
   'exec-x-timeout-kills-group': { agent_saw_term: true },
 };
 
@@ -88,7 +89,7 @@ const statusWords: Readonly<Record<number, string>> = {
   7: 'not-installed',
 };
 
-/** The longest silence that is watched for: an interval of the suite’s monitors and a half; most cases watch twice. */
+/** The longest wait for the absence of events: one and a half monitor intervals of the suite. Most cases wait twice. */
 const silenceMaxMs = 2500;
 
 const shell = join(root, 'packages', 'cli', 'bin', 'systole.js');
@@ -98,17 +99,17 @@ let work = '';
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'systole-exec-'));
   mkdirSync(join(work, 'logs'));
-  // The daemon makes this folder before any agent runs; some agents keep their state there.
+  // The daemon creates this directory before any agent runs; some agents keep their state in it.
   mkdirSync('/run/resource-agents', { recursive: true });
 });
 afterAll(() => {
   rmSync(work, { recursive: true, force: true });
 });
 
-/** One case's executor, and the events that have come. */
+/** The executor of one case, and the events that it has produced. */
 class Driver {
   readonly id: string;
-  /** Agents and their state are each case's own, as cases run side by side. */
+  /** Each case has its own agents and state, because cases run concurrently. */
   readonly places: AgentPlaces;
   readonly executor: Executor;
   readonly events: Event[] = [];
@@ -150,7 +151,7 @@ class Driver {
     for (const wake of this.#wake) wake();
   }
 
-  /** Cases run side by side and use the same names: each has names of its own. */
+  /** Makes a resource name unique to this case, because concurrent cases use the same names. */
   #own(resource: string): string {
     return `${this.id}.${resource}`;
   }
@@ -159,7 +160,7 @@ class Driver {
     return resource.slice(this.id.length + 1);
   }
 
-  /** Waits for an event that fits and has not been taken yet. */
+  /** Waits for a matching event that has not been consumed yet. */
   async expectEvent(wanted: Event, withinMs: number): Promise<Event> {
     const deadline = performance.now() + withinMs;
     for (;;) {
@@ -212,7 +213,7 @@ class Driver {
       parameters,
       meta,
       transitionKey: '1:1:0:test',
-      // Whatever comes is only reported: the suite judges it.
+      // The executor only reports the result; the suite evaluates it.
       expectedExitCode: 0,
       notify: fields['notify'] === 'changes-only' ? 'changes' : 'always',
     });
@@ -281,7 +282,7 @@ class Driver {
     }
   }
 
-  /** A resource is known from its first operation on, and an operation brings its agent with it: first it is looked at. */
+  /** The executor learns of a resource and its agent only from an operation, so this probes the resource first. */
   async #getInfo(resource: string, step: Step): Promise<void> {
     if (!this.#unregistered.includes(resource)) {
       this.ask(resource, 'monitor');
@@ -305,7 +306,7 @@ class Driver {
     };
   }
 
-  /** What an agent says of itself, with the command by which fencer and shell ask. */
+  /** Reads an agent's metadata with the command that the fencer and the shell use. */
   async #describe(agent: AgentName): Promise<string> {
     const located = locateAgent(agent, this.places, (paths) => paths.find((path) => existsSync(path)));
     const command = located === undefined ? undefined : describeCommand(agent, located, this.places);
@@ -320,7 +321,7 @@ class Driver {
     }
     const action = step.action ?? '';
     if (action === 'meta-data' && this.#agents.get(resource)?.class === 'lsb') {
-      // Never run: an init script's description is made from its comments.
+      // An init script is not run: its metadata comes from its comments.
       const script = readFileSync(join(this.places.lsb[0] ?? '', 'compliant'), 'utf8');
       expect(describeLsb('compliant', script).actions.length).toBeGreaterThan(0);
       return;
@@ -367,7 +368,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
-/** The rc of a cancelled operation is what its last run said; ours say none. */
+/** In the suite, a cancelled operation has the rc of its last run; ours has none. */
 const fits = (wanted: Event, event: Event): boolean =>
   (['event', 'resource', 'action', 'rc', 'status'] as const).every(
     (name) =>
@@ -384,7 +385,7 @@ function checkResult(id: string, wanted: Fields, event: Event, tookMs: number): 
 
 const log = (id: string): string => join(work, 'logs', id);
 
-/** What a case's agent wrote down: `action begin` and `action end`, with its time in seconds. */
+/** The log of a case's agent: `action begin` and `action end`, each with its time in seconds. */
 const noted = (id: string): readonly { readonly action: string; readonly mark: string; readonly at: number }[] =>
   (existsSync(log(id)) ? readFileSync(log(id), 'utf8') : '')
     .trim()
@@ -395,7 +396,7 @@ const noted = (id: string): readonly { readonly action: string; readonly mark: s
       return { action, mark, at: Number(at) };
     });
 
-/** The script of a case's agent: as given, or what its description says. */
+/** The script of a case's agent, either given verbatim or generated from its description. */
 function scriptOf({ id, agent }: Case): string {
   const given = typeof agent === 'object' ? (agent.script ?? '') : '';
   const note = (mark: string): string => `echo "$1 ${mark} $(date +%s.%N)" >>${log(id)}`;
@@ -413,7 +414,7 @@ function scriptOf({ id, agent }: Case): string {
   return given.startsWith('#!') && !given.startsWith('#!/no') ? given.replace('\n', `\n${describes}`) : given;
 }
 
-/** A case whose agent is its own: makes the agent and gives it to the resources that the case names. */
+/** Creates a case's own agent and assigns it to the resources that the case names. */
 function ownAgent(driver: Driver, one: Case, resources: readonly string[]): void {
   const agent = typeof one.agent === 'object' ? one.agent : {};
   const type = one.agent === 'compliant, every action takes 2 s and fails if it meets another' ? 'slow' : driver.id;
@@ -514,12 +515,12 @@ async function runRecurring(driver: Driver, { id, recurring, gap_between_begins_
   const begins = seen();
   const gaps = begins.slice(1).map((at, index) => at - (begins[index] ?? 0));
   expect(gaps.length).toBeGreaterThanOrEqual(2);
-  // From the end of one run to the begin of the next it is never less; a busy machine may make it more.
+  // The gap between the end of one run and the start of the next is never shorter; on a busy machine it can be longer.
   for (const seconds of gaps) expect(seconds).toBeGreaterThanOrEqual(gap - 0.05);
   for (const seconds of gaps) expect(seconds).toBeLessThan(gap + 1.5);
 }
 
-/** What a case says of processes after it: `group_child_alive`, `other_session_alive`, `agent_saw_term`. */
+/** Checks a case's expectations about processes: `group_child_alive`, `other_session_alive`, `agent_saw_term`. */
 async function checkProcesses({ id, steps = [] }: Case): Promise<void> {
   const wanted = steps
     .map(({ expect: one }) => one)
@@ -542,7 +543,7 @@ const skipped =
   missing ?? (hasDummies ? undefined : 'the packages resource-agents and pacemaker-resource-agents are not installed');
 
 describe.skipIf(skipped !== undefined)(
-  `executor cases of other projects${skipped === undefined ? '' : ` (${skipped})`}`,
+  `executor cases from other projects${skipped === undefined ? '' : ` (${skipped})`}`,
   () => {
     test.concurrent.for(cases.filter(({ id }) => !(id in exceptions)).map((one) => [one.id, one.title, one] as const))(
       '%s: %s',

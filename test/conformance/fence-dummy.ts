@@ -1,4 +1,4 @@
-/** The test agent of the fencing cases, as their README describes it, as a function: nothing runs. */
+/** The test agent of the fencing cases, as described in their README. It is a function; no process is started. */
 import { type Agent, type AgentRun, description } from '../../packages/stonith/test/virtual-fencers.ts';
 
 const actions: Readonly<Record<string, readonly string[]>> = {
@@ -12,7 +12,7 @@ export const dummyAgents: Readonly<Record<string, Agent>> = Object.fromEntries(
   Object.keys(actions).map((name) => [name, dummy]),
 );
 
-/** A run takes half a second, as a Python agent does. */
+/** A run takes about half a second, like a Python agent. */
 const baseMs = 400;
 
 function dummy({ agent, action, input }: Parameters<Agent>[0]): AgentRun {

@@ -1,6 +1,6 @@
 /**
- * The cases of the agents suite on fencing through shared disks, on disks that are files, with real watchers. What a case
- * does to the machine is written into a file instead; its watchdog is a counter.
+ * Runs the disk fencing cases of the agents suite with real watchers, on files that stand in for disks. Actions on the
+ * machine are written to a file instead, and the watchdog is a counter.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ interface Case {
 
 const exceptions: Readonly<Record<string, string>> = {
   'fence-disk-watch-stalled':
-    'a daemon that stands still feeds nothing by definition; test/netns/self-fencing.test.ts stops a real one on a real watchdog',
+    'a stalled daemon cannot feed the watchdog; test/netns/self-fencing.test.ts checks this with a real daemon and watchdog',
 };
 
 const missing = sharedMissing('agents-suite/fencing.json');
@@ -58,7 +58,7 @@ const cases: readonly Case[] =
       ).cases.filter(({ group }) => group === 'disk')
     : [];
 
-/** Where a case gives no times, its watchers need not take as long as the suite's. */
+/** Shorter timeouts than the suite's, for cases that specify none. */
 const quick = { ...defaultDiskTimes, watchdogS: 1, msgwaitS: 2, allocateS: 0 };
 
 const work = diskFolder('disk-cases');
@@ -90,7 +90,7 @@ class Driver {
 
   #path = (disk: string): string => join(this.#folder, disk);
 
-  /** On each disk; a disk that is broken is one that is not there. */
+  /** Runs a procedure on each disk. A broken disk is simulated as a missing one. */
   #onDisks<Value>(step: Step, procedure: () => DiskProcedure<Value>): readonly Value[] {
     const broken = (step['broken'] ?? []) as readonly string[];
     return (step.disks ?? []).flatMap((disk): readonly Value[] => {
@@ -199,7 +199,7 @@ class Driver {
         : {}),
       countdownS: quick.watchdogS,
       disks: watch,
-      // Alone, and with services: nothing but its disks vouches for it.
+      // A single node with services: only its disks allow it to feed the watchdog.
       node: { mayFeedWatchdog: true, isWatchdogReliedOn: false, isQuorumExclusive: false, isBeingFenced: false },
       isQuorumHeldNow: () => false,
       nowMs: monotonicMs,
@@ -217,7 +217,7 @@ class Driver {
     expect(this.#action()).toBe(action);
   }
 
-  /** What has become of the node. */
+  /** The action that was taken on the node, if any. */
   #action(): string | undefined {
     if (existsSync(this.#trigger)) return actions[readFileSync(this.#trigger, 'utf8')];
     const isHungry = this.#fedAtMs > 0 && monotonicMs() - this.#fedAtMs > quick.watchdogS * 1000;
@@ -225,7 +225,7 @@ class Driver {
   }
 }
 
-/** What a busy machine may add. */
+/** The allowance for a busy machine. */
 const slackMs = 3000;
 
 function* listAll(): DiskProcedure<
@@ -240,7 +240,7 @@ function* listAll(): DiskProcedure<
 }
 
 describe.skipIf(missing !== undefined)(
-  `fencing through disks, cases of other projects${missing === undefined ? '' : ` (${missing})`}`,
+  `disk fencing cases from other projects${missing === undefined ? '' : ` (${missing})`}`,
   () => {
     const applying = cases.filter(({ id }) => !(id in exceptions));
 

@@ -1,9 +1,9 @@
 /**
- * The fencing cases of the agents suite, on our fencer, in virtual time with a virtual agent.
+ * Runs the fencing cases of the agents suite against our fencer, in virtual time with a simulated agent.
  *
- * What the cases call a trace is what the real daemon logged; here the agents that ran, in their order, with their
- * number, and the announced total time are compared. The suite's own words for what happened inside (who was asked,
- * that a reboot was split) follow from those.
+ * A case's trace is the log of Pacemaker's fencer. This test compares the order and number of agent runs and the
+ * announced total timeout. The trace's entries about internals (which node was queried, that a reboot was split) follow
+ * from those.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -40,15 +40,15 @@ const cases: readonly Case[] =
         JSON.parse(readFileSync(join(shared, 'agents-suite/fencing.json'), 'utf8')) as {
           readonly cases: readonly Case[];
         }
-      ).cases.filter(({ group }) => group !== 'disk') // they are in fencing-disk.test.ts
+      ).cases.filter(({ group }) => group !== 'disk') // covered by fencing-disk.test.ts
     : [];
 
-/** Cases where we decided otherwise, each with its reason. */
+/** Cases in which we deliberately differ from the suite, with the reason. */
 const exceptions: Readonly<Record<string, string>> = {
   'fence-x-input-dynamic-plug':
-    'the word asks for the target, as a comment in Pacemaker’s source has it; no agent knows a port of that name',
+    'the value stands for the target, according to a comment in Pacemaker’s source; no agent has a port with that name',
   'fence-fence-multi-device-failure':
-    'all three devices have answered "failed" before the time for all of them is over; we say that, Pacemaker says "timeout" because the time for one is',
+    'all three devices fail before the total timeout, so we report "failed"; Pacemaker reports "timeout" because the timeout of one device has expired',
 };
 
 const outcomes: Readonly<Record<string, FenceOutcome>> = {
@@ -59,7 +59,7 @@ const outcomes: Readonly<Record<string, FenceOutcome>> = {
   refused: 'refused',
 };
 
-/** A parameter by which the test agent's runs are told apart. */
+/** A parameter that identifies the device in runs of the test agent. */
 const deviceMark = 'test_device';
 
 const local = 'local';
@@ -177,7 +177,7 @@ class Driver {
     ];
     this.fencers.levels(...this.#levels);
     if (step['expect'] !== 'refused') return;
-    // The configuration's schema refuses it; should it get past that, the fencer says so and leaves it out.
+    // The configuration schema rejects it. If it gets past the schema, the fencer reports it and ignores it.
     const refusals = this.fencers.effects.flatMap(({ effect }) => (effect.type === 'rejected' ? [effect.reason] : []));
     expect(refusals.some((reason) => reason.includes(`index ${index} and is ignored`))).toBe(true);
   }
@@ -252,7 +252,7 @@ class Driver {
     this.fencers.run();
   }
 
-  /** What the trace says, of what can be seen here. */
+  /** Checks the observable part of a trace entry. */
   check(entry: Readonly<Record<string, unknown>>): void {
     const times = Number(entry['times'] ?? 1);
     const text = JSON.stringify(entry);
@@ -282,7 +282,7 @@ class Driver {
     }
   }
 
-  /** Runs of agents that fit; a list of values means any of them. */
+  /** The matching agent runs. A list of values matches any of them. */
   #runs({ action, target, device, rc }: Fields): readonly AgentRecord[] {
     const fits = (wanted: unknown, value: string | undefined): boolean =>
       wanted === undefined ||
@@ -299,14 +299,17 @@ class Driver {
     );
   }
 
-  /** What an agent may have been told where the fencer says `action`: that, its alias, or off for want of a reboot. */
+  /**
+   * The actions that an agent may receive for the fencer's `action`: the action itself, its alias, or `off` if it
+   * cannot reboot.
+   */
   #agentWords(action: string, run: AgentRecord): readonly string[] {
     const device = this.#devices.get(run.input[deviceMark] ?? '');
     const alias = device?.parameters[`pcmk_${action}_action`] ?? action;
     return action === 'reboot' && run.agent === 'fence_dummy_no_reboot' ? [alias, 'off'] : [alias];
   }
 
-  /** The most runs that one job took. */
+  /** The largest number of attempts that any job took. */
   #attempts(): number {
     return Math.max(0, ...this.fencers.calls.map(({ attempt }) => attempt));
   }
@@ -320,7 +323,7 @@ class Driver {
   }
 }
 
-/** The real agent's description, read with the command that the fencer reads it with. */
+/** Reads the real agent's metadata with the command that the fencer uses. */
 function describeReally(type: string, part: string): void {
   const agent = { class: 'stonith', type };
   const places = ownPlaces();
@@ -335,7 +338,7 @@ function describeReally(type: string, part: string): void {
   expect(read.ok && read.value.actions.map(({ name }) => name)).toContain('monitor');
 }
 
-/** The agent's verdict on parameters that nobody has configured yet, asked for as `systole ra validate` does. */
+/** Validates unconfigured parameters with the agent, as `systole ra validate` does. */
 function validate(type: string, parameters: Readonly<Record<string, string>>): 'ok' | 'error' | 'not-found' {
   const agent = { class: 'stonith', type };
   const places = ownPlaces();
@@ -360,7 +363,7 @@ function validate(type: string, parameters: Readonly<Record<string, string>>): '
   return run?.code === 0 ? 'ok' : 'error';
 }
 
-/** Actions on a target; the rest are questions. */
+/** The actions that change a target's power; all others are queries. */
 const powerActions: readonly string[] = ['on', 'off', 'reboot'];
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
@@ -369,7 +372,7 @@ const list = (value: unknown): readonly string[] =>
   value === undefined ? [] : Array.isArray(value) ? value.map(text) : [text(value)];
 
 describe.skipIf(missing !== undefined)(
-  `fencing cases of other projects${missing === undefined ? '' : ` (${missing})`}`,
+  `fencing cases from other projects${missing === undefined ? '' : ` (${missing})`}`,
   () => {
     const hasAgents = existsSync('/usr/sbin/fence_dummy');
     const needsAgents = ({ steps }: Case): boolean => steps.some((step) => /^(run-agent|get-metadata)$/.test(step.do));

@@ -1,4 +1,7 @@
-/** The status, and what load balancers are told, are read from a part of the CIB: never another answer than from the whole. */
+/**
+ * The status and the health checks for load balancers are computed from a part of the CIB. The result must equal that
+ * from the whole CIB.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { importCib } from '@systole/cib';
@@ -12,7 +15,7 @@ import { shared, sharedMissing } from '../support/repository.ts';
 
 const suite = join(shared, 'scheduler-suite');
 const missing = sharedMissing('scheduler-suite/cases.json');
-/** Each costs a reading for each resource. */
+/** Only every sixth case is used, because each reads the CIB once per resource. */
 const everyCase = 6;
 
 function* clusterStates(every: number) {
@@ -26,7 +29,7 @@ function* clusterStates(every: number) {
   }
 }
 
-test.skipIf(missing !== undefined)('the status is the same without probes that found nothing', () => {
+test.skipIf(missing !== undefined)('the status is the same without the probes that found nothing', () => {
   let compared = 0;
   for (const { file, cib, options } of clusterStates(1)) {
     const [part, whole] = [withoutEmptyProbes(cib), cib].map((one) => ({ ...readCib(one, options), cib: file }));
@@ -37,7 +40,7 @@ test.skipIf(missing !== undefined)('the status is the same without probes that f
 });
 
 test.skipIf(missing !== undefined)(
-  `a resource is where the whole CIB says${missing === undefined ? '' : ` (${missing})`}`,
+  `a resource is located as from the whole CIB${missing === undefined ? '' : ` (${missing})`}`,
   () => {
     let compared = 0;
     const wrong: string[] = [];
@@ -48,7 +51,7 @@ test.skipIf(missing !== undefined)(
         const part = onlyWith(cib, name);
         if (part === undefined) continue;
         const own = readCib(part, options).resources;
-        // A node that is about to be fenced has other problems.
+        // Nodes that are about to be fenced are skipped.
         for (const { name: node } of nodes.filter(({ kind, unclean }) => kind === 'member' && unclean !== true)) {
           for (const role of ['started', 'promoted', 'unpromoted']) {
             const wanted = readWantedRole(role);

@@ -1,6 +1,6 @@
 /**
- * The policy engine against Pacemaker's own regression suite: 600 cases, in this process. What must hold is
- * recorded here as a floor for each level; it may only rise.
+ * Runs the policy engine in this process against 600 cases of Pacemaker's regression suite. Each level has a minimum
+ * number of passing cases, which may only be raised.
  */
 import { importCib } from '@systole/cib';
 import { schedule, simulate, simulateResult, timeFor } from '@systole/pe';
@@ -15,7 +15,7 @@ import { shared, sharedMissing } from '../support/repository.ts';
 const suite = join(shared, 'scheduler-suite');
 const missing = sharedMissing('scheduler-suite/cases.json');
 
-/** Cases that must pass at each level, of 600. */
+/** How many of the 600 cases must pass at each level. */
 const floors = { U: 600, A: 600, B: 600, C: 600, S: 600, 'S+': 600, T: 599, D: 600 } as const;
 
 interface Case {
@@ -44,7 +44,7 @@ describe.skipIf(missing !== undefined)(`Pacemaker's 600 cases${missing === undef
         .map((one) => JSON.stringify(resultOf(one)))
         .join('\n'),
     );
-    // The scorer asks a program; this one answers from what was computed here.
+    // The scorer runs a program for each case; this one replays the results computed above.
     const replay = join(folder, 'replay.mjs');
     writeFileSync(
       replay,
@@ -68,7 +68,7 @@ for await (const line of createInterface({ input: process.stdin })) process.stdo
     }
   });
 
-  it('get the same answer twice, to the byte', () => {
+  it('give byte-identical results when run twice', () => {
     for (const { name, at } of readCases().filter((_, index) => index % 20 === 0)) {
       const imported = importCib(readFileSync(join(suite, 'xml', `${name}.xml`), 'utf8'));
       if (!imported.ok) throw new Error(`${name}: ${imported.error.message}`);

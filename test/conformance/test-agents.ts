@@ -1,4 +1,4 @@
-/** The agents that the executor's cases need, written into a folder of the test's own. */
+/** The agents for the executor cases, written to a temporary directory. */
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { AgentPlaces } from '@systole/ra';
@@ -14,7 +14,7 @@ status) [ -e $f ] || exit 3 ;;
 esac
 `;
 
-/** Stands for systemd: units take a moment. */
+/** A stand-in for `systemctl` whose units take a moment to start and stop. */
 const systemctl = (state: string): string => `#!/bin/sh
 verb=$1; shift
 while [ "$1" != -- ] && [ -n "$1" ]; do shift; done
@@ -34,7 +34,7 @@ esac
 exit 0
 `;
 
-/** An OCF agent that follows the contract: `slow` makes every action take so many seconds and fail if it meets another. */
+/** A compliant OCF agent. With `slow`, every action takes that many seconds and fails if it overlaps with another. */
 const compliant = (state: string, slow: number): string => `#!/bin/sh
 f=${state}/compliant-$OCF_RESOURCE_INSTANCE
 if [ ${slow} -gt 0 ] && [ "$1" != meta-data ]; then
@@ -57,7 +57,7 @@ function program(path: string, text: string, mode = 0o755): void {
   chmodSync(path, mode);
 }
 
-/** Folders with agents below `work`, and the system's own OCF agents beside them. */
+/** Creates the agent directories under `work`. The system's OCF agents remain available. */
 export function testAgents(work: string): AgentPlaces {
   const state = join(work, 'state');
   const [lsb, helpers, ocf] = [join(work, 'init.d'), join(work, 'bin'), join(work, 'resource.d')];
@@ -68,7 +68,7 @@ export function testAgents(work: string): AgentPlaces {
   program(join(ocf, 'trial', 'compliant'), compliant(state, 0));
   program(join(ocf, 'trial', 'slow'), compliant(state, 2));
   const own = ownPlaces();
-  // The driver, with a folder of the test's in place of systemd's: this machine may have none, or a real one.
+  // The systemd driver, patched to use a test directory: this machine may have no systemd, or a real one.
   const systemdDriver = join(work, 'systemd-unit');
   const driver = readFileSync(own.systemdDriver, 'utf8');
   program(
@@ -79,7 +79,7 @@ export function testAgents(work: string): AgentPlaces {
   return { ...own, systemdDriver, lsb: [lsb], helpers, ocf: [ocf, ...own.ocf] };
 }
 
-/** An agent of one case's own; its type. */
+/** Installs an agent for one case, and returns its type. */
 export function caseAgent(places: AgentPlaces, type: string, script: string, mode: number): string {
   program(join(places.ocf[0] ?? '', 'trial', type), script, mode);
   return type;

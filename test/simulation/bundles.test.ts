@@ -1,4 +1,4 @@
-/** A promotable service in the two replicas of a bundle: what is done inside and with the containers, in which order. */
+/** A promotable service in a bundle with two replicas: the order of actions on the service and on its containers. */
 import { type Fault, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -13,7 +13,7 @@ const bundle = {
 } as const;
 const operator = (command: Extract<Fault, { kind: 'operator' }>['command']): Fault => ({ kind: 'operator', command });
 
-/** What agents begin to change within 30 s of the fault: inside a replica, or of a container. */
+/** The state-changing operations on replicas and containers that begin within 30 s of the fault. */
 function after(fault: Fault): readonly string[] {
   const { violation, transcript } = run(
     plan(
@@ -37,11 +37,11 @@ describe('a service in a bundle', () => {
   test.for<readonly [string, Fault]>([
     ['its host’s daemon', { kind: 'crash', node: 1, forMs: 300 }],
     ['its executor', { kind: 'remoteCrash', remote: 901, forMs: 2000 }],
-  ])('goes on when %s dies', ([, fault]) => {
+  ])('keeps running when %s dies', ([, fault]) => {
     expect(after(fault)).toEqual([]);
   });
 
-  test('is recovered with its container, and another is promoted', () => {
+  test('is recovered with its container, and another instance is promoted', () => {
     expect(after({ kind: 'remotePower', remote: 901, forMs: 0 })).toEqual([
       'stop bundle-podman-0',
       'start bundle-podman-0',
@@ -50,14 +50,14 @@ describe('a service in a bundle', () => {
     ]);
   });
 
-  test('is stopped before its container where there are to be fewer', () => {
+  test('is stopped before its container when the number of replicas is reduced', () => {
     expect(after(operator({ type: 'replicas', resource: 'bundle', count: 1 }))).toEqual([
       'bundle-1 stop',
       'stop bundle-podman-1',
     ]);
   });
 
-  test('is not promoted beside one in a replica too many, whose connection was lost with the daemon of its host', () => {
+  test('is not promoted while a surplus replica is promoted whose connection was lost with its host daemon', () => {
     const faults = [
       [10, { kind: 'remotePower', remote: 901, forMs: 0 }],
       [25, { kind: 'crash', node: 2, forMs: 300 }],

@@ -22,7 +22,7 @@ const countWith = (...names: readonly string[]): number =>
 
 const names = Object.keys(features);
 
-describe('the seeds of CI', () => {
+describe('the CI seeds', () => {
   test.for(names)('have at least 40 clusters with %s', (name) => {
     expect(countWith(name)).toBeGreaterThanOrEqual(40);
   });

@@ -1,4 +1,4 @@
-/** Three nodes that are fenced through one shared disk; the service runs on n2. */
+/** Three nodes with fencing through one shared disk. The service runs on n2. */
 import { type Fault, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -14,33 +14,33 @@ const fence: Fault = { kind: 'operator', command: { type: 'fence', node: 2, acti
 const cutOff: Fault = { kind: 'partition', side: [2], forMs: 20_000 };
 
 describe('a node is fenced through a disk', () => {
-  test('by the message that it reads there', () => {
+  test('by the message that it reads from its slot', () => {
     const { violation, transcript } = run(plan([[3, cutOff]], byDisk), shipped);
 
     const lines = transcript.lines(0, 20_000).join('\n');
     expect(violation).toBeUndefined();
-    expect(lines).toMatch(/n2 .*power off: n[13] says "reset" on disk1/);
+    expect(lines).toMatch(/n2 .*power off: n[13] wrote "reset" to disk1/);
     expect(lines).toMatch(/n2 was fenced \(reboot\) by disks/);
   });
 
   test.for([
     ['it cannot read the disk', [2, unseen([2], 25_000)], [3, cutOff]],
     [
-      'it cannot read the disk, and is a member of the partition that has it fenced',
+      'it cannot read the disk, and is in the partition that requests its fencing',
       [2, unseen([2], 25_000)],
-      [4.1, fence], // at 4 it is n2 itself that is asked
+      [4.1, fence], // at 4 s the request would go to n2 itself
     ],
-    ['it stands still', [3, { kind: 'pause', node: 2, forMs: 20_000 }]],
+    ['it is paused', [3, { kind: 'pause', node: 2, forMs: 20_000 }]],
   ] as const)('by its watchdog if %s', ([, ...faults]) => {
     const { violation, transcript } = run(plan(faults, byDisk), shipped);
 
     const lines = transcript.lines(0, 25_000).join('\n');
     expect(violation).toBeUndefined();
-    expect(lines).toMatch(/n2 .*power off: its watchdog was not fed/);
+    expect(lines).toMatch(/n2 .*power off: watchdog timeout/);
     expect(lines).toMatch(/n2 was fenced \(reboot\) by disks/);
   });
 
-  test('only if the message can be written: until then nothing is recovered', () => {
+  test('only if the message can be written, and nothing is recovered until then', () => {
     const { violation, transcript } = run(
       plan(
         [
@@ -58,7 +58,7 @@ describe('a node is fenced through a disk', () => {
     expect(lines).not.toMatch(/n[13] .*web0: stopped → starting/);
   });
 
-  test('not by what stood there when it boots', () => {
+  test('but not by a message that was already in its slot at boot', () => {
     const old: Fault = { kind: 'slotMessage', disk: 1, node: 2, message: 'reset' };
     const { violation, transcript } = run(
       plan(
@@ -76,7 +76,7 @@ describe('a node is fenced through a disk', () => {
   });
 });
 
-test('a disk that fails takes no node down that has quorum', () => {
+test('a disk failure does not reset a node that has quorum', () => {
   const { violation, transcript } = run(plan([[2, unseen(undefined, 20_000)]], byDisk), shipped);
 
   expect(violation).toBeUndefined();

@@ -1,5 +1,5 @@
 /** A resource whose stop exits with "not configured" on every node. */
-import { type Fault, type Plan, run, shipped } from '@systole/simulator';
+import { type Fault, type FaultPlan, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
@@ -11,8 +11,8 @@ const misconfigured = (resource: string): Fault => ({
 const standby = (node: number): Fault => ({ kind: 'operator', command: { type: 'standby', node } });
 const online = (node: number): Fault => ({ kind: 'operator', command: { type: 'online', node } });
 
-/** The nodes that were ordered to be fenced for a failed stop. */
-function fencedIn(planned: Plan): readonly string[] {
+/** The nodes for which fencing was requested after a failed stop. */
+function fencedIn(planned: FaultPlan): readonly string[] {
   const { violation, transcript } = run(planned, shipped);
   expect(violation).toBeUndefined();
   const lines = transcript.lines(0, Number.MAX_SAFE_INTEGER);
@@ -36,7 +36,7 @@ test('one node is fenced, although the others are restarted in turn before the n
   expect(fencedIn(plan(faults))).toEqual(['n2']);
 });
 
-test('a clone that fails to stop on all nodes at once costs at most one of them', () => {
+test('a clone that fails to stop on all nodes concurrently causes at most one node to be fenced', () => {
   const resources = [{ id: 'clone0', kind: 'clone', members: [], stickiness: 1, migrationThreshold: 0 }] as const;
   const faults = [
     [1, misconfigured('clone0-p')],

@@ -1,4 +1,4 @@
-/** `fencing-grace`: what happens during a pause, in the situations that law S26 does not judge by itself. */
+/** `fencing-grace`: behavior during a pause in the situations that law S26 does not cover. */
 import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';

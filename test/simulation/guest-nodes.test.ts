@@ -1,4 +1,6 @@
-/** Services in a machine that is a service itself: they outlive links and daemons, and are recovered with their machine or its host. */
+/**
+ * Services in a guest node survive the loss of connections and daemons, and are recovered with the guest or its host.
+ */
 import { type Fault, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -21,30 +23,38 @@ const inGuest = (fault: Fault, settings: Parameters<typeof plan>[1] = {}) =>
 
 describe('a service in a guest node', () => {
   test.for<readonly [string, { readonly machine: number; readonly service: number }, Fault]>([
-    ['goes on when its host’s daemon is killed', { machine: 1, service: 1 }, { kind: 'crash', node: 1, forMs: 300 }],
     [
-      'goes on when its host does not reach it for a moment',
+      'keeps running when its host’s daemon is killed',
+      { machine: 1, service: 1 },
+      { kind: 'crash', node: 1, forMs: 300 },
+    ],
+    [
+      'keeps running when its host briefly cannot reach it',
       { machine: 1, service: 1 },
       { kind: 'remoteCut', remote: 36, members: [1], forMs: 7000 },
     ],
     [
-      'is recovered with its machine when the host does not reach that any more',
+      'is recovered with its machine when the host can no longer reach it',
       { machine: 2, service: 2 },
       { kind: 'remoteCut', remote: 36, members: [1, 2, 3], forMs: 20_000 },
     ],
     [
-      'goes on while its machine migrates',
+      'keeps running while its machine migrates',
       { machine: 1, service: 1 },
       { kind: 'operator', command: { type: 'move', resource: 'machine0', node: 2 } },
     ],
-    ['goes on when its executor dies', { machine: 1, service: 1 }, { kind: 'remoteCrash', remote: 36, forMs: 2000 }],
     [
-      'is recovered with its machine when that breaks down',
+      'keeps running when its executor dies',
+      { machine: 1, service: 1 },
+      { kind: 'remoteCrash', remote: 36, forMs: 2000 },
+    ],
+    [
+      'is recovered with its machine when the machine crashes',
       { machine: 2, service: 2 },
       { kind: 'remotePower', remote: 36, forMs: 0 },
     ],
     [
-      'is recovered with its machine when the host loses its power',
+      'is recovered with its machine when the host loses power',
       { machine: 2, service: 2 },
       { kind: 'power', node: 1, forMs: 5000 },
     ],

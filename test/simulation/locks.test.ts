@@ -1,4 +1,4 @@
-/** Kernels share the locks of a file system with those who are there, and go on without a machine only when that is off. */
+/** Kernels share a file system's locks among the members, and resume without a machine only once it is powered off. */
 import { planFor, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -9,11 +9,11 @@ const sharing = (lines: readonly string[], node: string): readonly string[] =>
     return who === node && members !== undefined ? [members] : [];
   });
 
-describe('locks of a common file system', () => {
-  /** The second is cut off: nobody knows what it does until it is fenced. */
+describe('the locks of a shared file system', () => {
+  /** n2 is partitioned, so its state is unknown until it is fenced. */
   const cutOff = plan([[8, { kind: 'partition', side: [2], forMs: 60_000 }]], { locks: true });
 
-  test('are shared without a machine only after it was fenced', () => {
+  test('resume without a machine only after it was fenced', () => {
     const { violation, transcript } = run(cutOff, shipped);
 
     expect(violation).toBeUndefined();
@@ -24,7 +24,7 @@ describe('locks of a common file system', () => {
     expect(sharing(lines.slice(fencedAt), 'n1')).toContain('n1, n3');
   });
 
-  test.for([7, 16])('are safe, and shared by all in the end, in the world of seed %i', (seed) => {
+  test.for([7, 16])('stay safe and end up shared by all nodes with seed %i', (seed) => {
     const limits = { faultsMs: 30_000, nodesMax: 5, hasLocks: true };
 
     expect(run(planFor(seed, limits), shipped).violation).toBeUndefined();

@@ -1,9 +1,9 @@
 /** Recovery while an unrelated operation takes long. Times are virtual, so the comparisons are exact. */
-import { type Fault, type Plan, run, shipped } from '@systole/simulator';
+import { type Fault, type FaultPlan, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
-type Resource = Plan['settings']['resources'][number];
+type Resource = FaultPlan['settings']['resources'][number];
 type Entry = readonly [at: number, fault: Fault];
 type Operation = 'start' | 'stop' | 'promote' | 'migrate_to';
 
@@ -94,7 +94,7 @@ describe('during a long start', () => {
   test('another node shuts down gracefully without waiting for it', () => {
     const lines = longRun('start', longMs, [[failureAt, { kind: 'leave', node: 5, forMs: 5000 }]], 5);
     const askedAt = timeOf(lines, /FAULT leave/);
-    expect(timeOf(lines, /n5 +daemon gone/, askedAt) - askedAt).toBeLessThan(2000);
+    expect(timeOf(lines, /n5 +daemon exited/, askedAt) - askedAt).toBeLessThan(2000);
   });
 
   test('the loss of its own node is recovered after fencing, without waiting for its timeout', () => {

@@ -1,9 +1,9 @@
-/** What must make no difference makes none: how datagrams travel, and a node more. */
-import { type ClusterSettings, type Plan, planFor, run, shipped } from '@systole/simulator';
+/** Metamorphic tests: neither the transport nor an additional node may affect the outcome. */
+import { type ClusterSettings, type FaultPlan, planFor, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 
-/** A cluster of three under a plan of which only the operator's commands are left. */
-function calm(seed: number, settings: Partial<ClusterSettings>): Plan {
+/** A three-node cluster with a fault plan that is reduced to its operator commands. */
+function calm(seed: number, settings: Partial<ClusterSettings>): FaultPlan {
   const plan = planFor(seed);
   const commands = Array.from({ length: 4 }, (_, index) => {
     const resource = plan.settings.resources[index % plan.settings.resources.length]?.id ?? 'web0';
@@ -27,7 +27,7 @@ function calm(seed: number, settings: Partial<ClusterSettings>): Plan {
 }
 
 describe('the same cluster under the same commands', () => {
-  test.for([11, 12, 13, 14])('runs the same in the same places, however its datagrams travel (seed %i)', (seed) => {
+  test.for([11, 12, 13, 14])('runs the same services on the same nodes with every transport (seed %i)', (seed) => {
     const plain = run(calm(seed, {}), shipped);
     expect(plain.violation).toBeUndefined();
     expect(plain.placement.length).toBeGreaterThan(0);
@@ -35,7 +35,7 @@ describe('the same cluster under the same commands', () => {
       expect(run(calm(seed, other), shipped).placement).toEqual(plain.placement);
   });
 
-  test.for([15, 16])('keeps the laws with a node more (seed %i)', (seed) => {
+  test.for([15, 16])('satisfies the laws with an additional node (seed %i)', (seed) => {
     const plan = planFor(seed);
     const larger = {
       ...plan,

@@ -1,21 +1,29 @@
-/** The laws are tested too: nodes that are broken on purpose must be caught, each by the law that is there for it. */
-import { explainFailure, type Fault, type Plan, type PlanEntry, run, shipped, type Subject } from '@systole/simulator';
+/** Tests of the laws: each deliberately broken node must be caught by the law that is meant for its defect. */
+import {
+  explainFailure,
+  type Fault,
+  type FaultPlan,
+  type PlanEntry,
+  run,
+  shipped,
+  type Subject,
+} from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { type MutantName, mutants } from './mutants.ts';
 import { plan } from './plan.ts';
 
-/** The node that runs the service is cut off, and its policy is to go on. */
+/** The node that runs the service is partitioned, and its no-quorum policy keeps the service running. */
 const cutOff = plan([[3, { kind: 'partition', side: [2], forMs: 8000 }]]);
-const cutOffForGood = (settings: Partial<Plan['settings']>): Plan =>
+const cutOffForGood = (settings: Partial<FaultPlan['settings']>): FaultPlan =>
   plan([[3, { kind: 'partition', side: [2], forMs: 20_000 }]], settings);
-/** A power cut of all, while the disks are slow. */
+/** All nodes lose power while their disks are slow. */
 const powerCut = plan([
   [2, { kind: 'diskSlow', node: 1, flushMs: 2000, forMs: 8000 }],
   [2, { kind: 'diskSlow', node: 2, flushMs: 2000, forMs: 8000 }],
   [2, { kind: 'diskSlow', node: 3, flushMs: 2000, forMs: 8000 }],
   [5, { kind: 'powerAll', forMs: 1000 }],
 ]);
-/** All lose power. Node 3 alone has the last changes, and comes last; another has lost what it had. */
+/** All nodes lose power. Only node 3 has the latest changes, and it boots last; another node has lost its records. */
 const damagedDisk = plan([
   [2, { kind: 'power', node: 2, forMs: 4000 }],
   [6, { kind: 'power', node: 1, forMs: 1000 }],
@@ -36,19 +44,19 @@ const deadDevices = plan([
   [3, { kind: 'partition', side: [2], forMs: 8000 }],
 ]);
 
-/** The two are parted, and who holds the arbiter's vote stands still for longer than its lease. */
+/** Two nodes are partitioned, and the holder of the arbiter's vote is paused for longer than its lease. */
 const arbiterMovesOn = plan(
   [
     [1, { kind: 'partition', side: [1], forMs: 30_000 }],
-    // Longer than n1 waits for n2 to have stopped what it ran.
+    // Longer than n1 waits for n2 to stop its services.
     [3, { kind: 'pause', node: 2, forMs: 25_000 }],
   ],
-  // Without changes that only the sleeper has: the arbiter would hold the other back for them.
+  // No background changes: if only the paused node had some, the arbiter would deny its vote to the other.
   { nodes: 2, quorum: 'arbiter', fencing: false, noQuorumPolicy: 'stop', loadMs: 0 },
 );
 
-/** The two are parted, when no lease of the beginning counts any more, and both reach the witness. */
-const contested = (witness: 'disk' | 'http'): Plan =>
+/** Two nodes are partitioned after the initial leases have expired, and both can reach the witness. */
+const contested = (witness: 'disk' | 'http'): FaultPlan =>
   plan(
     [
       [20, { kind: 'partition', side: [1], forMs: 30_000 }],
@@ -58,14 +66,14 @@ const contested = (witness: 'disk' | 'http'): Plan =>
     { nodes: 2, quorum: 'arbiter', witness, fencing: false, noQuorumPolicy: 'stop' },
   );
 
-/** The service runs on a remote node, which the first member holds. */
-const remotely = (faults: Parameters<typeof plan>[0], settings: Partial<Plan['settings']> = {}): Plan =>
+/** The service runs on a remote node that is connected to the first member. */
+const remotely = (faults: Parameters<typeof plan>[0], settings: Partial<FaultPlan['settings']> = {}): FaultPlan =>
   plan(faults, {
     remotes: 1,
     resources: [{ id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 0, prefers: 31 }],
     ...settings,
   });
-/** Both halves of two hold quorum, and neither can fence the other. */
+/** Both nodes of a split brain have quorum, and neither can fence the other. */
 const parted = remotely(
   [
     [2, { kind: 'fence', fault: { kind: 'fails', device: 'fence1' }, forMs: 20_000 }],
@@ -80,55 +88,59 @@ const badDisks: readonly Fault[] = [
   { kind: 'diskHung', node: 1, forMs: 10_000 },
   { kind: 'diskReadOnly', node: 2, forMs: 10_000 },
 ];
-const stopBeside = (disk: Fault): Plan =>
+const stopBeside = (disk: Fault): FaultPlan =>
   plan([
     [2, disk],
     [3, { kind: 'leave', node: 3, forMs: 8000 }],
   ]);
 const waitsForItsDisk: MutantName = 'heartbeats wait for the membership record';
 
-const cases: readonly { readonly mutant: MutantName; readonly plan: Plan; readonly law: RegExp }[] = [
-  { mutant: 'a fence device is not asked, and its success assumed', plan: cutOff, law: /S8|S1/ },
-  { mutant: 'a message on a disk counts before its time', plan: cutOffForGood({ fenceDisks: 1 }), law: /S8/ },
+const cases: readonly { readonly mutant: MutantName; readonly plan: FaultPlan; readonly law: RegExp }[] = [
+  { mutant: 'fencing is assumed to succeed without running the agent', plan: cutOff, law: /S8|S1/ },
+  { mutant: 'a disk message confirms fencing too early', plan: cutOffForGood({ fenceDisks: 1 }), law: /S8/ },
   ...badDisks.map((disk) => ({ mutant: waitsForItsDisk, plan: stopBeside(disk), law: /S25/ })),
   { mutant: 'a stop is not awaited', plan: standby, law: /S1/ },
   { mutant: 'a change is acknowledged before it is on disk', plan: powerCut, law: /S6/ },
-  { mutant: 'a restart forgets the CIB', plan: plan([[4, { kind: 'powerAll', forMs: 1000 }]]), law: /S6/ },
+  { mutant: 'a restart loses the CIB', plan: plan([[4, { kind: 'powerAll', forMs: 1000 }]]), law: /S6/ },
   {
-    mutant: 'a restart forgets the CIB',
+    mutant: 'a restart loses the CIB',
     plan: plan([[4, { kind: 'powerAll', forMs: 1000 }]], { nodes: 2, quorum: 'twoNode' }),
     law: /S6/,
   },
-  { mutant: 'a node that has forgotten does not say so', plan: damagedDisk, law: /S6/ },
+  { mutant: 'a node does not report that it has lost its records', plan: damagedDisk, law: /S6/ },
   { mutant: 'half of the votes are enough', plan: evenSplit, law: /S3|S4/ },
   { mutant: 'every partition is quorate', plan: cutOff, law: /S1|S3|S4|S7/ },
-  { mutant: 'a fence device that fails is taken for one that works', plan: deadDevices, law: /S8|S1/ },
+  { mutant: 'a fence device failure is treated as success', plan: deadDevices, law: /S8|S1/ },
   {
-    mutant: 'a machine that has power is taken to be off',
+    mutant: 'a running machine is reported as powered off',
     plan: plan([[3, { kind: 'pause', node: 2, forMs: 4000 }]], { graceMs: 8000 }),
     law: /S26/,
   },
   {
-    mutant: 'a machine that is off is taken to have power',
+    mutant: 'a powered-off machine is reported as running',
     plan: plan([[3, { kind: 'power', node: 2, forMs: 8000 }]], { graceMs: 8000 }),
     law: /S26/,
   },
-  { mutant: 'a node that should reset itself goes on', plan: cutOffForGood({ noQuorumPolicy: 'suicide' }), law: /S9/ },
+  {
+    mutant: 'a node that should reset itself keeps running',
+    plan: cutOffForGood({ noQuorumPolicy: 'suicide' }),
+    law: /S9/,
+  },
   {
     mutant: 'the watchdog is fed as long as the daemon runs',
     plan: cutOffForGood({ watchdog: true }),
     law: /S9|S8|S1/,
   },
   {
-    mutant: "the arbiter's vote is believed in beyond its lease",
+    mutant: "the arbiter's vote is trusted beyond its lease",
     plan: arbiterMovesOn,
     law: /S3/,
   },
-  { mutant: 'the witness says no, and is taken to have granted its vote', plan: contested('disk'), law: /S3/ },
-  { mutant: 'the witness says no, and is taken to have granted its vote', plan: contested('http'), law: /S3/ },
-  { mutant: 'a remote node obeys whoever comes', plan: parted, law: /S18/ },
+  { mutant: 'a denial from the witness is treated as a grant', plan: contested('disk'), law: /S3/ },
+  { mutant: 'a denial from the witness is treated as a grant', plan: contested('http'), law: /S3/ },
+  { mutant: 'a remote node accepts any member', plan: parted, law: /S18/ },
   {
-    mutant: 'a remote node stops its services when its link ends',
+    mutant: 'a remote node stops its services when its connection closes',
     plan: remotely([[3, { kind: 'remoteCut', remote: 31, members: [1, 2, 3], forMs: 8000 }]]),
     law: /S19/,
   },
@@ -140,7 +152,7 @@ const cases: readonly { readonly mutant: MutantName; readonly plan: Plan; readon
     ]),
     law: /S20/,
   },
-  { mutant: 'a member runs what is for its remote nodes', plan: remotely([]), law: /S21/ },
+  { mutant: 'a member runs the operations of its remote nodes locally', plan: remotely([]), law: /S21/ },
   { mutant: 'a queue has no bound', plan: cutOff, law: /S11/ },
 ];
 
@@ -171,8 +183,8 @@ test('a DC that overlooks a failure until its periodic recheck breaks S24', () =
   expect(run(serviceDies, { ...shipped, schedule }).violation?.law).toBe('S24');
 });
 
-describe('a broken law', () => {
-  test('is told with its seed, the smallest plan and the end of the transcript', () => {
+describe('a violated law', () => {
+  test('is reported with its seed, the smallest plan and the end of the transcript', () => {
     const noise: readonly PlanEntry[] = [3, 6, 7, 9].map((at) => ({ at: at * 1000 + 17, fault: { kind: 'replay' } }));
     const subject = mutants['a stop is not awaited'];
     const given = { ...standby, entries: [...standby.entries, ...noise].toSorted((a, b) => a.at - b.at) };

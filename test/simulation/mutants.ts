@@ -1,6 +1,6 @@
 /**
- * Nodes that are broken on purpose, each in one way that a hurried change could introduce. They are made around the real
- * node, at its rim: what it asks for is done wrongly, what it is told is a lie, what it may rely on is taken away.
+ * Nodes with one deliberate defect each, of a kind that a careless change could introduce. Each wraps the real node and
+ * alters its boundary: effects are executed incorrectly, inputs are falsified, or saved state is withheld.
  */
 import { createNode, type NodeEffect, type NodeInput, type NodeStart } from '@systole/node';
 import { later, nodeIdOf } from '@systole/kernel';
@@ -9,9 +9,15 @@ import type { QuorumPolicy } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import { type MakeNode, type MakeRemote, shipped, shippedRemote, type SimNode, type Subject } from '@systole/simulator';
 
-/** Wraps a node: `rim` sees each effect and says what is done in its place, and what the node is told at once. */
+/**
+ * Wraps a node. For each effect, `intercept` returns the effects to execute instead and the inputs to feed back
+ * immediately.
+ */
 function around(
-  rim: (effect: NodeEffect) => { readonly effects: readonly NodeEffect[]; readonly told: readonly NodeInput[] },
+  intercept: (effect: NodeEffect) => {
+    readonly effects: readonly NodeEffect[];
+    readonly feedback: readonly NodeInput[];
+  },
 ): MakeNode {
   return (start) => {
     const node = createNode(start);
@@ -20,9 +26,9 @@ function around(
       const inputs: NodeInput[] = [input];
       for (let next = inputs.shift(); next !== undefined; next = inputs.shift()) {
         for (const effect of node.step(next, now)) {
-          const { effects, told } = rim(effect);
+          const { effects, feedback } = intercept(effect);
           done.push(...effects);
-          inputs.push(...told);
+          inputs.push(...feedback);
         }
       }
       return done;
@@ -31,7 +37,7 @@ function around(
   };
 }
 
-/** What a node offers beside its step, unchanged. */
+/** The members of a node other than `step`, unchanged. */
 const others = (node: ReturnType<typeof createNode>): Omit<SimNode, 'step'> => ({
   wakeAt: () => node.wakeAt(),
   isHeartbeatPrepared: (now) => node.isHeartbeatPrepared(now),
@@ -51,7 +57,7 @@ const others = (node: ReturnType<typeof createNode>): Omit<SimNode, 'step'> => (
   },
 });
 
-const asItIs = (effect: NodeEffect) => ({ effects: [effect], told: [] });
+const unchanged = (effect: NodeEffect) => ({ effects: [effect], feedback: [] });
 
 const isOperation = (effect: NodeEffect, operation: string): effect is Extract<NodeEffect, { type: 'startProcess' }> =>
   effect.type === 'startProcess' && effect.argv[1] === operation;
@@ -70,12 +76,12 @@ const succeeded = (id: string): Extract<NodeInput, { type: 'processEnded' }> => 
 function withPowerStatus(code: number): MakeNode {
   return around((effect) =>
     effect.type === 'startProcess' && effect.id.startsWith('stonith/job/power/')
-      ? { effects: [], told: [{ ...succeeded(effect.id), outcome: { type: 'exited', code } }] }
-      : asItIs(effect),
+      ? { effects: [], feedback: [{ ...succeeded(effect.id), outcome: { type: 'exited', code } }] }
+      : unchanged(effect),
   );
 }
 
-/** The policy that a node would use, changed. */
+/** A node with a modified quorum policy. */
 function withPolicy(change: (policy: QuorumPolicy) => QuorumPolicy, votes = 1): MakeNode {
   return (start: NodeStart) => {
     const { nodes, quorum } = start.configuration;
@@ -90,8 +96,8 @@ function withPolicy(change: (policy: QuorumPolicy) => QuorumPolicy, votes = 1): 
 
 const mutant = (makeNode: MakeNode): Subject => ({ ...shipped, makeNode });
 
-/** Every member's hello seems the newest to it. */
-const obeysAnybody: MakeRemote = (start) => {
+/** A remote node that treats every member's hello as the newest. */
+const acceptsAnyMember: MakeRemote = (start) => {
   const remote = shippedRemote(start);
   let count = 0;
   return {
@@ -109,20 +115,20 @@ const obeysAnybody: MakeRemote = (start) => {
   };
 };
 
-/** Links are made in a daemon's first ten seconds; no other ever is. */
+/** A daemon that connects to remote nodes only during its first ten seconds. */
 const connectsOnce: MakeNode = (start) => {
   const { wallClock } = start.ports;
   const until = wallClock() + 10_000;
   return around((effect) => {
-    if (effect.type !== 'dialRemote' || wallClock() < until) return asItIs(effect);
-    return { effects: [], told: [{ type: 'remoteClosed', link: effect.link, reason: 'not tried' }] };
+    if (effect.type !== 'dialRemote' || wallClock() < until) return unchanged(effect);
+    return { effects: [], feedback: [{ type: 'remoteClosed', link: effect.link, reason: 'not tried' }] };
   })(start);
 };
 
-/** What Pacemaker's controller would hand to the executor of the remote node is run on the member. */
-const runsHere = around((effect) => {
+/** A member that runs the operations for its remote nodes locally. */
+const runsLocally = around((effect) => {
   const { order } = effect.type === 'sendRemote' ? (effect.message as { readonly order?: RemoteCommand }) : {};
-  if (order?.type !== 'execute') return asItIs(effect);
+  if (order?.type !== 'execute') return unchanged(effect);
   const { operationId, operation, resource, parameters, timeoutMs } = order;
   const environment = {
     OCF_RESOURCE_INSTANCE: resource,
@@ -135,7 +141,7 @@ const runsHere = around((effect) => {
   const limits = { stdin: '', timeoutMs, killAfterMs: 1000, outputLimitBytes: 1000 } as const;
   return {
     effects: [{ type: 'startProcess', owner: 'lrm', id: `here/${operationId}`, argv, environment, ...limits }],
-    told: [],
+    feedback: [],
   };
 });
 
@@ -157,38 +163,38 @@ const waitsForItsDisk: MakeNode = (start) => {
 
 export const mutants = {
   'heartbeats wait for the membership record': mutant(waitsForItsDisk),
-  'a fence device is not asked, and its success assumed': mutant(
+  'fencing is assumed to succeed without running the agent': mutant(
     around((effect) => {
       const isFencing = effect.type === 'startProcess' && /^action=(?:off|reboot)$/m.test(effect.stdin);
-      return isFencing ? { effects: [], told: [succeeded(effect.id)] } : asItIs(effect);
+      return isFencing ? { effects: [], feedback: [succeeded(effect.id)] } : unchanged(effect);
     }),
   ),
-  'a message on a disk counts before its time': mutant(
+  'a disk message confirms fencing too early': mutant(
     around((effect) => {
       const isMessage = effect.type === 'startProcess' && /^devices=/m.test(effect.stdin);
-      const isDeadly = isMessage && /^action=(?:off|reboot)$/m.test(effect.stdin);
-      return isDeadly ? { effects: [effect], told: [succeeded(effect.id)] } : asItIs(effect);
+      const isFencing = isMessage && /^action=(?:off|reboot)$/m.test(effect.stdin);
+      return isFencing ? { effects: [effect], feedback: [succeeded(effect.id)] } : unchanged(effect);
     }),
   ),
   'a stop is not awaited': mutant(
     around((effect) =>
-      isOperation(effect, 'stop') ? { effects: [effect], told: [succeeded(effect.id)] } : asItIs(effect),
+      isOperation(effect, 'stop') ? { effects: [effect], feedback: [succeeded(effect.id)] } : unchanged(effect),
     ),
   ),
   'a change is acknowledged before it is on disk': mutant(
     around((effect) =>
       effect.type === 'saveCib'
-        ? { effects: [effect], told: [{ type: 'saved', token: effect.token, isOk: true }] }
-        : asItIs(effect),
+        ? { effects: [effect], feedback: [{ type: 'saved', token: effect.token, isOk: true }] }
+        : unchanged(effect),
     ),
   ),
-  'a restart forgets the CIB': mutant((start) => {
-    const { cib: _forgotten, ...saved } = start.saved;
+  'a restart loses the CIB': mutant((start) => {
+    const { cib: _cib, ...saved } = start.saved;
     return createNode({ ...start, saved });
   }),
-  'a node that has forgotten does not say so': mutant((start) => {
-    const { hasLostCib: _said, membership, ...saved } = start.saved;
-    const { hasForgotten: _too, ...kept } = membership ?? { incarnation: 0, highestNumber: 0 };
+  'a node does not report that it has lost its records': mutant((start) => {
+    const { hasLostCib: _hasLostCib, membership, ...saved } = start.saved;
+    const { hasForgotten: _hasForgotten, ...kept } = membership ?? { incarnation: 0, highestNumber: 0 };
     return createNode({ ...start, saved: { ...saved, membership: kept } });
   }),
   'half of the votes are enough': mutant(
@@ -222,9 +228,9 @@ export const mutants = {
       enough: () => true,
     })),
   ),
-  'a machine that has power is taken to be off': mutant(withPowerStatus(2)),
-  'a machine that is off is taken to have power': mutant(withPowerStatus(0)),
-  'a fence device that fails is taken for one that works': mutant((start) => {
+  'a running machine is reported as powered off': mutant(withPowerStatus(2)),
+  'a powered-off machine is reported as running': mutant(withPowerStatus(0)),
+  'a fence device failure is treated as success': mutant((start) => {
     const node = createNode(start);
     const isFenceAgent = (id: string): boolean => id.startsWith('stonith/');
     return {
@@ -238,8 +244,8 @@ export const mutants = {
         ),
     };
   }),
-  'a node that should reset itself goes on': mutant(
-    around((effect) => (effect.type === 'resetSelf' ? { effects: [], told: [] } : asItIs(effect))),
+  'a node that should reset itself keeps running': mutant(
+    around((effect) => (effect.type === 'resetSelf' ? { effects: [], feedback: [] } : unchanged(effect))),
   ),
   'the watchdog is fed as long as the daemon runs': mutant((start) => {
     const node = createNode(start);
@@ -249,7 +255,7 @@ export const mutants = {
       mayFeedWatchdog: true,
     };
   }),
-  "the arbiter's vote is believed in beyond its lease": mutant((start) => {
+  "the arbiter's vote is trusted beyond its lease": mutant((start) => {
     const node = createNode(start);
     return {
       ...others(node),
@@ -259,7 +265,7 @@ export const mutants = {
       },
     };
   }),
-  'the witness says no, and is taken to have granted its vote': mutant((start) => {
+  'a denial from the witness is treated as a grant': mutant((start) => {
     const node = createNode(start);
     return {
       ...others(node),
@@ -269,13 +275,13 @@ export const mutants = {
       },
     };
   }),
-  'a remote node obeys whoever comes': { ...shipped, makeRemote: obeysAnybody },
-  'a remote node stops its services when its link ends': {
+  'a remote node accepts any member': { ...shipped, makeRemote: acceptsAnyMember },
+  'a remote node stops its services when its connection closes': {
     ...shipped,
     makeRemote: (start) => shippedRemote({ ...start, onLost: 'stop', lostAfterMs: 100 }),
   },
   'a remote node that one member cannot reach is lost': mutant(connectsOnce),
-  'a member runs what is for its remote nodes': mutant(runsHere),
+  'a member runs the operations of its remote nodes locally': mutant(runsLocally),
   'a queue has no bound': mutant((start) => {
     const node = createNode(start);
     const queueUsage: SimNode['queueUsage'] = (now) => node.queueUsage(now).map((each) => ({ ...each, max: 0 }));

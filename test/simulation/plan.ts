@@ -1,12 +1,12 @@
-/** Plans written by hand: three nodes, one service, and faults at whole seconds, unless said otherwise. */
-import { type Fault, type Plan, planFor } from '@systole/simulator';
+/** Hand-written fault plans. The defaults are three nodes and one service; fault times are in seconds. */
+import { type Fault, type FaultPlan, planFor } from '@systole/simulator';
 
 const { hints: _drawn, ...base } = planFor(1).settings;
 
 export function plan(
   faults: readonly (readonly [at: number, fault: Fault])[],
-  settings: Partial<Plan['settings']> = {},
-): Plan {
+  settings: Partial<FaultPlan['settings']> = {},
+): FaultPlan {
   const resources = [
     { id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 0, prefers: 2 } as const,
   ];

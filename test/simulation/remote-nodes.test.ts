@@ -1,4 +1,4 @@
-/** Services on a machine without a vote: whatever happens to links and members, they go on, and are nowhere twice. */
+/** Services on a remote node keep running through connection and member failures, and never run twice. */
 import { type Fault, planFor, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -18,13 +18,13 @@ const all = [1, 2, 3];
 
 describe('a service on a remote node', () => {
   test.for<readonly [string, number, Fault]>([
-    ['the member that is connected loses its power', 1, { kind: 'power', node: 1, forMs: 5000 }],
+    ['the connected member loses power', 1, { kind: 'power', node: 1, forMs: 5000 }],
     ['that member’s daemon is killed', 1, { kind: 'crash', node: 1, forMs: 300 }],
-    ['that member cannot reach it any more', 1, { kind: 'remoteCut', remote: 31, members: [1], forMs: 15_000 }],
-    ['nobody reaches it for a while', 1, { kind: 'remoteCut', remote: 31, members: all, forMs: 4000 }],
+    ['that member can no longer reach it', 1, { kind: 'remoteCut', remote: 31, members: [1], forMs: 15_000 }],
+    ['no member can reach it for a while', 1, { kind: 'remoteCut', remote: 31, members: all, forMs: 4000 }],
     ['its executor dies', 1, { kind: 'remoteCrash', remote: 31, forMs: 2000 }],
     [
-      'its machine is recovered elsewhere, and has the service back',
+      'its machine loses power: the service is recovered elsewhere and moves back',
       3,
       { kind: 'remotePower', remote: 31, forMs: 8000 },
     ],
@@ -36,7 +36,7 @@ describe('a service on a remote node', () => {
     expect(placement).toContain('r1 web0 started');
   });
 
-  test('is not touched on any of 12 nodes when a member dies that is connected to a third of them', () => {
+  test('is undisturbed on all 12 nodes when the member that is connected to a third of them dies', () => {
     const clone = { id: 'clone0', kind: 'clone', members: [], stickiness: 1, migrationThreshold: 0 } as const;
     const dies = { kind: 'power', node: 1, forMs: 8000 } as const;
     const { violation, transcript } = run(plan([[8, dies]], { remotes: 12, resources: [clone] }), shipped);
@@ -48,15 +48,18 @@ describe('a service on a remote node', () => {
   });
 
   /**
-   * 45: all were told to leave, and the quorum went before its services were stopped. 1004: parts that met went on with a CIB
-   * that did not know of the link. 1013: a service that had been renamed was forgotten, and not looked for. 5005: silence
-   * was taken for the reset of a machine without a watchdog. 5023: members came back with what they had known of connections.
-   * 97, 490: the only member was leaving, connected to nothing, and had all of them fenced. 622: a monitor that came after the
-   * end of its connection said that it works. 710: a clock that had been a day ahead made a migration that was over look new. 1316: a connection
-   * that was to move could not be made by the other member, and was looked for there.
-   * 1602: the cluster had started anew, and could not connect to a node where services ran.
+   * Generated plans that check these rules:
+   *
+   * - Services on remote nodes stop in a cluster shutdown, even if quorum is lost first.
+   * - A departing last member without connections does not fence the remote nodes.
+   * - A monitor result that arrives after its connection has closed is ignored.
+   * - A wall clock step does not make a finished migration look new.
+   * - Merged partitions and returning members do not rely on stale connection state.
+   * - A renamed service is still probed.
+   * - Silence confirms a reset only for a machine with a watchdog.
+   * - The cluster recovers if a connection cannot be moved, or cannot be made after a cluster restart.
    */
-  test.for([45, 97, 490, 622, 710, 1004, 1013, 1316, 1602, 5005, 5023])('is well in the world of seed %i', (seed) => {
+  test.for([45, 97, 490, 622, 710, 1004, 1013, 1316, 1602, 5005, 5023])('satisfies the laws with seed %i', (seed) => {
     const limits = { faultsMs: 30_000, nodesMax: 5, hasRemotes: true };
 
     expect(run(planFor(seed, limits), shipped).violation).toBeUndefined();

@@ -104,7 +104,7 @@ function lose(lost: number, settings: ClusterSettings, first: readonly Fault[]) 
   return { facts: facts?.(), isSurvived: before.size > 0 && before.isSubsetOf(after) };
 }
 
-/** `web started`, `db-p promoted`: what really runs somewhere at the end of these lines. */
+/** The roles that are really active at the end of these lines, such as `web started` or `db-p promoted`. */
 function rolesIn(lines: readonly string[]): Set<string> {
   const states = new Map<string, string>();
   for (const line of lines) {

@@ -1,32 +1,32 @@
-/** Runs repeat themselves to the byte, and what once broke a law does not break it again. */
+/** Runs are reproducible byte for byte, and plans that once violated a law now pass. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Plan, planFor, run, shipped } from '@systole/simulator';
+import { type FaultPlan, planFor, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 
 const folder = join(import.meta.dirname, 'scenarios');
 
 describe('a seed', () => {
-  test.for([3, 8, 11])('%i tells the same story twice', (seed) => {
+  test.for([3, 8, 11])('%i produces the same transcript twice', (seed) => {
     const [first, second] = [run(planFor(seed), shipped), run(planFor(seed), shipped)];
 
     expect(second.fingerprint).toBe(first.fingerprint);
     expect(second.events).toBe(first.events);
   });
 
-  test('other than another tells another story', () => {
+  test('produces a different transcript than another seed', () => {
     expect(run(planFor(3), shipped).fingerprint).not.toBe(run(planFor(4), shipped).fingerprint);
   });
 
-  test('makes the same plan every time, and another makes another', () => {
+  test('always produces the same plan, which differs from that of another seed', () => {
     expect(planFor(42)).toEqual(planFor(42));
     expect(planFor(43)).not.toEqual(planFor(42));
   });
 });
 
-describe('a plan that once broke a law', () => {
+describe('a plan that once violated a law', () => {
   test.for(readdirSync(folder))('%s', (file) => {
-    const plan = JSON.parse(readFileSync(join(folder, file), 'utf8')) as Plan;
+    const plan = JSON.parse(readFileSync(join(folder, file), 'utf8')) as FaultPlan;
 
     expect(run(plan, shipped).violation).toBeUndefined();
   });

@@ -1,4 +1,4 @@
-/** What a cluster in trouble decided from is kept as files, and each decision can be made again from its file. */
+/** The policy engine's inputs are stored as files, and each decision can be reproduced from its file. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ function decisionsOf(seed: number): readonly Decided[] {
   return decided;
 }
 
-test.for([3, 8, 11])('every decision of seed %i is made again from what was kept', async (seed) => {
+test.for([3, 8, 11])('every decision of seed %i is reproduced from its stored input', async (seed) => {
   const folder = mkdtempSync(join(tmpdir(), 'systole-stored-'));
   try {
     const decided = decisionsOf(seed);

@@ -1,4 +1,4 @@
-/** Two nodes and a witness that both reach: a shared disk, or an object behind HTTP. */
+/** Two nodes and a witness that both can reach: a shared disk or an HTTP object. */
 import { type Fault, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { mutants } from './mutants.ts';
@@ -9,7 +9,7 @@ const web = (id: string, prefers: number) =>
 
 describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
   const two = { nodes: 2, quorum: 'arbiter', witness, resources: [web('web1', 1), web('web2', 2)] } as const;
-  /** The longest that a lease of the beginning, when one node was alone, may stand in the way of another. */
+  /** The longest that an initial lease, taken when one node was alone, can block another. */
   const later = witness === 'disk' ? 8 : 20;
   const hung = (from: readonly number[], forMs: number): Fault => ({
     kind: 'witness',
@@ -17,7 +17,7 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
     forMs,
   });
 
-  test.for([1, 2])('lets the other go on with what it runs when node %i dies', (node) => {
+  test.for([1, 2])('lets the survivor keep its services when node %i dies', (node) => {
     const { violation, transcript } = run(
       plan([[later, { kind: 'power', node, forMs: 3000 }]], { ...two, noQuorumPolicy: 'stop' }),
       shipped,
@@ -28,7 +28,7 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
     expect(untilQuiet.some((line) => line.includes(`web${3 - node}: started →`))).toBe(false);
   });
 
-  /** n1 acknowledges changes alone, and loses its power; n2 comes back first. */
+  /** n1 acknowledges changes alone and then loses power; n2 returns first. */
   const comesBackAlone = plan(
     [
       [2, { kind: 'power', node: 2, forMs: 34_000 }],
@@ -38,7 +38,7 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
     { ...two, noQuorumPolicy: 'stop' },
   );
 
-  test('lets nobody go on without the changes that the other acknowledged alone', () => {
+  test('denies its vote to a node without the changes that the other acknowledged alone', () => {
     const { violation, transcript } = run(comesBackAlone, shipped);
 
     expect(violation).toBeUndefined();
@@ -47,25 +47,25 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
     expect(Number.parseFloat(quorate ?? '')).toBeGreaterThan(71);
   });
 
-  /** They are parted; the tie breaker is n2. */
+  /** The nodes are partitioned; the tie breaker is n2. */
   const holderHangs = plan(
     [
       [1, { kind: 'partition', side: [1], forMs: 60_000 }],
       [6, hung([2], 34_000)],
       [45, { kind: 'replay' }],
     ],
-    // Without operators: a change that n2 acknowledged alone would keep the vote from n1.
+    // No background changes: one that n2 acknowledged alone would deny the vote to n1.
     { ...two, fencing: false, noQuorumPolicy: 'stop', loadMs: 0 },
   );
 
-  test('moves on when the way of its holder hangs, and what arrives late takes it from no other', () => {
+  test('moves its vote when the path of the holder hangs, and late requests do not take it back', () => {
     const { violation, transcript } = run(holderHangs, shipped);
 
     expect(violation).toBeUndefined();
     expect(transcript.lines(7000, 41_000).some((line) => /n1 .*quorum held/.test(line))).toBe(true);
   });
 
-  test('believed in beyond its lease breaks a law', () => {
-    expect(run(holderHangs, mutants["the arbiter's vote is believed in beyond its lease"]).violation?.law).toBe('S3');
+  test('violates a law if its vote is trusted beyond the lease', () => {
+    expect(run(holderHangs, mutants["the arbiter's vote is trusted beyond its lease"]).violation?.law).toBe('S3');
   });
 });

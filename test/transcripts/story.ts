@@ -2,7 +2,7 @@
  * A cluster of three simulated nodes with one service, a fault, and what the cluster tells of it. Times are left out, and
  * of what all nodes say alike one line is kept, so that a story changes only when what happens changes.
  */
-import { type Fault, type Plan, type PlanEntry, run, shipped } from '@systole/simulator';
+import { type Fault, type FaultPlan, type PlanEntry, run, shipped } from '@systole/simulator';
 
 export interface Story {
   /** Broken law, if any. */
@@ -17,7 +17,7 @@ const told = /^(?:node|dc|quorum|fencing|transition|operation|resource|cluster)\
 
 export function story(...faults: readonly Fault[]): Story {
   const entries: readonly PlanEntry[] = faults.map((fault, index) => ({ at: 5000 + index * 50, fault }));
-  const plan: Plan = {
+  const plan: FaultPlan = {
     seed: 1,
     settings: {
       nodes: 3,

@@ -1,9 +1,12 @@
-/** Whole clusters in one process under a seed: the code that ships on a virtual network, clock, disk and services. */
+/**
+ * The deterministic simulator: runs whole clusters of the production code in one process, on a virtual network, clock,
+ * disks and services, driven by a seed.
+ */
 export { explainFailure } from './failure.ts';
 export type { Fault } from './plan/fault.ts';
 export { planFor, quickLimits } from './plan/plan-from-seed.ts';
 export { mixedLimits, variations } from './plan/variations.ts';
-export type { Plan, PlanEntry } from './plan/plan.ts';
+export type { FaultPlan, PlanEntry } from './plan/fault-plan.ts';
 export { type ClusterSettings, primitivesOf } from './plan/settings.ts';
 export { run, type Subject } from './run.ts';
 export { shipped } from './shipped.ts';

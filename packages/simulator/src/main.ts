@@ -1,32 +1,35 @@
-/** `npm run sim`: whole clusters in one process, under a seed. */
+/** The command line of the simulator, `npm run sim`. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, constants } from 'node:os';
 import { parseArgs } from 'node:util';
 import { describePlan, explainFailure, kindOf } from './failure.ts';
-import type { Plan } from './plan/plan.ts';
+import type { FaultPlan } from './plan/fault-plan.ts';
 import { readPlan } from './plan/plan-file.ts';
 import { planFor, type PlanLimits, quickLimits, soakLimits } from './plan/plan-from-seed.ts';
 import { mixedLimits, variations } from './plan/variations.ts';
 import { run, type RunResult } from './run.ts';
 import { shipped } from './shipped.ts';
 
-const usage = `npm run sim -- …: whole clusters in one process, under a seed
+const usage = `Usage: npm run sim -- [OPTIONS]
+Simulates whole clusters in one process, driven by a seed.
 
-  --seed 7             one run: its transcript and its fingerprint; the same seed gives the same bytes
-  --seeds 200          so many seeds, from --first on (1 unless told); stops at the first broken law, or --keep-going
-  --minutes 5          new seeds for so long            --soak   new seeds without end; both keep a shrunk plan of each
-                       new kind of broken law in sim-failures/ and go on
-  --from 11 --to 12    only this part of the transcript, in seconds; --quiet: none
-  --jobs 2             for --seeds: so many processes share them (default: one a core from 40 seeds on)
-  --long               longer fault phases and larger clusters (what --soak does by itself)
-  --mixed              each seed draws its own combination of the variations below
-  --witness disk       every cluster has a witness on a disk; or http
+  --seed 7             run one seed and print its transcript and fingerprint; the output is reproducible
+  --seeds 200          run this many seeds, starting at --first (default: 1)
+  --keep-going         with --seeds: continue after a broken law
+  --minutes 5          run new seeds for this long, saving a shrunk plan of each new kind of failure in sim-failures/
+  --soak               like --minutes, without a time limit; implies --long
+  --from 11 --to 12    print only this part of the transcript, in seconds
+  --quiet              print no transcript
+  --jobs 2             with --seeds: number of processes (default: one per core for 40 seeds or more)
+  --long               use longer fault phases and larger clusters
+  --mixed              let each seed choose its own combination of the variations below
+  --witness disk       give every cluster a witness: disk or http
 ${variations.map(({ flag, text }) => `  --${flag.padEnd(19)}${text}`).join('\n')}
-  --plan FILE          runs a saved plan, or one by hand (packages/simulator/src/plan/plan-file.ts says how it looks)
-  --no-shrink          leaves a failing plan as it is
+  --plan FILE          run a saved or hand-written plan (format: packages/simulator/src/plan/plan-file.ts)
+  --no-shrink          do not shrink a failing plan
 
-A broken law prints the seed, the law, the shrunk plan and the end of the transcript; the exit code is then 1.`;
+A broken law prints the seed, the law, the shrunk plan and the end of the transcript, and exits with code 1.`;
 
 const { values } = parseArgs({
   options: {
@@ -57,23 +60,24 @@ const limits: PlanLimits = {
   ...witness(),
   ...Object.fromEntries(chosen.map(({ limit }) => [limit, true])),
 };
-const planOf = (seed: number): Plan => planFor(seed, values.mixed ? mixedLimits(seed, limits) : limits);
+const planOf = (seed: number): FaultPlan => planFor(seed, values.mixed ? mixedLimits(seed, limits) : limits);
 
-/** Longest time spent on making a failing plan smaller. */
+/** Maximum time spent on shrinking a failing plan. */
 const SHRINK_MAX_MS = 60_000;
 
-/** Where plans that broke a law are kept; a fixed one moves to `test/simulation/scenarios`. */
-const FOLDER = 'sim-failures';
+/** Directory for plans that violated a law. Once the bug is fixed, its plan moves to `test/simulation/scenarios`. */
+const FAILURE_DIRECTORY = 'sim-failures';
 
-// Piped into `head`: nobody reads on. It ends as other programs do then, since not all seeds have run.
+// When piped into a program such as `head`, exit as if killed by SIGPIPE. The exit code is non-zero because not all
+// seeds have run.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(128 + constants.signals.SIGPIPE);
 });
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-if (values.help) say(usage);
+if (values.help) print(usage);
 else if (values.plan !== undefined) process.exitCode = planned(values.plan);
 else if (values.seed !== undefined) process.exitCode = one(planOf(number(values.seed)));
 else if (jobs() > 1) process.exitCode = await shared(jobs());
@@ -82,17 +86,19 @@ else process.exitCode = many();
 function planned(file: string): number {
   const plan = readPlan(readFileSync(file, 'utf8'));
   if (plan.ok) return one(plan.value);
-  say(`${file} is no plan:\n${plan.error}`);
+  print(`${file} is not a valid plan:\n${plan.error}`);
   return 64;
 }
 
-/** One run, told. */
-function one(plan: Plan): number {
-  say(describePlan(plan));
+/** Runs one plan and prints its transcript. */
+function one(plan: FaultPlan): number {
+  print(describePlan(plan));
   const result = run(plan, shipped);
   const [from, to] = [Number(values.from ?? 0) * 1000, Number(values.to ?? Infinity) * 1000];
-  if (!values.quiet) for (const line of result.transcript.lines(from, to)) say(line);
-  say(`fingerprint ${result.fingerprint}   ${(result.virtualMs / 1000).toFixed(1)} virtual s, ${result.events} events`);
+  if (!values.quiet) for (const line of result.transcript.lines(from, to)) print(line);
+  print(
+    `fingerprint ${result.fingerprint}   ${(result.virtualMs / 1000).toFixed(1)} virtual s, ${result.events} events`,
+  );
   if (result.violation === undefined) return 0;
   report(result);
   return 1;
@@ -102,18 +108,18 @@ function witness(): Pick<PlanLimits, 'witness'> {
   const { witness: kind } = values;
   if (kind === undefined) return {};
   if (kind === 'disk' || kind === 'http') return { witness: kind };
-  say(`--witness is disk or http, not "${kind}"`);
+  print(`--witness must be disk or http, not "${kind}"`);
   process.exit(64);
 }
 
-/** How many processes share the seeds. */
+/** The number of processes that share the seeds. */
 function jobs(): number {
   if (values.jobs !== undefined) return number(values.jobs);
   const isWorthIt = !values.soak && values.minutes === undefined && number(values.seeds ?? '20') >= 40;
   return isWorthIt ? Math.min(8, availableParallelism()) : 1;
 }
 
-/** Each process runs a range of its own and tells its result; one broken law breaks all. */
+/** Splits the seeds among child processes, which print their own results. Fails if any of them fails. */
 async function shared(processes: number): Promise<number> {
   const [count, first] = [number(values.seeds ?? '20'), number(values.first ?? '1')];
   const size = Math.ceil(count / processes);
@@ -139,7 +145,10 @@ async function shared(processes: number): Promise<number> {
   return Math.max(...codes);
 }
 
-/** Many seeds. The first broken law ends it, unless told to go on; without an end, each new kind of it is told. */
+/**
+ * Runs many seeds. Stops at the first violation unless --keep-going is set. An endless run reports each new kind of
+ * violation in full.
+ */
 function many(): number {
   const began = Date.now();
   const endless = values.soak || values.minutes !== undefined;
@@ -166,20 +175,20 @@ function many(): number {
       broken += 1;
       const kind = kindOf(result.violation);
       if (values['keep-going'] || (endless && known.has(kind)))
-        say(
+        print(
           `seed ${seed}: ${result.violation.law} at ${result.violation.at / 1000} s: ${result.violation.text.split('\n')[0]}`,
         );
       else report(result);
       known.add(kind);
       if (!endless && !values['keep-going']) break;
     }
-    if ((endless || values['keep-going']) && ran % 100 === 0) say(progress());
+    if ((endless || values['keep-going']) && ran % 100 === 0) print(progress());
   }
-  say(progress());
+  print(progress());
   return broken === 0 ? 0 : 1;
 }
 
-/** Tells a broken law, and keeps its smallest plan. */
+/** Reports a violation and saves its shrunk plan. */
 function report(result: RunResult): void {
   const began = Date.now();
   const failure = explainFailure(result, {
@@ -187,9 +196,9 @@ function report(result: RunResult): void {
     mayShrink: !values['no-shrink'],
     isLate: () => Date.now() - began > SHRINK_MAX_MS,
   });
-  for (const line of failure.lines) say(line);
-  mkdirSync(FOLDER, { recursive: true });
-  const file = `${FOLDER}/${failure.law}-${result.plan.seed}.json`;
+  for (const line of failure.lines) print(line);
+  mkdirSync(FAILURE_DIRECTORY, { recursive: true });
+  const file = `${FAILURE_DIRECTORY}/${failure.law}-${result.plan.seed}.json`;
   writeFileSync(file, `${JSON.stringify(failure.plan, undefined, 2)}\n`);
   const words = [
     ...(isLong ? [' --long'] : []),
@@ -197,12 +206,14 @@ function report(result: RunResult): void {
     ...(values.witness === undefined ? [] : [` --witness ${values.witness}`]),
     ...chosen.map(({ flag }) => ` --${flag}`),
   ];
-  say(`again: npm run sim -- --seed ${result.plan.seed}${words.join('')}    shrunk: npm run sim -- --plan ${file}`);
+  print(
+    `reproduce: npm run sim -- --seed ${result.plan.seed}${words.join('')}    shrunk: npm run sim -- --plan ${file}`,
+  );
 }
 
 function number(text: string): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  say(`"${text}" is not a whole number`);
+  print(`"${text}" is not a non-negative integer`);
   process.exit(64);
 }

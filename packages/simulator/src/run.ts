@@ -1,4 +1,7 @@
-/** Runs a plan: the world, the laws after every event, the wait for the cluster to settle, and its end in order. */
+/**
+ * Runs a fault plan: builds the world, checks the laws after every event, waits for the cluster to converge, and shuts
+ * it down gracefully.
+ */
 import type { Cib } from '@systole/cib';
 import { type Epoch, epoch } from '@systole/kernel';
 import type { ScheduleOutcome } from '@systole/crm';
@@ -6,49 +9,52 @@ import { share } from './determinism/random-choices.ts';
 import type { WorldEvent } from './reporting/world-event.ts';
 import { safetyLaws } from './laws/all.ts';
 import type { Violation } from './laws/law.ts';
-import { Settlement } from './laws/settles.ts';
+import { Settlement } from './laws/l1-convergence.ts';
 import type { MakeNode } from './world/daemons/daemon-run.ts';
 import { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
 import { WALL_ORIGIN } from './world/machines/machine.ts';
-import type { Plan } from './plan/plan.ts';
-import { tell } from './reporting/describe-event.ts';
+import type { FaultPlan } from './plan/fault-plan.ts';
+import { recordEvent } from './reporting/describe-event.ts';
 import { Transcript } from './reporting/transcript.ts';
 import { World } from './world/world.ts';
 
-/** The parts under test; broken variants of them are how the laws are tested. */
+/** The code under test. The laws are themselves tested by substituting broken variants. */
 export interface Subject {
   readonly makeNode: MakeNode;
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
-  /** Absent: as it ships. */
+  /** Default: the production implementation. */
   readonly makeRemote?: MakeRemote;
 }
 
 export interface RunResult {
-  readonly plan: Plan;
-  /** The first broken law. */
+  readonly plan: FaultPlan;
+  /** The first violation, if any. */
   readonly violation: Violation | undefined;
   readonly transcript: Transcript;
-  /** The same for two runs only if they told the same story. */
+  /** Equal for two runs only if their transcripts are identical. */
   readonly fingerprint: string;
-  /** What ran where when the cluster had come to rest: `n1 web0 started`. */
+  /** The running services after convergence, such as `n1 web0 started`. */
   readonly placement: readonly string[];
   readonly virtualMs: number;
   readonly events: number;
 }
 
-/** Longest way from the end of the faults to rest: boots, fencing with its time-outs, failure time-outs, a recheck. */
+/**
+ * Maximum time from the end of the faults to convergence: boots, fencing with its timeouts, failure timeouts and a
+ * recheck.
+ */
 const SETTLE_MAX_MS = 150_000;
-/** It must stay at rest so long. */
-const REST_MS = 5000;
-/** One seed in eight is watched so long at rest: long enough for anything that comes round again. */
-const LONG_REST_MS = 60_000;
-const LONG_REST_SHARE = 0.125;
-/** All nodes are told to leave at once: the last of them is gone after so long at most. */
+/** How long the cluster must stay converged. */
+const STABLE_MS = 5000;
+/** One seed in eight is observed for this long after convergence, enough for any periodic action to recur. */
+const LONG_STABLE_MS = 60_000;
+const LONG_STABLE_SHARE = 0.125;
+/** Maximum time for all nodes to stop after a simultaneous shutdown. */
 const SHUTDOWN_MAX_MS = 60_000;
-/** A run that has not been set up by then never will. */
+/** The run fails if the cluster has not been set up by this time. */
 const SETUP_MAX_MS = 70_000;
 
-export function run(plan: Plan, subject: Subject): RunResult {
+export function run(plan: FaultPlan, subject: Subject): RunResult {
   const transcript = new Transcript();
   const laws = safetyLaws(plan.settings);
   const settlement = new Settlement();
@@ -61,13 +67,13 @@ export function run(plan: Plan, subject: Subject): RunResult {
   let began = false;
   const early: WorldEvent[] = [];
   const see = (event: WorldEvent): void => {
-    // Most of what happens is datagrams; what becomes of them is what laws and transcripts are about.
+    // Skip datagrams. They are most of the events, and laws and transcripts only concern their effects.
     if (event.type === 'seen' && event.seen.effect.type === 'transmit') return;
     if (!began) {
       early.push(event);
       return;
     }
-    tell(event, world, transcript);
+    recordEvent(event, world, transcript);
     settlement.see(event, world.now);
     for (const law of laws) {
       const text = law.see(event, world);
@@ -92,13 +98,13 @@ export function run(plan: Plan, subject: Subject): RunResult {
       .map(({ operation, key, node }) => `${key || operation} on ${node}`);
   };
   const isFine = (): boolean => violation === undefined;
-  /** Runs on for so long, or until a law breaks. */
-  const pass = (ms: number): void => {
+  /** Runs for `ms`, or until a law is violated. */
+  const advance = (ms: number): void => {
     const until = world.now + ms;
     while (isFine() && world.events.step(until)) continue;
   };
 
-  /** Faults, to their end. */
+  /** Runs the fault phase. */
   const endure = (): void => {
     while (isFine() && !world.isQuiet) {
       if (world.startedAt === undefined && world.now > SETUP_MAX_MS)
@@ -107,35 +113,35 @@ export function run(plan: Plan, subject: Subject): RunResult {
     }
   };
 
-  /** Until everything is as it must be in the end, and stays so. */
+  /** Runs until the cluster has converged and stays converged. */
   const settle = (): void => {
     const quietAt = world.now;
-    const restMs = share(plan.seed, 'rest') < LONG_REST_SHARE ? LONG_REST_MS : REST_MS;
-    let restSince: number | undefined;
+    const stableMs = share(plan.seed, 'rest') < LONG_STABLE_SHARE ? LONG_STABLE_MS : STABLE_MS;
+    let stableSince: number | undefined;
     while (isFine()) {
-      pass(500);
+      advance(500);
       const missing = settlement.missing(world, leftToDo);
-      restSince = missing === undefined ? (restSince ?? world.now) : undefined;
-      if (restSince !== undefined && world.now - restSince >= restMs) return;
-      const patienceMs = SETTLE_MAX_MS + restMs;
-      if (world.now - quietAt > patienceMs) {
-        const what = missing ?? 'the cluster does not stay at rest';
-        broken('L1', `${patienceMs / 1000} s after all faults have stopped: ${what}`);
+      stableSince = missing === undefined ? (stableSince ?? world.now) : undefined;
+      if (stableSince !== undefined && world.now - stableSince >= stableMs) return;
+      const timeoutMs = SETTLE_MAX_MS + stableMs;
+      if (world.now - quietAt > timeoutMs) {
+        const what = missing ?? 'the cluster does not stay converged';
+        broken('L1', `${timeoutMs / 1000} s after all faults have stopped: ${what}`);
       }
     }
   };
 
-  /** All leave at once, in order. Without fencing a service whose stop has failed keeps its node for ever. */
+  /** Shuts down all nodes at once. Skipped without fencing, where a failed stop would block its node forever. */
   const shutDown = (): void => {
     if (!plan.settings.fencing) return;
-    const toldAt = world.now;
+    const requestedAt = world.now;
     if (isFine()) world.shutDown();
     while (isFine()) {
-      pass(200);
+      advance(200);
       const left = settlement.leftBehind(world);
       if (left === undefined) return;
-      if (world.now - toldAt > SHUTDOWN_MAX_MS)
-        broken('L2', `${SHUTDOWN_MAX_MS / 1000} s after all nodes were told to leave: ${left}`);
+      if (world.now - requestedAt > SHUTDOWN_MAX_MS)
+        broken('L2', `${SHUTDOWN_MAX_MS / 1000} s after all nodes were told to shut down: ${left}`);
     }
   };
 

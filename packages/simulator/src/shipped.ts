@@ -1,4 +1,4 @@
-/** The code that ships, as the simulator runs it. */
+/** The production code, wrapped for the simulator. */
 import { createNode } from '@systole/node';
 import { schedule } from '@systole/pe';
 import type { Subject } from './run.ts';
@@ -9,7 +9,7 @@ export const shipped: Subject = {
     try {
       return { type: 'transition', transition: schedule(cib, { now: at }).transition };
     } catch (error) {
-      // As the daemon's worker does: the policy engine's mistakes are an answer.
+      // Like the daemon's worker thread, turn a policy engine exception into a result.
       return { type: 'failed', message: error instanceof Error ? error.message : String(error) };
     }
   },

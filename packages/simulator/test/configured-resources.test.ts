@@ -1,4 +1,4 @@
-/** What an operator's commands make of the resources of a running cluster. */
+/** How operator commands change the configured resources of a running cluster. */
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { configurationFor } from '../src/configuration/cluster-configuration.ts';
@@ -36,7 +36,7 @@ test('parameters and agents change in primitives, members of groups and clones',
   }
 });
 
-test('what is deleted takes its constraints along, and comes back with them', () => {
+test('deleting a resource removes its constraints, and re-creating it restores them', () => {
   const deleted = after({ type: 'delete', resource: 'web0' });
   expect(told(deleted, 'web0')).toBeUndefined();
   expect(deleted.constraints.map(({ id }) => id)).toEqual(['web1-prefers']);
@@ -46,12 +46,12 @@ test('what is deleted takes its constraints along, and comes back with them', ()
   expect(again.resources.map(({ id }) => id)).toEqual(first.resources.map(({ id }) => id));
 });
 
-test('a group goes with its last member', () => {
+test('deleting the last member of a group deletes the group', () => {
   const left = after({ type: 'delete', resource: 'group2-a' }, { type: 'delete', resource: 'group2-b' });
   expect(left.resources.some(({ id }) => id === 'group2')).toBe(false);
 });
 
-test('an import undoes what was changed since, and leaves one resource out', () => {
+test('an import reverts earlier changes and omits one resource', () => {
   const imported = after(
     { type: 'parameter', resource: 'web1', name: 'address', value: 4 },
     { type: 'managed', resource: 'web1', isOn: false },
@@ -60,14 +60,14 @@ test('an import undoes what was changed since, and leaves one resource out', () 
   expect(imported.resources).toEqual(first.resources.slice(1));
 });
 
-test('an unmanaged resource is managed again as if nothing had been', () => {
+test('managing an unmanaged resource restores its original configuration', () => {
   const [managed, unmanaged] = [true, false].map((isOn) => ({ type: 'managed', resource: 'web0', isOn }) as const);
   if (managed === undefined || unmanaged === undefined) throw new Error('two commands');
   expect(after(unmanaged)).not.toEqual(first);
   expect(after(unmanaged, managed)).toEqual(first);
 });
 
-test('what is renamed keeps all but its name, answers to its first one, and gets that back', () => {
+test('a renamed resource keeps its settings, is found by its original name, and can be renamed back', () => {
   const [once, twice] = [after({ type: 'rename', resource: 'web0' }), { type: 'rename', resource: 'web0' } as const];
   expect(told(once, 'web0')).toBeUndefined();
   expect(told(once, 'web0-renamed')).toEqual({ ...told(first, 'web0'), instance: 'web0-renamed' });

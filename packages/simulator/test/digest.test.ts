@@ -1,15 +1,15 @@
-/** Digests of values that share parts. */
+/** Digests of values with structural sharing. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Digester } from '../src/laws/digest.ts';
 
-/** By one who has not seen any other value. */
+/** Computes a digest with an empty cache. */
 const digestOf = (value: unknown): number => new Digester().digest([value]);
 
 const copied = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 const changed = (value: object, change: object): object => ({ ...value, ...change });
 
-test('are equal exactly where the values are written alike', () => {
+test('digests are equal exactly if the values serialize equally', () => {
   fc.assert(
     fc.property(fc.array(fc.jsonValue({ maxDepth: 3 }), { minLength: 2 }), (values) => {
       const texts = new Set(values.map((value) => JSON.stringify(value)));
@@ -18,7 +18,7 @@ test('are equal exactly where the values are written alike', () => {
   );
 });
 
-test('differ where a value, a name, an order or a type does', () => {
+test('digests differ if a value, a name, an order or a type differs', () => {
   const value = { a: [1, 2, { b: 'x' }], c: 0 };
   const others = [
     changed(value, { a: [1, 2, { b: 'y' }] }),
@@ -32,17 +32,17 @@ test('differ where a value, a name, an order or a type does', () => {
   expect(new Set([value, ...others].map(digestOf)).size).toBe(others.length + 1);
 });
 
-test('a value that JSON does not write makes no difference', () => {
+test('a value that JSON omits does not affect the digest', () => {
   expect(digestOf({ a: 1, b: undefined })).toBe(digestOf({ a: 1 }));
 });
 
-test('a version that shares most of the one before has the digest of its copy', () => {
+test('a version that shares most of its predecessor has the same digest as its deep copy', () => {
   const digester = new Digester();
   const [n1, n2, n3] = ['n1', 'n2', 'n3'].map((name) => ({ name, history: [{ id: 'web' }, { id: 'db' }] }));
   const versions = [
     [n1, n2, n3],
     [n1, { ...n2, history: [] }, n3],
-    [n2, n3], // one was taken out
+    [n2, n3], // one element removed
     [n2, n3, n1],
     [n3, n2],
     [],

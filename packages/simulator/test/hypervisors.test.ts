@@ -6,7 +6,7 @@ import { Services } from '../src/world/services/services.ts';
 
 const vm = { instance: 'vm', agent: 'sim:service', parameters: { address: '0' } };
 
-/** `vm` runs on machine 1; machine 2 is called n2. */
+/** `vm` runs on machine 1; machine 2 is named n2. */
 function start(seed = 1) {
   const events = new EventQueue();
   const services = new Services(() => undefined);
@@ -25,8 +25,8 @@ function start(seed = 1) {
   return { agents, services, asleep, boots, pass, places };
 }
 
-describe('a virtual machine that migrates', () => {
-  test('is on one machine at every instant, and at its target before the agent has ended', () => {
+describe('a migrating virtual machine', () => {
+  test('runs on exactly one machine at all times, and reaches its target before the agent exits', () => {
     const { agents, pass, places } = start();
     const sending = agents.begin(1, vm, 'migrate_to', 'n2');
     expect(places()).toEqual([1]);
@@ -37,7 +37,7 @@ describe('a virtual machine that migrates', () => {
     expect(agents.begin(1, vm, 'monitor').end().code).toBe(7);
   });
 
-  test.for([1, 2])('stays where it is if machine %i stands still at the hand-over', (machine) => {
+  test.for([1, 2])('stays on its source if machine %i is paused at the switchover', (machine) => {
     const { agents, asleep, pass, places } = start();
     const sending = agents.begin(1, vm, 'migrate_to', 'n2');
     asleep.add(machine);
@@ -46,7 +46,7 @@ describe('a virtual machine that migrates', () => {
     expect(sending.end().code).toBe(1);
   });
 
-  test('stays where it is if its target has booted meanwhile', () => {
+  test('stays on its source if the target reboots meanwhile', () => {
     const { agents, boots, pass, places } = start();
     const { durationMs = 0 } = agents.begin(1, vm, 'migrate_to', 'n2');
     boots.set(2, 2);
@@ -54,7 +54,7 @@ describe('a virtual machine that migrates', () => {
     expect(places()).toEqual([1]);
   });
 
-  test('is not taken along by a hand-over that was meant for it before its restart', () => {
+  test('is not moved by a switchover that was scheduled before its restart', () => {
     const { agents, services, pass, places } = start();
     const { durationMs = 0 } = agents.begin(1, vm, 'migrate_to', 'n2');
     services.powerOff(1);
@@ -63,7 +63,7 @@ describe('a virtual machine that migrates', () => {
     expect(places()).toEqual([1]);
   });
 
-  test('is in one of both places for good when its agent is killed', () => {
+  test('stays on exactly one of the two machines if its agent is killed', () => {
     const ends = Array.from({ length: 20 }, (_, seed) => {
       const { agents, pass, places } = start(seed);
       const { interrupt, durationMs = 0 } = agents.begin(1, vm, 'migrate_to', 'n2');

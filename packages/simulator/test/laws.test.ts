@@ -1,4 +1,4 @@
-/** Laws on a handful of events: what breaks them, and what does not. */
+/** Each law on a few hand-written events: which sequences violate it and which do not. */
 import { emptyCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { attributeSets } from '../src/configuration/cluster-configuration.ts';
@@ -8,7 +8,7 @@ import { bounds } from '../src/laws/s11-bounds.ts';
 import { exclusive } from '../src/laws/s1-exclusive.ts';
 import { asStarted } from '../src/laws/s15-as-started.ts';
 import { oneQuorum } from '../src/laws/s2-quorum-to-start.ts';
-import { obeysPolicy } from '../src/laws/s9-policy.ts';
+import { followsNoQuorumPolicy } from '../src/laws/s9-policy.ts';
 import { planFor } from '../src/plan/plan-from-seed.ts';
 import type { Service } from '../src/world/services/services.ts';
 
@@ -25,7 +25,7 @@ class FakeWorld implements TrueWorld {
   now = 0;
   readonly settings = settings;
   full = 0;
-  /** Machines that stand still and whose arbiter's vote has run out. */
+  /** Paused machines whose arbiter lease has expired. */
   asleep: readonly number[] = [];
   isPowered = (): boolean => true;
   nameOf = (machine: number): string => `n${machine}`;
@@ -58,19 +58,19 @@ const service = (after: 'started' | 'stopped'): WorldEvent =>
     why: '',
   }) as const;
 
-function tell(law: Law, world: FakeWorld, ...events: readonly WorldEvent[]): string | undefined {
+function feed(law: Law, world: FakeWorld, ...events: readonly WorldEvent[]): string | undefined {
   return events.map((event) => law.see(event, world)).find((text) => text !== undefined);
 }
 
-test('S1 is broken by a second service of a resource, though it is on the same machine', () => {
+test('S1 is violated by a second service of a resource, even on the same machine', () => {
   const [law, world] = [exclusive(settings), new FakeWorld()];
   const first = service('started');
-  expect(tell(law, world, first, { ...first, identity: 'web0 at another address' } as WorldEvent)).toMatch(
+  expect(feed(law, world, first, { ...first, identity: 'web0 at another address' } as WorldEvent)).toMatch(
     /web0 runs on n1 \(web0\) and n1 \(web0 at another address\) at once/,
   );
 });
 
-test('S15 is broken by an operation that does not mean what runs, and not by a start', () => {
+test('S15 is violated by an operation whose parameters differ from the running service, but not by a start', () => {
   const [law, world] = [asStarted(), new FakeWorld()];
   const asked = (operation: string, address: string): WorldEvent => ({
     type: 'operation',
@@ -80,10 +80,12 @@ test('S15 is broken by an operation that does not mean what runs, and not by a s
     ...web,
     parameters: { address },
   });
-  expect(tell(law, world, asked('monitor', '1'))).toBeUndefined();
+  expect(feed(law, world, asked('monitor', '1'))).toBeUndefined();
   world.here = [{ ...web, state: 'started', isFailed: false }];
-  expect(tell(law, world, asked('start', '1'), asked('stop', '0'))).toBeUndefined();
-  expect(tell(law, world, asked('stop', '1'))).toMatch(/n1 begins stop of web0 .*address 1.* but what runs there is/);
+  expect(feed(law, world, asked('start', '1'), asked('stop', '0'))).toBeUndefined();
+  expect(feed(law, world, asked('stop', '1'))).toMatch(
+    /n1 begins stop of web0 .*address 1.* but the running service is/,
+  );
 });
 
 describe('S3 with an arbiter', () => {
@@ -102,53 +104,53 @@ describe('S3 with an arbiter', () => {
     operation: 'start',
     ...web,
   });
-  /** n2 has had the arbiter's vote for ten seconds when n1 gets it. */
+  /** n2 has held the arbiter's vote for ten seconds when n1 gets it. */
   const moved = (world: FakeWorld): Law => {
     const law = oneQuorum({ ...settings, quorum: 'arbiter' });
-    tell(law, world, ...alone(2));
+    feed(law, world, ...alone(2));
     world.now = 10_000;
-    tell(law, world, ...alone(1));
+    feed(law, world, ...alone(1));
     world.now = 12_000;
     return law;
   };
 
-  test('is broken by a start where another is awake and believes in its vote', () => {
+  test('is violated by a start while another running node believes that it holds the vote', () => {
     const world = new FakeWorld();
-    expect(tell(moved(world), world, start(1))).toMatch(/n1 begins start of web0 .* of n2 is alone quorate/);
+    expect(feed(moved(world), world, start(1))).toMatch(/n1 begins start of web0 .* of n2 has exclusive quorum/);
   });
 
-  test('holds while the other sleeps and its vote has run out', () => {
+  test('holds while the other node is paused and its lease has expired', () => {
     const world = new FakeWorld();
     world.asleep = [2];
-    expect(tell(moved(world), world, start(1))).toBeUndefined();
+    expect(feed(moved(world), world, start(1))).toBeUndefined();
   });
 
-  test('is broken by a sleeper that wakes and starts something on its old vote', () => {
+  test('is violated by a node that resumes and starts a service on its expired lease', () => {
     const world = new FakeWorld();
     world.asleep = [2];
     const law = moved(world);
-    tell(law, world, start(1));
+    feed(law, world, start(1));
     world.asleep = [];
-    expect(tell(law, world, start(2))).toMatch(/n2 begins start of web0 .* of n1 is alone quorate/);
+    expect(feed(law, world, start(2))).toMatch(/n2 begins start of web0 .* of n1 has exclusive quorum/);
   });
 
-  test('counts from the word of the node, which may come long after the activation of its view', () => {
+  test('counts from when the node reports quorum, which can be long after its view is activated', () => {
     const world = new FakeWorld();
     const law = oneQuorum({ ...settings, quorum: 'arbiter' });
-    tell(law, world, ...alone(2).slice(0, 3));
+    feed(law, world, ...alone(2).slice(0, 3));
     world.now = 3000;
-    tell(law, world, ...alone(2).slice(3), ...alone(1));
+    feed(law, world, ...alone(2).slice(3), ...alone(1));
     world.now = 3300;
-    expect(tell(law, world, start(1))).toBeUndefined();
+    expect(feed(law, world, start(1))).toBeUndefined();
     world.now = 3500;
-    expect(tell(law, world, start(1))).toMatch(/is alone quorate/);
+    expect(feed(law, world, start(1))).toMatch(/has exclusive quorum/);
   });
 });
 
 describe('S9', () => {
   /** A node that runs a service and has lost quorum in an active view. */
   const lost = (law: Law, world: FakeWorld): string | undefined =>
-    tell(
+    feed(
       law,
       world,
       { type: 'daemonStarted', machine: 1, daemon: 1 },
@@ -169,76 +171,76 @@ describe('S9', () => {
   };
 
   test('is not excused by the failed stop of an unrelated resource', () => {
-    const [law, world] = [obeysPolicy(settings), new FakeWorld()];
+    const [law, world] = [followsNoQuorumPolicy(settings), new FakeWorld()];
     lost(law, world);
-    tell(law, world, stopFails('db'));
+    feed(law, world, stopFails('db'));
     world.now = 15_000;
-    expect(tell(law, world, { type: 'quiet' })).toMatch(/still there: web0/);
+    expect(feed(law, world, { type: 'quiet' })).toMatch(/still running: web0/);
   });
 
   test('is excused during maintenance, and applies again afterwards', () => {
-    const [law, world] = [obeysPolicy(settings), new FakeWorld()];
+    const [law, world] = [followsNoQuorumPolicy(settings), new FakeWorld()];
     lost(law, world);
-    tell(law, world, options({ 'maintenance-mode': 'true' }));
+    feed(law, world, options({ 'maintenance-mode': 'true' }));
     world.now = 15_000;
-    expect(tell(law, world, { type: 'quiet' }, options({}))).toBeUndefined();
+    expect(feed(law, world, { type: 'quiet' }, options({}))).toBeUndefined();
     world.now = 30_000;
-    expect(tell(law, world, { type: 'quiet' })).toMatch(/without quorum for 15 s .* still there: web0/);
+    expect(feed(law, world, { type: 'quiet' })).toMatch(/without quorum for 15 s .* still running: web0/);
   });
 
-  test('holds a node whose CIB has no policy yet to the default', () => {
-    const [law, world] = [obeysPolicy({ ...settings, noQuorumPolicy: 'suicide' }), new FakeWorld()];
-    tell(law, world, options({}));
+  test('applies the default policy to a node whose CIB has none yet', () => {
+    const [law, world] = [followsNoQuorumPolicy({ ...settings, noQuorumPolicy: 'suicide' }), new FakeWorld()];
+    feed(law, world, options({}));
     lost(law, world);
     world.now = 300;
-    expect(tell(law, world, { type: 'quiet' })).toBeUndefined();
+    expect(feed(law, world, { type: 'quiet' })).toBeUndefined();
     world.now = 15_000;
-    expect(tell(law, world, { type: 'quiet' })).toMatch(/still there: web0/);
+    expect(feed(law, world, { type: 'quiet' })).toMatch(/still running: web0/);
   });
 
-  test('is broken by a service that outlasts its time without quorum', () => {
-    const [law, world] = [obeysPolicy(settings), new FakeWorld()];
+  test('is violated by a service that runs too long without quorum', () => {
+    const [law, world] = [followsNoQuorumPolicy(settings), new FakeWorld()];
     expect(lost(law, world)).toBeUndefined();
     world.now = 5000;
-    expect(tell(law, world, { type: 'quiet' })).toBeUndefined();
+    expect(feed(law, world, { type: 'quiet' })).toBeUndefined();
     world.now = 15_000;
-    expect(tell(law, world, { type: 'quiet' })).toMatch(/n1 has been without quorum .* still there: web0/);
+    expect(feed(law, world, { type: 'quiet' })).toMatch(/n1 has been without quorum .* still running: web0/);
   });
 
-  test('holds where the service stops, where a stop has failed, and while a fault explains the delay', () => {
+  test('holds if the service stops, if its stop has failed, or while a fault explains the delay', () => {
     const pause: WorldEvent = { type: 'fault', fault: { kind: 'pause', node: 1, forMs: 20_000 } };
     for (const excuse of [service('stopped'), stopFails('web0'), pause]) {
-      const [law, world] = [obeysPolicy(settings), new FakeWorld()];
+      const [law, world] = [followsNoQuorumPolicy(settings), new FakeWorld()];
       lost(law, world);
-      tell(law, world, excuse);
+      feed(law, world, excuse);
       world.now = 15_000;
-      expect(tell(law, world, { type: 'quiet' })).toBeUndefined();
+      expect(feed(law, world, { type: 'quiet' })).toBeUndefined();
     }
   });
 
-  test('asks a node that had quorum to reset itself at once, if the policy says so', () => {
-    const [law, world] = [obeysPolicy({ ...settings, noQuorumPolicy: 'suicide' }), new FakeWorld()];
+  test('requires a node that loses quorum to reset immediately if that is the policy', () => {
+    const [law, world] = [followsNoQuorumPolicy({ ...settings, noQuorumPolicy: 'suicide' }), new FakeWorld()];
     lost(law, world);
     world.now = 300;
-    expect(tell(law, world, { type: 'quiet' })).toMatch(/has not reset itself/);
+    expect(feed(law, world, { type: 'quiet' })).toMatch(/has not reset itself/);
   });
 
-  test('asks a watchdog to fire, whatever else goes wrong', () => {
-    const [law, world] = [obeysPolicy({ ...settings, watchdog: true }), new FakeWorld()];
+  test('requires the watchdog to fire regardless of other faults', () => {
+    const [law, world] = [followsNoQuorumPolicy({ ...settings, watchdog: true }), new FakeWorld()];
     lost(law, world);
-    tell(law, world, { type: 'fault', fault: { kind: 'pause', node: 1, forMs: 20_000 } });
+    feed(law, world, { type: 'fault', fault: { kind: 'pause', node: 1, forMs: 20_000 } });
     world.now = 7000;
-    expect(tell(law, world, { type: 'quiet' })).toMatch(/its watchdog has not reset it/);
+    expect(feed(law, world, { type: 'quiet' })).toMatch(/its watchdog has not reset it/);
   });
 });
 
 describe('S11', () => {
-  test('is broken by a queue above its bound', () => {
+  test('is violated by a queue that exceeds its bound', () => {
     const [law, world] = [bounds(), new FakeWorld()];
     world.full = 10;
-    expect(tell(law, world, { type: 'daemonStarted', machine: 1, daemon: 1 }, { type: 'quiet' })).toBeUndefined();
+    expect(feed(law, world, { type: 'daemonStarted', machine: 1, daemon: 1 }, { type: 'quiet' })).toBeUndefined();
     world.full = 11;
     world.now = 1000;
-    expect(tell(law, world, { type: 'quiet' })).toBe('inbox of n1: 11, and 10 is the most');
+    expect(feed(law, world, { type: 'quiet' })).toBe('inbox of n1 has 11 entries; the limit is 10');
   });
 });

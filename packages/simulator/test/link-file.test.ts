@@ -1,4 +1,4 @@
-/** A machine's file of links, changed as the cluster asks. */
+/** Changes that the cluster requests to the links in a machine's configuration file. */
 import { describe, expect, test } from 'vitest';
 import { EventQueue } from '../src/determinism/event-queue.ts';
 import { Disk } from '../src/world/machines/disk.ts';
@@ -19,9 +19,9 @@ function machineOn(events: EventQueue): Machine {
 const add = { type: 'setLink', link: 1, isNew: true, addresses: {}, options: {} } as const;
 const remove = { type: 'removeLink', link: 0 } as const;
 
-describe('a file of links', () => {
-  /** Asks in turn, and tells the links after each answer, or the problem. */
-  const told = (steps: readonly (readonly ['check' | 'apply' | 'undo', typeof add | typeof remove])[]) => {
+describe('the link configuration', () => {
+  /** Runs the steps in order, and returns the links or the problem after each. */
+  const resultsOf = (steps: readonly (readonly ['check' | 'apply' | 'undo', typeof add | typeof remove])[]) => {
     const events = new EventQueue();
     const machine = machineOn(events);
     const file = new LinkFile(machine, 1);
@@ -36,9 +36,9 @@ describe('a file of links', () => {
     });
   };
 
-  test('is looked at without a change, changed, and changed back', () => {
+  test('can be checked without a change, changed, and reverted', () => {
     expect(
-      told([
+      resultsOf([
         ['check', add],
         ['apply', add],
         ['undo', add],
@@ -46,9 +46,9 @@ describe('a file of links', () => {
     ).toEqual(['0', '0 1', '0']);
   });
 
-  test('may be asked for the same again', () => {
+  test('accepts the same change twice', () => {
     expect(
-      told([
+      resultsOf([
         ['apply', add],
         ['apply', add],
         ['apply', remove],
@@ -57,11 +57,11 @@ describe('a file of links', () => {
     ).toEqual(['0 1', '0 1', '1', '1']);
   });
 
-  test('keeps its last link', () => {
-    expect(told([['check', remove]])).toEqual(['link 0 is the only one']);
+  test('refuses to remove the last link', () => {
+    expect(resultsOf([['check', remove]])).toEqual(['link 0 is the only link']);
   });
 
-  test('forgets what was before when its daemon ends', () => {
-    expect(told([['undo', add]])).toEqual(['there is nothing to take back']);
+  test('cannot be reverted after its daemon has exited', () => {
+    expect(resultsOf([['undo', add]])).toEqual(['there is nothing to undo']);
   });
 });

@@ -1,11 +1,11 @@
-/** Plans are data made from the seed; shrinking keeps what matters and drops the rest. */
+/** Fault plans are data derived from a seed. Shrinking keeps the faults that matter and drops the rest. */
 import { describe, expect, test } from 'vitest';
 import { planFor, soakLimits } from '../src/plan/plan-from-seed.ts';
-import type { Plan } from '../src/plan/plan.ts';
+import type { FaultPlan } from '../src/plan/fault-plan.ts';
 import { shrink } from '../src/plan/shrink.ts';
 
-describe('a plan', () => {
-  test('names only nodes and resources that are there', () => {
+describe('a fault plan', () => {
+  test('refers only to existing nodes and resources', () => {
     for (let seed = 1; seed <= 300; seed += 1) {
       const { settings, entries, faultsMs } = planFor(seed, seed % 3 === 0 ? soakLimits : undefined);
       for (const { at, fault } of entries) {
@@ -17,11 +17,11 @@ describe('a plan', () => {
     }
   });
 
-  test('survives being written down', () => {
+  test('survives a round trip through JSON', () => {
     expect(JSON.parse(JSON.stringify(planFor(5)))).toEqual(planFor(5));
   });
 
-  test('swarms differ: no kind of fault is in all of them', () => {
+  test('uses a subset of the fault kinds: no kind is in every plan', () => {
     const plans = Array.from({ length: 60 }, (_, seed) => planFor(seed + 1));
     const kinds = new Set(plans.flatMap(({ entries }) => entries.map(({ fault }) => fault.kind)));
     for (const kind of kinds)
@@ -31,7 +31,7 @@ describe('a plan', () => {
 });
 
 describe('shrinking', () => {
-  const noisy: Plan = {
+  const noisy: FaultPlan = {
     ...planFor(1),
     entries: Array.from({ length: 40 }, (_, index) => ({
       at: 1000 * index + 137,
@@ -43,11 +43,11 @@ describe('shrinking', () => {
             : { kind: 'replay' as const },
     })),
   };
-  const needsBoth = ({ entries }: Plan): boolean =>
+  const needsBoth = ({ entries }: FaultPlan): boolean =>
     entries.some(({ fault }) => fault.kind === 'crash') &&
     entries.some(({ fault }) => fault.kind === 'power' && fault.forMs >= 1000);
 
-  test('finds the two faults of forty that matter, shortened and at round times', () => {
+  test('finds the two relevant faults among forty, shortens them and rounds their times', () => {
     const small = shrink(noisy, needsBoth, { runsMax: 500 });
 
     expect(small.entries.map(({ fault }) => fault.kind)).toEqual(['crash', 'power']);
@@ -56,14 +56,14 @@ describe('shrinking', () => {
     expect(small.settings.nodes).toBe(2);
   });
 
-  test('never runs more often than it may', () => {
+  test('does not exceed its budget of runs', () => {
     let runs = 0;
     shrink(noisy, (plan) => (runs += 1) > 0 && needsBoth(plan), { runsMax: 25 });
 
     expect(runs).toBe(25);
   });
 
-  test('keeps a plan that cannot be smaller', () => {
+  test('leaves a minimal plan unchanged', () => {
     expect(shrink(noisy, () => false, { runsMax: 100 })).toEqual(noisy);
   });
 });

@@ -1,4 +1,4 @@
-/** What Corosync promises its clients holds in the simulator's rings, and what it does not promise goes wrong there. */
+/** The simulated rings keep Corosync's guarantees, and misbehave where Corosync guarantees nothing. */
 import type { GroupNews } from '@systole/messaging';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { EventQueue } from '../src/determinism/event-queue.ts';
@@ -55,7 +55,7 @@ const present = (machine: number): readonly number[] =>
 beforeEach(() => open(1));
 
 describe('a process group', () => {
-  test('has everybody in it who hears the others, and one order for all', () => {
+  test('contains all connected processes and delivers messages in one order', () => {
     for (let word = 0; word < 40; word++) {
       say(1 + (word % 4), word);
       run(word % 3);
@@ -69,7 +69,7 @@ describe('a process group', () => {
     }
   });
 
-  test('goes on as if nothing had been where the token is found in time', () => {
+  test('continues unchanged if the token is recovered in time', () => {
     separate([4]);
     run(500);
     say(1, 7);
@@ -85,7 +85,7 @@ describe('a process group', () => {
     expect(present(4)).toEqual(machines);
   });
 
-  test('breaks where a path does, after the time of token and consensus, and is one again later', () => {
+  test('splits at a cut after the token and consensus timeouts, and merges later', () => {
     separate([1, 2]);
     run(2100);
     expect(present(1)).toEqual(machines);
@@ -105,7 +105,7 @@ describe('a process group', () => {
     expect([1, 2, 3, 4].map(words)).toEqual([[5], [5], [], []]);
   });
 
-  test('tells those who go on together the same of what was said last, and not always those who do not', () => {
+  test('delivers the same last messages to members that stay together, but not always to the others', () => {
     const differed = Array.from({ length: 30 }, (_, seed) => {
       open(seed);
       for (let word = 0; word < 12; word++) say(1 + (word % 4), word);
@@ -120,7 +120,7 @@ describe('a process group', () => {
     expect(differed).toContain(true);
   });
 
-  test('loses a process that ends at once, and a machine that stands still after the same time as a broken path', () => {
+  test('removes an exited process immediately, and a paused machine after the same timeout as for a cut', () => {
     groups.ended(member(2));
     run(10);
     expect(present(1)).toEqual([1, 3, 4]);

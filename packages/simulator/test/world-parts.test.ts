@@ -1,4 +1,4 @@
-/** The parts of the virtual world do what their names say, and the same every time. */
+/** The components of the simulated world behave correctly and deterministically. */
 import { describe, expect, test } from 'vitest';
 import { EventQueue } from '../src/determinism/event-queue.ts';
 import { Agents } from '../src/world/services/agents.ts';
@@ -12,8 +12,8 @@ function runAll(events: EventQueue, until = 100_000): void {
   while (events.step(until));
 }
 
-describe('the agenda', () => {
-  test('runs in order of time, and of insertion at the same time', () => {
+describe('the event queue', () => {
+  test('runs events by time, and in insertion order at equal times', () => {
     const events = new EventQueue();
     const told: string[] = [];
     for (const [at, name] of [
@@ -28,7 +28,7 @@ describe('the agenda', () => {
     expect(told).toEqual(['a1', 'b3', 'c5', 'd5']);
   });
 
-  test('moves the past to now', () => {
+  test('runs an event scheduled in the past now', () => {
     const events = new EventQueue();
     const told: number[] = [];
     events.at(10, () => events.at(2, () => void told.push(events.now)));
@@ -37,7 +37,7 @@ describe('the agenda', () => {
     expect(told).toEqual([10]);
   });
 
-  test('keeps its order over a thousand drawn times', () => {
+  test('keeps the order of a thousand random times', () => {
     const events = new EventQueue();
     const told: number[] = [];
     for (let index = 0; index < 1000; index += 1)
@@ -49,15 +49,15 @@ describe('the agenda', () => {
   });
 });
 
-describe('chance', () => {
-  test('is a function of its name', () => {
+describe('random choices', () => {
+  test('depend only on the seed and their name', () => {
     expect(draw(7, 'loss', 1, 2)).toBe(draw(7, 'loss', 1, 2));
     expect(
       new Set([draw(7, 'loss', 1, 2), draw(7, 'loss', 2, 1), draw(8, 'loss', 1, 2), draw(7, 'delay', 1, 2)]).size,
     ).toBe(4);
   });
 
-  test('is spread evenly', () => {
+  test('are evenly distributed', () => {
     const counts = Array.from({ length: 10 }, () => 0);
     for (let index = 0; index < 10_000; index += 1) {
       const bucket = draw(3, 'x', index) % 10;
@@ -68,7 +68,7 @@ describe('chance', () => {
     expect(Math.max(...counts)).toBeLessThan(1150);
   });
 
-  test('a fingerprint tells order and content apart', () => {
+  test('a fingerprint depends on both order and content', () => {
     const print = (...texts: readonly string[]): string => {
       const fingerprint = new Fingerprint();
       for (const text of texts) fingerprint.add(text);
@@ -95,7 +95,7 @@ describe('the network', () => {
   };
   const bytes = Uint8Array.from({ length: 100 }, (_, index) => index);
 
-  test('multicast reaches all others, unicast one', () => {
+  test('multicast reaches all other nodes, and unicast one', () => {
     const { events, network, arrived } = start();
     network.multicast(1, 0, bytes);
     network.unicast(2, 0, 3, bytes);
@@ -104,7 +104,7 @@ describe('the network', () => {
     expect(arrived.map(({ from, to }) => `${from}→${to}`).toSorted()).toEqual(['1→2', '1→3', '2→3']);
   });
 
-  test('a cut is one way, ends, and may be of one link', () => {
+  test('a cut is one-way and temporary, and can affect a single link', () => {
     const { events, network, arrived } = start();
     network.cut([1], [2], 1000, 0);
     network.unicast(1, 0, 2, bytes);
@@ -123,7 +123,7 @@ describe('the network', () => {
     expect(arrived).toHaveLength(3);
   });
 
-  test('a clog holds everything and releases it in another order', () => {
+  test('a clog holds all datagrams and releases them in a different order', () => {
     const { events, network, arrived } = start();
     network.clog([1], [2], 500);
     for (let index = 0; index < 20; index += 1) network.unicast(1, 0, 2, Uint8Array.of(index));
@@ -135,7 +135,7 @@ describe('the network', () => {
     expect(order.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 20 }, (_, index) => index));
   });
 
-  test('loses the share that the weather says', () => {
+  test('drops the configured share of datagrams', () => {
     const { events, network, arrived } = start();
     network.weather({ ...calm, loss: 0.2 });
     for (let index = 0; index < 2000; index += 1) network.unicast(1, 0, 2, bytes);
@@ -145,7 +145,7 @@ describe('the network', () => {
     expect(arrived.length / 2000).toBeLessThan(0.85);
   });
 
-  test('what it corrupts does not open', () => {
+  test('a corrupted datagram fails authentication', () => {
     const { events, network, arrived } = start();
     const cipher = fastSeal.cipher({ id: 1, key: new Uint8Array(32), primary: true }, 'x', 1, [1, 2]);
     const datagram = new Uint8Array(100);
@@ -164,7 +164,7 @@ describe('the network', () => {
 });
 
 describe('a disk', () => {
-  test('has what was flushed, and of what was in flight a beginning', () => {
+  test('keeps flushed writes and a prefix of the pending ones', () => {
     for (let seed = 0; seed < 30; seed += 1) {
       const events = new EventQueue();
       const disk = new Disk(seed, 1, events);
@@ -183,7 +183,7 @@ describe('a disk', () => {
     }
   });
 
-  test('that is full refuses, and keeps what it has', () => {
+  test('rejects writes when full, and keeps its content', () => {
     const events = new EventQueue();
     const disk = new Disk(1, 1, events);
     const answers: boolean[] = [];
@@ -197,7 +197,7 @@ describe('a disk', () => {
     expect(disk.read('a')).toBe('old');
   });
 
-  test('that becomes quick again catches up', () => {
+  test('completes pending writes when it becomes fast again', () => {
     const events = new EventQueue();
     const disk = new Disk(1, 1, events);
     const done: number[] = [];
@@ -237,7 +237,7 @@ describe('agents', () => {
     ]);
   });
 
-  test('it can be started on two machines at once: nothing in the world prevents it', () => {
+  test('nothing in the world prevents a service from starting on two machines', () => {
     const { services, agents } = start();
     agents.begin(1, web, 'start').end();
     agents.begin(2, web, 'start').end();
@@ -245,7 +245,7 @@ describe('agents', () => {
     expect(services.where('web').map(({ machine }) => machine)).toEqual([1, 2]);
   });
 
-  test('another address is another service, which a stop with the first does not find', () => {
+  test('a different address is a different service, which a stop with the first address does not affect', () => {
     const { services, agents } = start();
     agents.begin(1, web, 'start').end();
 
@@ -257,7 +257,7 @@ describe('agents', () => {
   test.for([
     ['sim:service', 0],
     ['sim:mount', 6],
-  ] as const)('a stop without an address leaves all as it is: %s says %i', ([agent, code]) => {
+  ] as const)('a stop without an address changes nothing: %s exits with %i', ([agent, code]) => {
     const { services, agents } = start();
     agents.begin(1, { ...web, agent }, 'start').end();
 
@@ -265,7 +265,7 @@ describe('agents', () => {
     expect(services.running(1)).toHaveLength(1);
   });
 
-  test('a reload changes what can be changed while it runs', () => {
+  test('a reload changes the reloadable parameters', () => {
     const { services, agents } = start();
     agents.begin(1, web, 'start').end();
     agents.begin(1, { ...web, parameters: { address: '0', value: '3', level: '4' } }, 'reload-agent').end();
@@ -273,7 +273,7 @@ describe('agents', () => {
     expect(services.running(1)[0]?.parameters).toEqual({ address: '0', level: '4' });
   });
 
-  test('a failing stop leaves the service running, and says so', () => {
+  test('a failed stop leaves the service running and reports an error', () => {
     const { services, agents } = start();
     agents.begin(1, web, 'start').end();
     agents.add({ kind: 'fails', resource: 'web', operation: 'stop' });
@@ -282,7 +282,7 @@ describe('agents', () => {
     expect(services.on(1, web)).toBeDefined();
   });
 
-  test('monitors tell the truth unless they lie', () => {
+  test('monitors report the true state unless a fault makes them lie', () => {
     const { agents } = start();
     const look = (): number => agents.begin(1, db, 'monitor').end().code;
     expect(look()).toBe(7);
@@ -297,7 +297,7 @@ describe('agents', () => {
     expect(look()).toBe(8);
   });
 
-  test('what hangs never ends by itself', () => {
+  test('a hanging agent never exits by itself', () => {
     const { agents } = start();
     agents.add({ kind: 'hangs', resource: 'web', operation: 'start', machine: 2 });
 

@@ -1,6 +1,6 @@
 /**
- * `node test/simulation/broken/run.ts [PART OF A NAME]`: makes each variant in a copy of the packages and runs seeds until
- * a law breaks. Prints a line a variant; ends with status 1 if one survives.
+ * `node test/simulation/broken/run.ts [PART OF A NAME]` applies each variant to a copy of the packages and runs seeds
+ * until a law is violated. It prints one line per variant, and exits with status 1 if any variant survives.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { type Variant, variants } from './variants.ts';
 
 const FIRST_SEED = 100_001;
 
-/** How a law broke, and after how many seeds; undefined if none did. */
+/** The law that caught the variant and the number of seeds needed; undefined if the variant survived. */
 function caught(
   { first = FIRST_SEED, seeds, with: having = [], scenario }: Variant,
   copy: string,

@@ -1,16 +1,16 @@
 /**
- * Variants of the shipped code that are broken in one place, each of which the laws must catch within so many seeds.
- * `find` stands exactly once in its file; where it does not any more, the list has to follow the code. `seeds` is a bound
- * well above what it took when it was last measured (`took`).
+ * Variants of the production code with one defect each, which the laws must catch within `seeds` seeds. `find` must
+ * occur exactly once in its file, so update this list when that code changes. `seeds` is well above the last measured
+ * number (`took`).
  */
 import type { Defect } from './copy.ts';
 
 export interface Variant extends Defect {
-  /** Where so few plans show it that a search would take thousands of seeds: the one that found it. */
+  /** The first seed, for a defect so rare that a search would take thousands of seeds. */
   readonly first?: number;
   readonly seeds: number;
   readonly took: number;
-  /** What the clusters must have, in the simulator's words. */
+  /** Simulator options that select the required cluster features. */
   readonly with?: readonly string[];
   /** A directed plan in `../scenarios` to run instead of seeds. */
   readonly scenario?: string;
@@ -45,7 +45,7 @@ export const variants: readonly Variant[] = [
     took: 1,
   },
   {
-    name: 'a failed lookup forgets the last good address',
+    name: 'a failed lookup discards the last good address',
     file: 'node/src/names/name-cache.ts',
     find: 'entry.error = error;',
     replace: 'entry.addresses = [];',
@@ -54,7 +54,7 @@ export const variants: readonly Variant[] = [
     with: devices,
   },
   {
-    name: 'a change that waits for slow disks is acknowledged at its delivery',
+    name: 'a change that waits for slow disks is acknowledged on delivery',
     file: 'node/src/routing/unconfirmed-changes.ts',
     find: 'view === this.#durable.view && sequence <= this.#durable.sequence',
     replace: 'sequence > 0',
@@ -63,7 +63,7 @@ export const variants: readonly Variant[] = [
     took: 1,
   },
   {
-    name: 'a DC rests after it has cleared failures',
+    name: 'a DC becomes idle after clearing failures',
     file: 'crm/src/message-applier.ts',
     find: 'this.#deps.loop.replanAfterTransition(clearedCauses.failures);',
     replace: 'break;',
@@ -72,7 +72,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'a change that has left the node is reported as not made',
+    name: 'a change that was already sent is reported as not applied',
     file: 'crm/src/member/client-requests.ts',
     find: 'const wasSent = this.#context.wasSent(messageId);',
     replace: 'const wasSent = false;',
@@ -80,7 +80,7 @@ export const variants: readonly Variant[] = [
     took: 33,
   },
   {
-    name: 'an operation begins beside an agent that cannot be killed',
+    name: 'an operation starts alongside an agent that cannot be killed',
     file: 'lrm/src/runner.ts',
     find: 'if (obstacle !== undefined) {',
     replace: 'if (false) {',
@@ -88,7 +88,7 @@ export const variants: readonly Variant[] = [
     took: 8,
   },
   {
-    name: 'locks are shared anew before all kernels have stopped',
+    name: 'locking resumes before all kernels have stopped',
     file: 'dlm/src/lockspace.ts',
     find: 'if (!participants.every((node) => stopped.has(node))) return undefined;',
     replace: 'if (stopped.size === 0) return undefined;',
@@ -97,7 +97,7 @@ export const variants: readonly Variant[] = [
     with: locks,
   },
   {
-    name: 'locks are shared without a machine that is merely lost',
+    name: 'locking resumes without a machine that is lost but not fenced',
     file: 'dlm/src/lockspace.ts',
     find: 'if (!participants.every(isPresent)) return undefined;',
     replace: "for (const node of participants) if (!isPresent(node)) this.ended(node, 'down');",
@@ -106,7 +106,7 @@ export const variants: readonly Variant[] = [
     with: locks,
   },
   {
-    name: 'no member says whom it has alerted',
+    name: 'no member announces the alerts that it has sent',
     file: 'alerts/src/message-sender.ts',
     find: 'if (this.#members.length > 1) this.#context.emit({',
     replace: 'if (this.#members.length > 100) this.#context.emit({',
@@ -115,7 +115,7 @@ export const variants: readonly Variant[] = [
     with: alerts,
   },
   {
-    name: 'the next member does not go on with what was to be told',
+    name: 'the next member does not take over pending alerts',
     file: 'alerts/src/message-sender.ts',
     find: 'seenBy.find((member) => this.#members.includes(member)) === this.#self;',
     replace: 'seenBy[0] === this.#self;',
@@ -124,7 +124,7 @@ export const variants: readonly Variant[] = [
     with: alerts,
   },
   {
-    name: 'a node that is back is fenced all the same',
+    name: 'a node that has rejoined is still fenced',
     file: 'stonith/src/fencing/cancellation.ts',
     find: 'return isConflictFree ? pending.map(([id]) => id) : [];',
     replace: 'return [];',
@@ -133,7 +133,7 @@ export const variants: readonly Variant[] = [
     with: outdated,
   },
   {
-    name: 'a later incarnation is a restart, wherever it speaks from',
+    name: 'a later incarnation counts as a restart, whatever its address',
     file: 'messaging/src/transport/datagram-receiver.ts',
     find: 'if (isExpectedElsewhere || (peer.incarnation > 0 && this.#names.isTaken(peer, header.link, datagram.from))) {',
     replace: 'if (peer.incarnation < 0) {',
@@ -142,7 +142,7 @@ export const variants: readonly Variant[] = [
     with: ['--copies'],
   },
   {
-    name: 'fencing that failed counts as done',
+    name: 'failed fencing counts as successful',
     file: 'crm/src/controller.ts',
     find: "if (outcome === 'ok') {",
     replace: "if (outcome !== 'x') {",
@@ -150,7 +150,7 @@ export const variants: readonly Variant[] = [
     took: 2,
   },
   {
-    name: 'a node that is lost needs no fencing',
+    name: 'a lost node is not fenced',
     file: 'crm/src/status/node-state.ts',
     find: "down('member', () => true)(state)",
     replace: "down('down', () => false)(state)",
@@ -158,7 +158,7 @@ export const variants: readonly Variant[] = [
     took: 1,
   },
   {
-    name: 'a change of the configuration is safe as soon as it is agreed',
+    name: 'a configuration change counts as durable as soon as it is agreed',
     file: 'crm/src/replication/message-queue.ts',
     find: "message.type === 'gaveWay' || message.type === 'change') return 'durable'",
     replace: "message.type === 'gaveWay') return 'durable'",
@@ -174,7 +174,7 @@ export const variants: readonly Variant[] = [
     took: 40,
   },
   {
-    name: 'a start needs no quorum',
+    name: 'a start does not require quorum',
     file: 'crm/src/member/local-quorum.ts',
     find: "if (this.#state === 'held') return this.isHeldNow;",
     replace: "if (this.#state !== 'unknown') return true;",
@@ -190,9 +190,9 @@ export const variants: readonly Variant[] = [
     took: 67,
   },
   {
-    // Not: that confirmations of the view before count on. Each member of the new view confirmed before it installed it, so
-    // before it can have promised to another: the lease ends in time all the same.
-    name: 'a confirmation holds ten times as long as the lease',
+    // Counting confirmations from the previous view would not be a defect: each member of the new view confirmed before
+    // it installed that view, and thus before it could promise to another, so the lease still expires in time.
+    name: 'a confirmation is valid ten times as long as the lease',
     file: 'messaging/src/quorum/quorum-tracker.ts',
     find: 'if (this.#context.now - at > this.#context.timing.leaseMs) continue;\n      nodes.push(node);\n      if (at !== forever) this.#leaseEnds = Math.min(this.#leaseEnds, at + this.#context.timing.leaseMs + 1);',
     replace:
@@ -201,7 +201,7 @@ export const variants: readonly Variant[] = [
     took: 67,
   },
   {
-    name: "frames of another view's order are taken",
+    name: 'ordering frames from another view are accepted',
     file: 'messaging/src/frame-dispatch.ts',
     find: '!sameTag(frame.view, membership.view.tag) ||',
     replace: '',
@@ -209,8 +209,9 @@ export const variants: readonly Variant[] = [
     took: 206,
   },
   {
-    // Not: that an earlier incarnation of a member counts as the present one. Its departure takes it out of the cluster before.
-    name: 'a join does not replace what was known of the node',
+    // Treating a member's earlier incarnation as the current one would not be a defect: its departure removes it from
+    // the cluster first.
+    name: "a join does not replace the node's previous history",
     file: 'crm/src/status/node-state.ts',
     find: '    transientAttributes: attributeSet(id, kept(before, attributes)),\n    history,\n',
     replace:
@@ -227,7 +228,7 @@ export const variants: readonly Variant[] = [
     took: 120,
   },
   {
-    name: "a watchdog's silence proves at once that it has fired",
+    name: 'watchdog fencing is confirmed without waiting for the timeout',
     file: 'stonith/src/fencing/operation.ts',
     find: "this.#timer('watchdog', Math.max(0, watchdogMs - silentMs));",
     replace: "this.#timer('watchdog', 1);",
@@ -245,7 +246,7 @@ export const variants: readonly Variant[] = [
     scenario: 'S3-arbiter-lease-expires.json',
   },
   {
-    name: 'without fencing, nobody waits for a partitioned node to stop its services',
+    name: 'without fencing, the cluster does not wait for a partitioned node to stop its services',
     file: 'crm/src/status/stopping-time.ts',
     find: 'return times.toSorted((a, b) => b.ms - a.ms)[0];',
     replace: 'return undefined;',
@@ -254,7 +255,7 @@ export const variants: readonly Variant[] = [
     with: ['--unfenced'],
   },
   {
-    name: 'what a node leaves running in maintenance is forgotten',
+    name: 'services that a node leaves running in maintenance are not recorded',
     file: 'crm/src/status/node-state.ts',
     find: "down('down', mayRun)",
     replace: "down('down', () => false)",
@@ -262,7 +263,7 @@ export const variants: readonly Variant[] = [
     took: 15,
   },
   {
-    name: 'a failure told before the join is undone by it',
+    name: 'a join erases a failure that was reported before it',
     file: 'crm/src/controller.ts',
     find: 'if (join !== undefined) this.#messageQueue.post(join, true);',
     replace: 'if (join !== undefined) this.#messageQueue.post(join);',
@@ -270,7 +271,7 @@ export const variants: readonly Variant[] = [
     took: 205,
   },
   {
-    name: 'no-quorum-policy=fence only stops',
+    name: 'no-quorum-policy=fence only stops resources',
     file: 'crm/src/controller.ts',
     find: "if (state !== before) this.#isResetDue = state === 'lost';",
     replace: '',
@@ -286,7 +287,7 @@ export const variants: readonly Variant[] = [
     took: 170,
   },
   {
-    name: 'the checksum of a record is not compared',
+    name: 'the checksum of a record is not verified',
     file: 'node/src/storage/records.ts',
     find: 'Number(length) === content.length && checksum === crc32(content).toString(16);',
     replace: 'Number(length) === content.length && checksum !== undefined;',
@@ -294,7 +295,7 @@ export const variants: readonly Variant[] = [
     took: 5,
   },
   {
-    name: 'a result is entered for the node that hears of it',
+    name: 'a result is recorded for the node that receives it',
     file: 'crm/src/message-applier.ts',
     find: 'applyMessage(before, from, message, ',
     replace: "applyMessage(before, message.type === 'result' ? this.#deps.options.self : from, message, ",
@@ -302,7 +303,7 @@ export const variants: readonly Variant[] = [
     took: 1,
   },
   {
-    name: 'a message on a disk counts as soon as it is written',
+    name: 'a disk message confirms fencing as soon as it is written',
     file: 'stonith/src/disk/fence-by-disk.ts',
     find: "yield { type: 'pause', ms: expected.ms };",
     replace: "yield { type: 'pause', ms: 0 };",
@@ -311,7 +312,7 @@ export const variants: readonly Variant[] = [
     with: fenceDisks,
   },
   {
-    name: "another's lease on a witness disk is ignored",
+    name: "another node's lease on a witness disk is ignored",
     file: 'quorum/src/witness/disk.ts',
     find: 'if (newest === undefined || this.#isStill(newest)) return undefined;',
     replace: 'if (newest !== undefined || newest === undefined) return undefined;',
@@ -320,7 +321,7 @@ export const variants: readonly Variant[] = [
     with: witnessDisk,
   },
   {
-    name: 'what runs is stopped as it is configured now',
+    name: 'a running resource is stopped with its new parameters',
     file: 'lrm/src/started-with.ts',
     find: 'if (bringsItsOwn(request)) return request;',
     replace: "if (request.operation !== '') return request;",
@@ -329,7 +330,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'what runs is monitored as it is configured now',
+    name: 'a running resource is monitored with its new parameters',
     file: 'lrm/src/started-with.ts',
     find: 'if (bringsItsOwn(request)) return request;',
     replace: "if (bringsItsOwn(request) || request.operation === 'monitor') return request;",
@@ -338,7 +339,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'what runs is stopped by the agent that is configured now',
+    name: 'a running resource is stopped with its new agent',
     file: 'lrm/src/started-with.ts',
     find: '    agent: origin.agent,\n',
     replace: '',
@@ -347,7 +348,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'what a resource was started with is forgotten with its history',
+    name: "a resource's start parameters are cleared with its history",
     file: 'lrm/src/lrm.ts',
     find: "if (state.agent.class === 'stonith') state.startedWith = undefined;",
     replace: 'state.startedWith = undefined;',
@@ -356,7 +357,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'what a resource was started with is not there for the next daemon',
+    name: "a resource's start parameters are not saved for the next daemon",
     file: 'lrm/src/resource.ts',
     find: '...(state.startedWith === undefined ? {} : { startedWith: state.startedWith }),',
     replace: '',
@@ -365,7 +366,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'a clone whose instances are all alike now takes over one that had a number',
+    name: 'a clone that became anonymous adopts a numbered instance',
     file: 'pe/src/read-status/history-owner.ts',
     find: "if (top.kind === 'clone' && !top.isUnique && hadOwnName(history)) return undefined;",
     replace: '',
@@ -374,7 +375,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'what was renamed starts while it runs under its first name',
+    name: 'a renamed resource starts while it still runs under its old name',
     file: 'pe/src/actions/successors.ts',
     find: 'if (removed.length === 0) return;',
     replace: 'if (removed.length >= 0) return;',
@@ -383,7 +384,7 @@ export const variants: readonly Variant[] = [
     with: reconfigured,
   },
   {
-    name: 'a node whose disk has lost its records counts as any other',
+    name: 'a node that has lost its records counts like any other',
     file: 'quorum/src/base/memory.ts',
     find: 'memory.hasForgotten === true || (hasHistory && memory.lineage === 0)',
     replace: 'false',
@@ -391,7 +392,7 @@ export const variants: readonly Variant[] = [
     took: 38,
   },
   {
-    name: 'a quorum device votes for nodes that lack the newest configuration',
+    name: 'a quorum device votes for nodes without the newest configuration',
     file: 'quorum/src/base/newest-on.ts',
     find: 'if (newestOn === undefined || goesOnWithout) return true;',
     replace: 'return true;',
@@ -400,7 +401,7 @@ export const variants: readonly Variant[] = [
     with: outdated,
   },
   {
-    name: 'a quorum device takes a machine for the one that had its name',
+    name: 'a quorum device mistakes a machine for an earlier one with the same name',
     file: 'quorum/src/base/newest-on.ts',
     find: 'lineage >= newestSince ||',
     replace: 'true ||',
@@ -418,7 +419,7 @@ export const variants: readonly Variant[] = [
     with: devices,
   },
   {
-    name: 'a quorum device votes for a view under any number',
+    name: 'a quorum device votes for a view regardless of its number',
     file: 'quorum/src/base/newest-on.ts',
     find: 'return highest >= view.number ? highest : undefined;',
     replace: 'return undefined;',
@@ -427,7 +428,7 @@ export const variants: readonly Variant[] = [
     with: devices,
   },
   {
-    name: 'a vote of a quorum device that a member passes on counts as noted',
+    name: 'a forwarded vote of a quorum device counts as recorded',
     file: 'messaging/src/heartbeat/heartbeat-receiver.ts',
     find: '!frame.unnoted',
     replace: 'true',
@@ -436,7 +437,7 @@ export const variants: readonly Variant[] = [
     with: devices,
   },
   {
-    name: 'the target of a migration is forgotten with its source',
+    name: 'the target of a migration is discarded with its source',
     file: 'crm/src/status/open-migrations.ts',
     find: 'if (arrivals.length === 0) return { cib: after, arrivals };',
     replace: 'return { cib: after, arrivals: [] };',

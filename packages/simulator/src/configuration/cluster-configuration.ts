@@ -1,4 +1,4 @@
-/** The settings of a run as the configuration in the CIB, which the operator loads when the cluster has formed. */
+/** Builds the CIB configuration for a run's settings. The simulated operator loads it once the cluster has formed. */
 import { type Alert, type Configuration, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import { type ClusterSettings, type FenceDelay, type ResourceSettings } from '../plan/settings.ts';
@@ -7,16 +7,16 @@ import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import { respelled } from './option-spellings.ts';
 
-/** One set of pairs; ids are made from where it stands. */
+/** One attribute set with these values, or none if there are no values. Pair ids are derived from the set's id. */
 export const attributeSets = (id: string, values: Readonly<Record<string, string>>): Configuration['options'] => {
   const pairs = Object.entries(values).map(([name, value]) => ({ id: `${id}-${name}`, name, value }));
   return pairs.length === 0 ? [] : [{ id, pairs }];
 };
 
-/** No two resources have one in common, whatever they are called. */
+/** A service address that is unique to a resource and survives renaming. */
 export const addressOf = (id: string, number: number): string => `${firstNameOf(id)}/${number}`;
 
-/** Each role has a monitor of its own. */
+/** The operations of a simulated resource. A promotable resource has one monitor per role. */
 export function operationsOf(id: string, isPromotable: boolean, migrates = false): Primitive['operations'] {
   const operation = (name: string, interval: string, timeout: string, role?: 'Promoted' | 'Unpromoted') => ({
     id: `${id}-${name}-${interval}`,
@@ -134,7 +134,7 @@ const fenceDevice = (id: string, delay?: FenceDelay): Primitive => ({
   utilization: [],
 });
 
-/** A connection, which is the node as well. */
+/** The connection resource that defines a remote node. */
 const remoteNode = (id: string): Primitive => ({
   ...fenceDevice(id),
   agent: { class: 'ocf', provider: 'pacemaker', type: 'remote' },
@@ -146,11 +146,11 @@ const remoteNode = (id: string): Primitive => ({
 
 export const diskName = (disk: number): string => `disk${disk}`;
 
-/** The disks through which nodes are fenced, if they are. */
+/** The shared disks used for fencing, if any. */
 export const fenceDisksFor = ({ fencing, fenceDisks }: ClusterSettings): readonly string[] =>
   Array.from({ length: fencing ? (fenceDisks ?? 0) : 0 }, (_, index) => diskName(index + 1));
 
-/** The device that uses them. */
+/** The id of the fence device that uses those disks. */
 export const byDisks = 'disks';
 
 const disksDevice = (disks: readonly string[]): Primitive => ({
@@ -159,7 +159,7 @@ const disksDevice = (disks: readonly string[]): Primitive => ({
   parameters: attributeSets(`${byDisks}-parameters`, { devices: disks.join(','), pcmk_host_check: 'none' }),
 });
 
-/** Remote nodes read no messages on disks (seed 2383). */
+/** Remote nodes do not watch the fencing disks, so they need a power switch. */
 const remotesDevice = (remotes: readonly string[]): Primitive => ({
   ...fenceDevice('fence1'),
   parameters: attributeSets('fence1-parameters', { device: 'fence1', pcmk_host_list: remotes.join(' ') }),
@@ -173,7 +173,7 @@ const people: Alert = {
   recipients: [{ id: 'people-1', value: 'http://people/', meta: [], parameters: [] }],
 };
 
-/** What the operator loads when the cluster has formed. */
+/** The configuration that the operator loads once the cluster has formed. */
 export function configurationFor(settings: ClusterSettings, before: Configuration): Configuration {
   const { resources, remotes = 0, fencing, watchdog = false, fenceDevices = 2, fenceDelay, noQuorumPolicy } = settings;
   const disks = fenceDisksFor(settings);

@@ -1,4 +1,4 @@
-/** The settings of a run as each node's own file: keys, links, quorum, and where agents are. */
+/** Builds each node's configuration file for a run's settings: keys, links, quorum and agent directories. */
 import type { NodeConfiguration } from '@systole/node';
 import { nodeIdOf } from '@systole/kernel';
 import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles } from '@systole/messaging';
@@ -24,7 +24,7 @@ export const places: AgentPlaces = {
   helpers: '/sim/helpers',
 };
 
-/** Every file the simulated machines have. */
+/** All files that exist on the simulated machines. */
 export const installed: ReadonlySet<string> = new Set([
   ...simulatedAgents.map((name) => `/sim/ocf/agents/${name.replace(':', '/')}`),
   '/sim/ocf/agents/heartbeat/podman',
@@ -32,13 +32,13 @@ export const installed: ReadonlySet<string> = new Set([
   '/sim/fence/fence_disk',
 ]);
 
-/** What a newer program would speak: the present protocol still, and its successor. */
+/** The protocol range of a newer release: the current versions plus the next one. */
 export const nextProtocol = { min: protocolRange.min, max: protocolRange.max + 1 } as const;
 
 export const clusterName = 'simulated';
 export const clusterKeys: readonly ClusterKey[] = [{ id: 1, key: new Uint8Array(32).fill(7), primary: true }];
 
-/** The vote beside the nodes', where there is one. */
+/** The quorum device, if the cluster has one. */
 export function deviceFor({ quorum, witness, nodes }: ClusterSettings): DeviceOptions | undefined {
   const kind = witness ?? 'arbiter';
   if (quorum === 'arbiter') return { kind, algorithm: 'ffsplit', votes: 1, tieBreaker: 'lowest' };
@@ -72,7 +72,7 @@ const peersOf = (machine: Machine, all: readonly Machine[], link: number): LinkC
     .filter((other) => other !== machine)
     .map((other) => ({ node: nodeIdOf(other.name), address: hostOf(other.id, link) }));
 
-/** What stands in a node's own file. */
+/** The contents of a node's configuration file. */
 export function nodeConfigurationFor(
   settings: ClusterSettings,
   machine: Machine,

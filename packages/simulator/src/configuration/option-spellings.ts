@@ -1,6 +1,7 @@
 /**
- * Writes cluster options the way that grown configurations have them: in several sets, under current and former names, and in
- * mixed letter case. The effective values stay the same, so a part of the cluster that reads them differently breaks a law.
+ * Writes cluster options the way long-lived configurations have them: in several sets, under current and former names,
+ * and in mixed letter case. The effective values stay the same, so any component that reads them differently violates a
+ * law.
  */
 import { type AttributeSet, clusterOptions, findOption, type Pair } from '@systole/cib';
 import { share } from '../determinism/random-choices.ts';
@@ -14,7 +15,7 @@ const contradictions: Readonly<Record<string, (value: string) => string>> = {
 
 const synonyms: Readonly<Record<string, string>> = { true: 'yes', false: 'off', fence: 'suicide' };
 
-/** Without a seed nothing changes. The first set keeps its id, and is the one that operators edit. */
+/** Without a seed, returns the sets unchanged. The first set keeps its id and is the one that operators edit. */
 export function respelled(sets: readonly AttributeSet[], seed: number | undefined): readonly AttributeSet[] {
   const [first, ...others] = sets;
   if (first === undefined || seed === undefined) return sets;

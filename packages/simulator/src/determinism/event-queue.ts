@@ -1,4 +1,7 @@
-/** What will happen, in order of time and then of insertion: a binary heap. Times are whole milliseconds of true time. */
+/**
+ * The queue of future events: a binary heap ordered by time, then by insertion. Times are whole milliseconds of
+ * simulated true time.
+ */
 
 interface Entry {
   readonly at: number;
@@ -16,7 +19,7 @@ export class EventQueue {
     return this.#now;
   }
 
-  /** How many events have run. */
+  /** Number of events that have run. */
   get ran(): number {
     return this.#ran;
   }
@@ -25,7 +28,9 @@ export class EventQueue {
     return this.#heap.length;
   }
 
-  /** `at` in the past happens now, and a part of a millisecond, as in a plan written by hand, counts as a whole one. */
+  /**
+   * Schedules an event. A time in the past means now, and a fractional time (from a hand-written plan) is rounded up.
+   */
   at(at: number, run: () => void): void {
     const entry = { at: Math.ceil(Math.max(at, this.#now)), order: (this.#inserted += 1), run };
     const heap = this.#heap;
@@ -45,7 +50,7 @@ export class EventQueue {
     this.at(this.#now + delay, run);
   }
 
-  /** Runs the next event if it is due by `until`; else moves the clock there and answers false. */
+  /** Runs the next event if it is due by `until`. Otherwise advances the clock to `until` and returns false. */
   step(until: number): boolean {
     const heap = this.#heap;
     const next = heap[0];
@@ -53,7 +58,7 @@ export class EventQueue {
       this.#now = Math.max(this.#now, until);
       return false;
     }
-    const last = heap.pop() as Entry; // there is at least one
+    const last = heap.pop() as Entry; // the heap is not empty
     if (heap.length > 0) this.#sink(last);
     this.#now = next.at;
     this.#ran += 1;

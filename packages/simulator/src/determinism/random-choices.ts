@@ -1,13 +1,13 @@
 /**
- * Chance as a function, not as a stream: `draw(seed, what, which, …)`.
+ * Randomness as a pure function instead of a stream: `draw(seed, purpose, index, …)`.
  *
- * Every random choice inside a run is named by what it is for, and how many of its kind came before. So a fault that is
- * taken out of the plan shifts no other choice, and a failing run can be shrunk by deletion.
+ * Every random choice in a run is keyed by its purpose and by how many of its kind came before. Removing a fault from
+ * the plan therefore changes no other choice, so a failing run can be shrunk by deleting faults.
  */
 
 const textHashes = new Map<string, number>();
 
-/** Mixes one word into a hash (the finalizer of murmur3 on a running state). */
+/** Mixes one word into a hash, using murmur3's finalizer on a running state. */
 function mix(hash: number, word: number): number {
   let mixed = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
@@ -25,7 +25,7 @@ function hashText(text: string): number {
   return hash;
 }
 
-/** A whole number from 0 up to 2^32 − 1, the same for the same arguments. */
+/** An integer from 0 to 2^32 − 1, always the same for the same arguments. */
 export function draw(seed: number, ...names: readonly (number | string)[]): number {
   let hash = mix(0x9747b28c, seed);
   for (const name of names) hash = mix(hash, typeof name === 'string' ? hashText(name) : name);
@@ -34,10 +34,10 @@ export function draw(seed: number, ...names: readonly (number | string)[]): numb
   return (hash ^ (hash >>> 16)) >>> 0;
 }
 
-/** From 0 up to, but not including, 1. */
+/** A number from 0 (inclusive) to 1 (exclusive). */
 export const share = (seed: number, ...names: readonly (number | string)[]): number => draw(seed, ...names) / 2 ** 32;
 
-/** From `low` to `high`, both included. */
+/** An integer from `low` to `high`, inclusive. */
 export const between = (low: number, high: number, seed: number, ...names: readonly (number | string)[]): number =>
   low + Math.floor(share(seed, ...names) * (high - low + 1));
 
@@ -47,7 +47,10 @@ export function pick<T>(from: readonly T[], seed: number, ...names: readonly (nu
   return chosen;
 }
 
-/** A running hash of everything that a run wrote: two runs are alike when it is. FNV-1a, 52 bits in two words. */
+/**
+ * A running hash of a run's transcript. Two runs with the same fingerprint behaved identically. FNV-1a in two 32-bit
+ * words.
+ */
 export class Fingerprint {
   #low = 0x811c9dc5;
   #high = 0x01000193;

@@ -1,9 +1,10 @@
 /**
- * Digests of a value that changes by being replaced, such as a CIB: equal for values that JSON writes alike.
+ * Incremental digests of an immutable value that is repeatedly replaced, such as a CIB. Values with the same JSON have
+ * the same digest.
  *
- * A new version of a CIB shares all but the changed path with the one before. So the digests of all parts are kept, in
- * the form of the value, and a part that is the same object as before is not looked into: a digest costs as much as the
- * change is large, not as the CIB is. To write each version out took longer than the rest of a run.
+ * A new CIB version shares everything except the changed path with its predecessor. The digests of all parts are
+ * therefore cached in a parallel tree, and a part that is the same object as before is skipped, so the cost follows the
+ * size of the change. Serializing every version took longer than the rest of a run.
  */
 
 const TWO_32 = 2 ** 32;
@@ -11,7 +12,7 @@ const TWO_32 = 2 ** 32;
 export class Digester {
   #known: Known | undefined;
 
-  /** 52 bits. */
+  /** Returns a 52-bit digest. */
   digest(value: object): number {
     this.#known = digested(value, this.#known);
     return this.#known.digest;
@@ -21,7 +22,7 @@ export class Digester {
 interface Known {
   readonly value: object;
   readonly digest: number;
-  /** Of the objects in it, in their order. */
+  /** The cached digests of the nested objects, in order. */
   readonly inner: readonly Known[];
 }
 
@@ -30,7 +31,7 @@ function digested(value: object, before: Known | undefined): Known {
   const inner: Known[] = [];
   let at = 0;
   const ofInner = (each: object): number => {
-    // One that was taken out moves those behind it up.
+    // If an element was removed, the following ones have moved up by one.
     if (before?.inner[at]?.value !== each && before?.inner[at + 1]?.value === each) at += 1;
     const known = digested(each, before?.inner[at]);
     at += 1;
@@ -43,7 +44,7 @@ function digested(value: object, before: Known | undefined): Known {
   else {
     digest = 2;
     for (const [name, each] of Object.entries(value)) {
-      if (each !== undefined) digest = mixed(mixed(digest, ofText(name)), of(each)); // JSON writes nothing for undefined
+      if (each !== undefined) digest = mixed(mixed(digest, ofText(name)), of(each)); // JSON omits undefined fields
     }
   }
   return { value, digest, inner };
@@ -55,7 +56,7 @@ function ofPlain(value: unknown): number {
   return ofText(`${typeof value} ${String(value)}`);
 }
 
-/** Names of nodes, of operations, of attributes come again and again. */
+/** Cached string digests. Node, operation and attribute names recur constantly. */
 const texts = new Map<string, number>();
 const TEXTS_MAX = 20_000;
 
@@ -74,7 +75,7 @@ function ofText(text: string): number {
   return digest;
 }
 
-/** Order matters. */
+/** Combines two digests. The result depends on their order. */
 function mixed(digest: number, next: number): number {
   let low = Math.imul((digest ^ next) + 0x7f4a7c15, 0x85ebca6b);
   low ^= low >>> 13;

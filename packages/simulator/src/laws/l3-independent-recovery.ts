@@ -1,7 +1,7 @@
 /**
- * L3: operations in flight do not delay independent recovery. The law asks the policy engine itself what could begin with the
- * DC's present CIB. It decides what is independent from the settings of the run, not from the code under test: resources are
- * related if `with` connects them, and everything on or underneath a remote or guest node is related too.
+ * L3: operations in flight do not delay independent recovery. The law runs the policy engine on the DC's current CIB to
+ * find the actions that could start. It determines independence from the run's settings, not from the code under test:
+ * resources are related if `with` connects them, and so is everything that runs on or hosts a remote or guest node.
  */
 import { type Cib, withClusterFacts } from '@systole/cib';
 import type { CrmEffect } from '@systole/crm';
@@ -9,8 +9,10 @@ import { schedule, type Transition, type TransitionAction } from '@systole/pe';
 import { type ClusterSettings } from '../plan/settings.ts';
 import type { Law, TrueWorld } from './law.ts';
 
-/** A pause after failed transitions takes one second, and noticing a stalled transition takes two. */
-const patienceMs = 4000;
+/**
+ * Maximum delay. The pause after a failed transition takes one second, and detecting a stalled transition takes two.
+ */
+const timeoutMs = 4000;
 const checkIntervalMs = 1000;
 
 interface Operation {
@@ -25,17 +27,17 @@ interface Dc {
   asked?: Extract<CrmEffect, { type: 'schedule' }>;
   isDc: boolean;
   hasQuorum: boolean;
-  /** Fencing has failed or an order was refused, and the DC has not planned since. */
+  /** Fencing has failed or a command was refused, and the DC has not planned since. */
   hasGivenUp: boolean;
-  /** Until then it is paused, or a lost node is in its grace period. */
+  /** Until this time the DC is paused, or a lost node is in its grace period. */
   pausedUntil: number;
-  /** Until then it must not plan, for example because nodes may still be booting. */
+  /** Until this time the DC must not plan, for example because nodes may still be booting. */
   barrierUntil: number;
   checkedAt: number;
   changedAt: number;
-  /** Its orders without a result, by operation id; undefined while the order has not been sent. */
+  /** The DC's commands that have no result yet, by operation id. The value is undefined until the command is sent. */
   readonly orders: Map<string, Operation | undefined>;
-  /** Since when each independent action could have begun. */
+  /** The time since which each independent action could have started. */
   due: ReadonlyMap<string, number>;
 }
 
@@ -54,7 +56,7 @@ export function recoversIndependently(): Law {
       }
       const dc = 'daemon' in event ? daemons.get(event.daemon) : undefined;
       if (dc === undefined) return undefined;
-      // An idle daemon causes no events, so the state before this event is checked: it has lasted since `changedAt`.
+      // An idle daemon causes no events, so check the state before this event, which has lasted since `changedAt`.
       const text = world.now - dc.checkedAt < checkIntervalMs ? undefined : check(dc, world);
       if (event.type === 'cib') dc.cib = event.cib;
       if (event.type === 'seen' && event.seen.part === 'crm') note(dc, event.seen.effect, world.now);
@@ -129,7 +131,7 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
       .map(nameOf)
       .map((name) => [name, before.get(name) ?? Math.max(dc.changedAt, pausedUntil, barrierUntil)]),
   );
-  const late = [...dc.due].filter(([, since]) => world.now - since > patienceMs).map(([name]) => name);
+  const late = [...dc.due].filter(([, since]) => world.now - since > timeoutMs).map(([name]) => name);
   if (late.length === 0) return undefined;
   return `${world.nameOf(dc.machine)} has delayed ${late.join(', ')} during ${nameOf(inFlight[0] as Operation)}`;
 }
@@ -146,7 +148,7 @@ const pendingIn = ({ status }: Cib): readonly Operation[] =>
       ),
     );
 
-/** Fencing and operations of agents that no other such action precedes. */
+/** The fencing and agent actions that have no real predecessor in the transition. */
 function firstActions({ actions, orderings }: Transition): readonly TransitionAction[] {
   const next = Map.groupBy(orderings, ([first]) => first);
   const isReal = ({ kind, isImplied }: TransitionAction): boolean => kind !== 'pseudo' || isImplied === true;
@@ -167,7 +169,10 @@ function firstActions({ actions, orderings }: Transition): readonly TransitionAc
   );
 }
 
-/** The action and, for a clone, the instances that are planned or active elsewhere: they are ordered as a whole. */
+/**
+ * The action and, for a clone, the instances that are planned or active elsewhere, because a clone is ordered as a
+ * whole.
+ */
 function instancesOf(action: TransitionAction, { status }: Cib, { actions }: Transition): readonly Operation[] {
   const { resource } = action;
   if (resource?.endsWith('-p') !== true) return [action];
@@ -193,7 +198,9 @@ function isIndependent(
   return familyOf(action.resource ?? '', settings) !== familyOf(running.resource, settings);
 }
 
-/** The names of members, parts and renamed resources begin with the id of their resource. */
+/**
+ * The configured resource for a name. The names of members, parts and renamed resources start with their resource's id.
+ */
 const configured = (name: string, { resources }: ClusterSettings): ClusterSettings['resources'][number] | undefined =>
   resources.find(({ id }) => name.startsWith(id));
 
@@ -202,7 +209,10 @@ function familyOf(name: string, settings: ClusterSettings): string {
   return resource?.with ?? resource?.id ?? name;
 }
 
-/** It runs on a remote or guest node, or it is the connection, virtual machine or container of one. */
+/**
+ * Whether the operation runs on a remote or guest node, or belongs to the connection, virtual machine or container of
+ * one.
+ */
 function isOutside({ resource = '', node = '' }: Operation, settings: ClusterSettings): boolean {
   const known = configured(resource, settings);
   const isConnection = known === undefined && !resource.startsWith('fence');

@@ -1,4 +1,4 @@
-/** What each daemon last said of its view, its quorum and its DC; several laws look at it. */
+/** Tracks the view, quorum state and DC that each daemon last reported. Shared by several laws. */
 import type { ViewTag } from '@systole/messaging';
 import { isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
@@ -7,14 +7,16 @@ export interface LastReport {
   readonly machine: number;
   readonly daemon: number;
   quorum: 'held' | 'uncertain' | 'lost';
-  /** True time from which on no other node may believe in quorum; absent: never promised. */
+  /**
+   * The true time from which no other partition may believe that it has quorum; undefined if that was never promised.
+   */
   exclusiveAt: number | undefined;
   view: ViewTag | undefined;
-  /** Wire ids, in order of rank. */
+  /** The members' wire ids, in rank order. */
   members: readonly number[];
   isActive: boolean;
   activeAt: number;
-  /** The CIB of the view is agreed, under this DC. */
+  /** Set once the view's CIB has been agreed, with the DC. */
   integrated: { readonly number: number; readonly dc: string } | undefined;
 }
 
@@ -22,17 +24,17 @@ export class LastReports {
   readonly #byDaemon = new Map<number, LastReport>();
   readonly #hasDevice: boolean;
 
-  /** `hasDevice`: an arbiter's vote may come long after the view's activation. */
+  /** With `hasDevice`, the quorum device's vote can arrive long after the view is activated. */
   constructor(hasDevice = false) {
     this.#hasDevice = hasDevice;
   }
 
-  /** Takes the event in; answers with the last report of its daemon. */
+  /** Records an event and returns the latest report of its daemon. */
   see(event: WorldEvent, now: number): LastReport | undefined {
     switch (event.type) {
       case 'daemonStarted': {
         const { machine, daemon } = event;
-        if (isRemoteMachine(machine)) return undefined; // it is in no view
+        if (isRemoteMachine(machine)) return undefined; // a remote node is in no view
         const lastReport: LastReport = {
           machine,
           daemon,
@@ -72,7 +74,7 @@ function update(
   hasDevice: boolean,
 ): void {
   if (seen.part === 'crm' && seen.effect.type === 'integrated') {
-    // The end of an old view may be worked off after the new one was installed.
+    // The end of an old view can be processed after the new one is installed.
     if (seen.effect.number === lastReport.view?.number)
       lastReport.integrated = { number: seen.effect.number, dc: seen.effect.dc };
     return;

@@ -1,6 +1,6 @@
 /**
- * A law: what must hold in every run. Safety laws look at every event as it happens and keep what they need to know
- * themselves; liveness laws look at the world some time after the faults have stopped.
+ * A *law* is an invariant that must hold in every run. Safety laws observe every event as it happens and keep their own
+ * state. Liveness laws inspect the world some time after the faults have stopped.
  */
 import type { QueueUsage } from '@systole/kernel';
 import type { WorldEvent } from '../reporting/world-event.ts';
@@ -13,35 +13,38 @@ export interface Violation {
   readonly text: string;
 }
 
-/** What a law may look at beside the event itself. */
+/** The ground truth that a law may inspect in addition to the event. */
 export interface TrueWorld {
   readonly now: number;
   readonly settings: ClusterSettings;
   isPowered(machine: number): boolean;
   nameOf(machine: number): string;
   machineOf(name: string): number | undefined;
-  /** Machines that are remote nodes, by number. */
+  /** The machine numbers of the remote nodes. */
   readonly remoteMachines: readonly number[];
-  /** Both run and are awake, and the way between them is open. */
+  /** Whether both machines are running and not paused, and the network path between them is open. */
   canReach(member: number, remote: number): boolean;
-  /** Some machine's record of the CIB has this text. */
+  /** Whether the stored CIB of any machine contains this text. */
   isOnDisk(text: string): boolean;
-  /** The last view of which the quorum device has a note; 0: none. */
+  /** The last view that the quorum device has recorded; 0 if there is none. */
   notedView(): number;
-  /** What runs on a machine. */
+  /** The services that are actually running on a machine. */
   running(machine: number): readonly Service[];
   /** Ids of the processes on a machine, including those that were killed and have not exited. */
   processes(machine: number): readonly string[];
-  /** It stands still, and the arbiter's vote that its daemon had has run out since: its next step will say so. */
+  /**
+   * Whether the machine is paused and its daemon's quorum device vote has expired meanwhile. The daemon reports that in
+   * its next step.
+   */
   hasSleptThroughItsVote(machine: number): boolean;
-  /** How full the queues of the daemon on a machine are; nothing, while it is down. */
+  /** The fill levels of the daemon's queues; empty while the daemon is down. */
   queueUsage(machine: number): readonly QueueUsage[];
 }
 
 export interface Law {
-  /** `S1`, … as in `DESIGN.md`. */
+  /** The id used in `DESIGN.md`, such as `S1`. */
   readonly id: string;
   readonly statement: string;
-  /** A sentence when the event breaks the law. */
+  /** Observes an event. Returns a description if it violates the law. */
   see(event: WorldEvent, world: TrueWorld): string | undefined;
 }

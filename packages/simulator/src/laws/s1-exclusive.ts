@@ -1,10 +1,10 @@
-/** S1: what must be one is never two. */
+/** S1: an exclusive resource never has two active copies, and a promotable clone never has two promoted instances. */
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { type ClusterSettings, containersOf } from '../plan/settings.ts';
 import { firstNameOf, type Service, type ServiceEvent } from '../world/services/services.ts';
 import type { Law, TrueWorld } from './law.ts';
 
-/** Where services run that must be one, by resource. A machine may have several, which differ in what they are. */
+/** Where each exclusive resource is running. One machine can run several copies with different identities. */
 type Places = Map<string, Map<string, Place>>;
 
 interface Place {
@@ -17,7 +17,7 @@ const named = (places: readonly Place[]): string => {
   return places.map(({ node, identity }) => (nodes.size > 1 ? node : `${node} (${identity})`)).join(' and ');
 };
 
-/** The same service under another name: that only the names differ can be known from the configuration. */
+/** Finds the same service running under another name, recognized by its identical agent and parameters. */
 function twinOf({ machine, instance }: ServiceEvent, world: TrueWorld): string | undefined {
   const started = world.running(machine).find((service) => service.instance === instance);
   if (started === undefined) return undefined;
@@ -49,7 +49,7 @@ export function exclusive(settings: ClusterSettings): Law {
   };
   return {
     id: 'S1',
-    statement: 'a resource that is not a clone never runs twice, on any machines; never two instances are promoted',
+    statement: 'a resource that is not a clone never runs twice, and two instances are never promoted at the same time',
     see: (event: WorldEvent, world) => {
       if (event.type !== 'service') return undefined;
       const { resource, machine, identity, after } = event;

@@ -1,13 +1,16 @@
 /**
- * S1 without fencing. A node that is merely cut off stops its services, and the others wait for as long as that may take.
- * So there is no second copy until a fault occurs that can keep a node from stopping its services in time.
+ * S1 without fencing. A node that is merely partitioned stops its services, and the others wait long enough for that.
+ * There is therefore no second copy until a fault occurs that can keep a node from stopping its services in time.
  */
 import { leavesNodesAbleToStop } from '../plan/harmless-faults.ts';
 import { type ClusterSettings, guestMachines } from '../plan/settings.ts';
 import type { Law } from './law.ts';
 import { exclusive } from './s1-exclusive.ts';
 
-/** At most one side has quorum, the other stops everything, and nothing runs on machines that have no vote. */
+/**
+ * Whether at most one partition can have quorum, the others stop everything, and no services run on nodes without a
+ * vote.
+ */
 const stopsWhenCutOff = (settings: ClusterSettings): boolean =>
   settings.quorum !== 'twoNode' &&
   ['stop', 'demote', 'suicide'].includes(settings.noQuorumPolicy) &&

@@ -1,4 +1,7 @@
-/** S10: a view has one DC, which is a member of it, and only the DC plans and orders. */
+/**
+ * S10: each view has exactly one DC, which is one of its members, and only the DC plans transitions and requests
+ * fencing.
+ */
 import { firstCopy, machineName } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 import { LastReports, tagText } from './last-reports.ts';
@@ -13,19 +16,20 @@ export function oneDc(): Law {
       const lastReport = lastReports.see(event, world.now);
       if (event.type !== 'seen' || event.seen.part !== 'crm' || lastReport?.view === undefined) return undefined;
       const { effect } = event.seen;
-      const who = world.nameOf(event.machine);
+      const nodeName = world.nameOf(event.machine);
       if (effect.type === 'integrated' && effect.number === lastReport.view.number) {
         const key = tagText(lastReport.view);
         const known = dcOf.get(key);
         dcOf.set(key, effect.dc);
         if (known !== undefined && known !== effect.dc)
-          return `view ${lastReport.view.number} has DC ${effect.dc} at ${who}, and ${known} elsewhere`;
+          return `view ${lastReport.view.number} has DC ${effect.dc} at ${nodeName}, and ${known} elsewhere`;
       }
       const isPlanning = effect.type === 'schedule' || (effect.type === 'fence' && effect.client === 'te');
-      // While a view changes its end is still being worked off; what is planned then is dropped with the view.
+      // During a view change the old view's last messages are still being processed. Anything planned then is discarded
+      // with the view.
       const { integrated } = lastReport;
       if (isPlanning && integrated !== undefined && integrated.dc !== machineName(event.machine % firstCopy))
-        return `${who} plans, but ${integrated.dc} is its DC`;
+        return `${nodeName} plans, but ${integrated.dc} is its DC`;
       return undefined;
     },
   };

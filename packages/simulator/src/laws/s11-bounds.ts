@@ -1,4 +1,4 @@
-/** S11: no queue of a node grows beyond its bound. Looked at now and then: what grows without bound is still there then. */
+/** S11: no queue of a node exceeds its bound. Periodic sampling is sufficient, because unbounded growth persists. */
 import type { Law } from './law.ts';
 
 const EVERY_MS = 250;
@@ -16,7 +16,7 @@ export function bounds(): Law {
       next = world.now + EVERY_MS;
       for (const machine of daemons.values()) {
         for (const { queue, count, max } of world.queueUsage(machine))
-          if (count > max) return `${queue} of ${world.nameOf(machine)}: ${count}, and ${max} is the most`;
+          if (count > max) return `${queue} of ${world.nameOf(machine)} has ${count} entries; the limit is ${max}`;
       }
       return undefined;
     },

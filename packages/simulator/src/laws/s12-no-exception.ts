@@ -1,4 +1,4 @@
-/** S12: a node never throws, whatever comes in. */
+/** S12: a node never throws an exception, whatever its input. */
 import type { Law } from './law.ts';
 
 export function noException(): Law {

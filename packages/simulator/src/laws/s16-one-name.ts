@@ -1,4 +1,7 @@
-/** S16: one name, one machine. Who was there is not replaced by a copy that was switched on beside it. */
+/**
+ * S16: one node name belongs to one machine. A running machine is not displaced by a clone that is powered on beside
+ * it.
+ */
 import { nodeIdOf } from '@systole/kernel';
 import { firstCopy, isCopy, machineName } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
@@ -9,17 +12,22 @@ interface Copy {
   readonly incarnation: number;
 }
 
-export function oneMachineAName(): Law {
-  /** Daemons that run, by machine. */
+export function oneMachinePerName(): Law {
+  /** The running daemon of each machine. */
   const running = new Map<number, number>();
-  /** Daemons that were in a view with others. Who left in order, and was not back yet, had given the name back. */
+  /**
+   * Daemons that have been in a view with other nodes. A node that shut down gracefully and has not rejoined has
+   * released its name.
+   */
   const members = new Set<number>();
-  /** The daemon that ran when the copy was switched on, as long as it goes on. */
+  /**
+   * For each copy, the original's daemon that was running when the copy was powered on, as long as it keeps running.
+   */
   const holders = new Map<number, number>();
   const copies = new Map<number, Copy>();
   return {
     id: 'S16',
-    statement: 'a copy of a machine is no member while the one that was there goes on',
+    statement: 'a copy of a machine does not become a member while the original is running',
     see: (event, world) => {
       if (event.type === 'daemonStarted') {
         running.set(event.machine, event.daemon);
@@ -43,7 +51,7 @@ export function oneMachineAName(): Law {
         });
       if (effect.type !== 'view' || isCopy(event.machine)) return undefined;
       for (const [machine, { of, daemon, incarnation }] of copies) {
-        // A daemon that began after the copy may never have met the one that was there.
+        // A daemon that started after the copy may never have seen the original.
         if (!holders.has(machine) || event.daemon > daemon) continue;
         const node = nodeIdOf(machineName(of));
         if (effect.view.members.some((member) => member.node === node && member.incarnation === incarnation))

@@ -1,21 +1,21 @@
 /**
- * S17: people are told of an event once. A second time is right only where who told it first was lost to who tells it again,
- * who cannot know then. `untold` is its other half: what no member has told yet, though it knows.
+ * S17: each event is alerted once. A duplicate is allowed only if the second sender had lost contact with the first and
+ * so could not know. `UnsentAlerts` checks the converse: that no known event goes unreported.
  */
 import { nodeIdOf } from '@systole/kernel';
 import type { Law } from './law.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 
-/** So long a message is on its way, and the word of it to the others. */
+/** Time allowed for an alert to be delivered and for the other members to learn of that. */
 const wayMs = 4000;
 
-interface Telling {
+interface SentAlert {
   readonly machine: number;
   readonly daemon: number;
   readonly at: number;
 }
 
-/** When a daemon had a node in its view, and when not. */
+/** Tracks the periods in which a node was missing from each daemon's view. */
 class Absences {
   readonly #members = new Map<number, readonly number[]>();
   readonly #absences = new Map<string, { readonly from: number; to: number }[]>();
@@ -32,7 +32,7 @@ class Absences {
     this.#members.set(daemon, members);
   }
 
-  /** Whether the node was out of its view at some time between these. */
+  /** Whether the node was missing from the daemon's view at any time between `from` and `to`. */
   has(daemon: number, node: number, from: number, to: number): boolean {
     return this.#of(daemon, node).some((absence) => absence.from <= to && absence.to >= from);
   }
@@ -45,15 +45,18 @@ class Absences {
   }
 }
 
-export function toldOnce(): Law {
-  const told = new Map<string, Telling>();
+export function alertsSentOnce(): Law {
+  const sent = new Map<string, SentAlert>();
   const absences = new Absences();
   const ended = new Set<number>();
-  /** Of each daemon's views, by their numbers. Ids begin with these, and two partitions may count alike. */
+  /**
+   * The hash of each daemon's views, by view number. Event ids start with the view number, and two partitions can use
+   * the same number.
+   */
   const hashes = new Map<string, number>();
   return {
     id: 'S17',
-    statement: 'people are told of an event once, unless who told them was lost before it could say so',
+    statement: 'each event is alerted once, unless the sender was lost before it could inform the others',
     see: (event, world) => {
       const { now } = world;
       if (event.type === 'daemonEnded') ended.add(event.daemon);
@@ -63,37 +66,37 @@ export function toldOnce(): Law {
         const { number, hash } = event.seen.effect.view.tag;
         hashes.set(`${event.daemon}/${number}`, hash);
       }
-      if (event.type !== 'told') return undefined;
+      if (event.type !== 'alertSent') return undefined;
       for (const id of event.events) {
         const key = `${id}/${hashes.get(`${event.daemon}/${Number.parseInt(id, 10)}`)}`;
-        const first = told.get(key);
+        const first = sent.get(key);
         if (first === undefined) {
-          told.set(key, { machine: event.machine, daemon: event.daemon, at: now });
+          sent.set(key, { machine: event.machine, daemon: event.daemon, at: now });
           continue;
         }
         const nodeOf = ({ machine }: { readonly machine: number }): number => nodeIdOf(world.nameOf(machine));
-        // Of two that lose each other, one may not have noticed yet.
+        // When two nodes lose contact, one of them may not have noticed yet.
         const wereParted = (from: number, to: number): boolean =>
           absences.has(event.daemon, nodeOf(first), from, to) || absences.has(first.daemon, nodeOf(event), from, to);
-        const couldSay = !wereParted(first.at - wayMs, first.at + wayMs);
+        const couldAnnounce = !wereParted(first.at - wayMs, first.at + wayMs);
         const hasMet = !ended.has(first.daemon) && !wereParted(now - wayMs, now);
-        if (first.daemon === event.daemon || couldSay || hasMet)
-          return `${world.nameOf(event.machine)} tells again of ${id}, which ${world.nameOf(first.machine)} has told`;
+        if (first.daemon === event.daemon || couldAnnounce || hasMet)
+          return `${world.nameOf(event.machine)} sends a second alert for ${id}, which ${world.nameOf(first.machine)} has already sent`;
       }
       return undefined;
     },
   };
 }
 
-/** Losses and returns of nodes that a daemon which still runs has seen, and nobody has been told of. */
-export class Untold {
+/** Tracks the node losses and returns that a running daemon has seen but for which no alert has been sent. */
+export class UnsentAlerts {
   readonly #known = new Map<number, Set<string>>();
-  readonly #told = new Set<string>();
+  readonly #sent = new Set<string>();
   /** Daemons whose configuration has alerts. */
   readonly #alert = new Set<number>();
 
   see(event: WorldEvent): void {
-    if (event.type === 'told') for (const id of event.events) this.#told.add(id);
+    if (event.type === 'alertSent') for (const id of event.events) this.#sent.add(id);
     if (event.type === 'daemonEnded') this.#known.delete(event.daemon);
     if (event.type === 'cib' && event.cib.configuration.alerts.length > 0) this.#alert.add(event.daemon);
     if (event.type !== 'seen' || event.seen.part !== 'crm' || !this.#alert.has(event.daemon)) return;
@@ -104,7 +107,7 @@ export class Untold {
   }
 
   get first(): string | undefined {
-    for (const known of this.#known.values()) for (const id of known) if (!this.#told.has(id)) return id;
+    for (const known of this.#known.values()) for (const id of known) if (!this.#sent.has(id)) return id;
     return undefined;
   }
 }

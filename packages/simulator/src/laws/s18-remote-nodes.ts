@@ -1,4 +1,7 @@
-/** S18 to S21: what holds of remote nodes, which obey one member, and whose services outlive every link. */
+/**
+ * S18 to S21: laws for remote nodes, which accept commands from one member at a time and keep their services running
+ * when the connection is lost.
+ */
 import { type Cib, parseBoolean } from '@systole/cib';
 import { compareTerms } from '@systole/remote/protocol';
 import type { WorldEvent } from '../reporting/world-event.ts';
@@ -6,22 +9,22 @@ import { isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Law, TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
 
-export function obeysNewest(): Law {
+export function acceptsNewestTerm(): Law {
   const newest = new Map<number, string>();
   return {
     id: 'S18',
-    statement: 'a remote node carries out nothing that comes with a lower term than one it has accepted',
+    statement: 'a remote node executes no command with a lower term than one it has accepted',
     see: (event, world) => {
-      if (event.type !== 'obeyed' && event.type !== 'ordered') return undefined;
+      if (event.type !== 'termAccepted' && event.type !== 'remoteCommand') return undefined;
       const { machine, term } = event;
       const before = newest.get(machine);
       if (before !== undefined && compareTerms(term, before) < 0) {
-        if (event.type === 'obeyed') return `${world.nameOf(machine)} obeys term ${term} after ${before}`;
+        if (event.type === 'termAccepted') return `${world.nameOf(machine)} accepts term ${term} after ${before}`;
         return event.hasEffect
-          ? `${world.nameOf(machine)} carries out ${event.operation} of ${event.resource} under term ${term}, and has accepted ${before}`
+          ? `${world.nameOf(machine)} executes ${event.operation} of ${event.resource} under term ${term}, after accepting ${before}`
           : undefined;
       }
-      if (event.type === 'obeyed') newest.set(machine, term);
+      if (event.type === 'termAccepted') newest.set(machine, term);
       return undefined;
     },
   };
@@ -30,19 +33,19 @@ export function obeysNewest(): Law {
 const begins: ReadonlySet<string> = new Set(['start', 'migrate_from']);
 
 export function stopsWhenOrdered(): Law {
-  /** Stops that were ordered and have not begun, by machine and resource. */
+  /** The number of stops that were requested but have not begun, by machine and resource. */
   const ordered = new Map<string, number>();
-  /** Ordered to start while it ran: what ran before is stopped first. */
+  /** Resources that were commanded to start while already running. The old copy is then stopped first. */
   const makesRoom = new Set<string>();
   return {
     id: 'S19',
-    statement: 'the end of a link stops nothing: each stop on a remote node answers an order',
+    statement: 'losing the connection stops nothing: every stop on a remote node follows a command',
     see: (event, world) => {
-      if (event.type === 'ordered') {
+      if (event.type === 'remoteCommand') {
         const key = `${event.machine} ${event.resource}`;
         if (event.operation === 'stop') ordered.set(key, (ordered.get(key) ?? 0) + 1);
-        const isThere = world.running(event.machine).some(({ instance }) => instance === event.resource);
-        if (begins.has(event.operation) && isThere) makesRoom.add(key);
+        const isRunning = world.running(event.machine).some(({ instance }) => instance === event.resource);
+        if (begins.has(event.operation) && isRunning) makesRoom.add(key);
         return undefined;
       }
       if (event.type !== 'operation' || event.operation !== 'stop' || !isRemoteMachine(event.machine)) return undefined;
@@ -50,29 +53,32 @@ export function stopsWhenOrdered(): Law {
       const left = ordered.get(key) ?? 0;
       if (left > 0) ordered.set(key, left - 1);
       else if (!makesRoom.delete(key))
-        return `${world.nameOf(event.machine)} stops ${event.instance}, and nobody has ordered that`;
+        return `${world.nameOf(event.machine)} stops ${event.instance} without a command`;
       return undefined;
     },
   };
 }
 
-/** A remote node that some member could reach for so long is not lost. */
+/** A remote node that a member could reach for this long must not be treated as lost. */
 const REACHED_MS = 15_000;
-const LOOK_EVERY_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 export function sparesReachable(): Law {
   const lastReports = new LastReports();
-  /** When each pair of a member and a remote node could last not reach each other. */
+  /** The last time at which each member could not reach each remote node. */
   const brokenAt = new Map<string, number>();
-  /** Daemons that are told to leave: what only they reach has nobody soon (seed 1305). */
+  /**
+   * Daemons that are shutting down. A remote node that only they can reach will soon be unreachable, so fencing it is
+   * allowed.
+   */
   const leaving = new Set<number>();
-  /** A stop has failed there: only fencing ends the service. */
+  /** Remote nodes with a failed stop, where only fencing can stop the service. */
   const stuck = new Set<string>();
   const cibs = new Map<number, Cib>();
-  let nextLook = 0;
-  const look = (world: TrueWorld): void => {
-    if (world.now < nextLook) return;
-    nextLook = world.now + LOOK_EVERY_MS;
+  let nextCheckAt = 0;
+  const check = (world: TrueWorld): void => {
+    if (world.now < nextCheckAt) return;
+    nextCheckAt = world.now + POLL_INTERVAL_MS;
     for (const remote of world.remoteMachines) {
       for (let member = 1; member <= world.settings.nodes; member += 1)
         if (!world.canReach(member, remote)) brokenAt.set(`${member} ${remote}`, world.now);
@@ -80,11 +86,11 @@ export function sparesReachable(): Law {
   };
   return {
     id: 'S20',
-    statement: `the cluster fences no remote node that a member of the DC's partition which stays could reach for the last ${REACHED_MS / 1000} s`,
+    statement: `the cluster fences no remote node that a remaining member of the DC's partition could reach for the last ${REACHED_MS / 1000} s`,
     see: (event, world) => {
       const report = lastReports.see(event, world.now);
-      look(world);
-      if (isToldToLeave(event)) leaving.add(event.daemon);
+      check(world);
+      if (isShutdownRequest(event)) leaving.add(event.daemon);
       if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'cibChanged')
         cibs.set(event.daemon, event.seen.effect.after);
       const failed = failedStop(event);
@@ -98,7 +104,7 @@ export function sparesReachable(): Law {
       const view = report?.view;
       const partition = lastReports.all.filter((one) => view !== undefined && one.view?.hash === view.hash);
       const staying = partition.filter(({ daemon }) => !leaving.has(daemon));
-      // If some member takes resources, the fencing lets it recover the remote node's. If none does, it gains nothing.
+      // If any member can run resources, fencing lets it recover the remote node's. If none can, fencing gains nothing.
       const available = staying.filter(({ machine }) => takesResources(cibs.get(event.daemon), world.nameOf(machine)));
       const able = (available.length > 0 ? available : staying).find(
         ({ machine }) =>
@@ -106,13 +112,13 @@ export function sparesReachable(): Law {
       );
       return (
         able &&
-        `${world.nameOf(event.machine)} has ${target} fenced, which ${world.nameOf(able.machine)} could reach all the time`
+        `${world.nameOf(event.machine)} fences ${target}, which ${world.nameOf(able.machine)} could reach the whole time`
       );
     },
   };
 }
 
-/** A member in standby or maintenance starts no resource, and a connection is one. */
+/** A member in standby or maintenance starts no resources, including connections. */
 const takesResources = (cib: Cib | undefined, member: string): boolean =>
   cib?.configuration.nodes
     .find(({ name }) => name === member)
@@ -122,7 +128,7 @@ const takesResources = (cib: Cib | undefined, member: string): boolean =>
       ),
     ) !== true;
 
-const isToldToLeave = (event: WorldEvent): event is Extract<WorldEvent, { type: 'seen' }> =>
+const isShutdownRequest = (event: WorldEvent): event is Extract<WorldEvent, { type: 'seen' }> =>
   event.type === 'seen' &&
   event.seen.part === 'crm' &&
   event.seen.effect.type === 'report' &&
@@ -132,8 +138,8 @@ function failedStop(event: WorldEvent): string | undefined {
   if (event.type !== 'seen' || event.seen.part !== 'crm' || event.seen.effect.type !== 'send') return undefined;
   const { message } = event.seen.effect;
   if (message.type !== 'relayed') return undefined;
-  const told = [message.message, ...(message.missed ?? []).map((one) => one.message)];
-  return told.some((one) => one.type === 'result' && one.record.operation === 'stop' && !one.hasSucceeded)
+  const messages = [message.message, ...(message.missed ?? []).map((one) => one.message)];
+  return messages.some((one) => one.type === 'result' && one.record.operation === 'stop' && !one.hasSucceeded)
     ? message.node
     : undefined;
 }

@@ -1,12 +1,16 @@
-/** S2 and S3: only who holds quorum starts anything, and no node acts on a quorum that another view has by now. */
+/**
+ * S2 and S3: only a node with quorum starts resources, and no node acts on a quorum that has since passed to another
+ * view.
+ */
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
 import type { Law } from './law.ts';
 import { type LastReport, LastReports } from './last-reports.ts';
 
 /**
- * `freeze`, and `demote` for promotables, keep what runs in their partition running: a restart in place is their promise,
- * and S1 watches over it. Under `demote` a promotion never is. Under `ignore` a partition acts as if it had quorum.
+ * Whether the policy allows this operation without quorum. `freeze`, and `demote` for promotable clones, keep a
+ * partition's resources running, which includes restarting them in place; S1 checks that this is safe. `demote` never
+ * allows a promotion. With `ignore`, a partition acts as if it had quorum.
  */
 function isRestartInPlace(
   { operation }: Extract<WorldEvent, { type: 'operation' }>,
@@ -21,7 +25,7 @@ export function quorumToStart(): Law {
   const lastReports = new LastReports();
   return {
     id: 'S2',
-    statement: 'no operation that starts or promotes begins on a node that does not hold quorum',
+    statement: 'no start or promotion begins on a node without quorum',
     see: (event, world) => {
       const lastReport = lastReports.see(event, world.now);
       if (event.type !== 'operation' || (event.operation !== 'start' && event.operation !== 'promote'))
@@ -34,10 +38,10 @@ export function quorumToStart(): Law {
 }
 
 /**
- * Who stands still says nothing, so the last that it said holds for what it may still believe. An arbiter's vote is a lease
- * that no other node can take part in: once it has run out by the sleeper's own clock it may move to the others, and the
- * sleeper's first step after the pause says so before anything else (seed 52755). That it does nothing on the old vote is
- * seen when it wakes: by then the vote of the others stands against it.
+ * A paused node reports nothing, so its last report stands for what it may still believe. A quorum device's vote is a
+ * lease: once it has expired by the paused node's own clock, it may pass to the others, and the node reports the loss
+ * in its first step after the pause. Any action on the old vote is caught when the node resumes, because the other view
+ * then holds the vote.
  */
 export function oneQuorum(settings: ClusterSettings): Law {
   const lastReports = new LastReports(hasDevice(settings));
@@ -51,7 +55,8 @@ export function oneQuorum(settings: ClusterSettings): Law {
       if (lastReport?.view === undefined || isRestartInPlace(event, lastReport, world.settings)) return undefined;
       const { number, hash } = lastReport.view;
       const { members, exclusiveAt = Infinity } = lastReport;
-      // An earlier view may not know yet that it is over. Where a device alone keeps the two apart, it must by now.
+      // An earlier view may not know yet that it has ended. If only the device separates the two views, it must know by
+      // now.
       const mustHaveEnded = (other: LastReport): boolean =>
         hasDevice(settings) && exclusiveAt <= world.now && !other.members.some((node) => members.includes(node));
       for (const other of lastReports.all) {
@@ -63,7 +68,7 @@ export function oneQuorum(settings: ClusterSettings): Law {
           world.hasSleptThroughItsVote(other.machine)
         )
           continue;
-        return `${world.nameOf(event.machine)} begins ${event.operation} of ${event.instance} in view ${number}, but view ${other.view.number} of ${world.nameOf(other.machine)} is alone quorate`;
+        return `${world.nameOf(event.machine)} begins ${event.operation} of ${event.instance} in view ${number}, but view ${other.view.number} of ${world.nameOf(other.machine)} has exclusive quorum`;
       }
       return undefined;
     },

@@ -1,21 +1,22 @@
 /**
- * S23: kernels share locks only past machines that cannot write any more.
+ * S23: kernels resume locking without a machine only after that machine can no longer write.
  *
- * A machine that is back after another boot has none of its locks. Whether it is that machine or a copy of it the others
- * cannot tell while the first one's daemon is dead: fencing has it off by then. Without fencing nobody sees to that, and the
- * manual demands fencing for file systems on several machines; so the law does not hold there for a machine that was copied.
+ * A machine that has rebooted holds none of its locks. While the original's daemon is dead, the others cannot
+ * distinguish the rebooted machine from a clone of it; fencing guarantees that the original is off by then. Without
+ * fencing there is no such guarantee, and the manual requires fencing for cluster file systems. The law therefore
+ * exempts cloned machines in clusters without fencing.
  */
 import { firstCopy, isCopy } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 
 export function locksAreShared(): Law {
-  /** Machines whose kernels grant locks, and with whom they think that they share them. */
+  /** The machines whose kernels are granting locks, each with the lockspace members that it believes in. */
   const sharing = new Map<number, string>();
-  /** Machines whose copies were switched on. */
+  /** Machines of which a copy has been powered on. */
   const copied = new Set<number>();
   return {
     id: 'S23',
-    statement: 'no kernel shares locks anew while another that has them still grants them as before',
+    statement: 'no kernel grants locks with a new membership while another still grants them with the old one',
     see: (event, world) => {
       if (event.type === 'power') sharing.delete(event.machine);
       if (event.type === 'daemonStarted' && isCopy(event.machine)) copied.add(event.machine - firstCopy);

@@ -1,10 +1,11 @@
 /**
- * S25: a healthy node is never fenced, and a healthy service never stopped, because a machine is slow.
+ * S25: a healthy node is never fenced, and a healthy service is never stopped, because a machine is slow.
  *
- * A node whose disk is slow, hung, read-only or full, or whose name server is down, counts as healthy. The law applies from the
- * first fault for as long as nothing else could be to blame: one disk at most is bad, and nodes crash, lose power or leave one at
- * a time, in a cluster that is meant to survive that. No healthy node may then be reset, be dropped from a healthy node's view or
- * lose quorum; and until a node fails, no service of a cluster at rest may stop.
+ * A node counts as healthy even if its disk is slow, hung, read-only or full, or its name server is down. The law
+ * applies from the first fault for as long as nothing else could be the cause: at most one disk is bad, and nodes
+ * crash, lose power or leave one at a time in a cluster that is designed to survive that. No healthy node may then be
+ * reset, be dropped from a healthy node's view, or lose quorum. Until a node fails, no service in an idle cluster may
+ * stop.
  */
 import type { Fault } from '../plan/fault.ts';
 import { type ClusterSettings, hasArbiter } from '../plan/settings.ts';
@@ -23,17 +24,17 @@ export function slownessIsHarmless(settings: ClusterSettings): Law {
   const failed = new Set<number>();
   let badDisk: number | undefined;
   let phase: 'before' | 'applies' | 'over' = 'before';
-  let isAtRest = false;
+  let isStopped = false;
 
   const isHealthy = (machine: number): boolean => machine <= settings.nodes && !failed.has(machine);
 
   /** Every node is a member with quorum, and the cluster has finished recovering. */
   const isWhole = (): boolean =>
-    isAtRest &&
+    isStopped &&
     lastReports.all.length === settings.nodes &&
     lastReports.all.every(({ quorum, members }) => quorum === 'held' && members.length === settings.nodes);
 
-  /** Notes the fault. False if it could be to blame for an outage. */
+  /** Records the fault. Returns false if it could legitimately cause an outage. */
   const isTolerated = (fault: Fault): boolean => {
     switch (fault.kind) {
       case 'diskSlow':
@@ -49,7 +50,7 @@ export function slownessIsHarmless(settings: ClusterSettings): Law {
       case 'leave': {
         const isAlone = isWhole();
         failed.add(fault.node);
-        isAtRest = false;
+        isStopped = false;
         return isAlone && survivesOneFailure(settings);
       }
       default:
@@ -61,7 +62,7 @@ export function slownessIsHarmless(settings: ClusterSettings): Law {
     if (!('machine' in event) || !isHealthy(event.machine)) return undefined;
     const name = world.nameOf(event.machine);
     if (event.type === 'power' && !event.isOn) return `${name} is healthy and goes down: ${event.why}`;
-    if (event.type === 'service' && event.after === 'stopping' && failed.size === 0 && isAtRest)
+    if (event.type === 'service' && event.after === 'stopping' && failed.size === 0 && isStopped)
       return `${event.instance} is stopped on ${name}, though no node has failed`;
     if (event.type !== 'seen' || event.seen.part !== 'messaging') return undefined;
     const { effect } = event.seen;
@@ -86,7 +87,7 @@ export function slownessIsHarmless(settings: ClusterSettings): Law {
       const harm = phase === 'applies' ? harmIn(event, world) : undefined;
       if (event.type === 'seen' && event.seen.part === 'crm') {
         const { effect } = event.seen;
-        if (effect.type === 'report' && effect.event === 'cluster.settled') isAtRest = true;
+        if (effect.type === 'report' && effect.event === 'cluster.settled') isStopped = true;
       }
       return harm;
     },

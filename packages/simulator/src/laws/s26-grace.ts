@@ -1,8 +1,9 @@
 /**
- * S26: a node that returns within the fencing grace period is not fenced and nothing is restarted because of it; a machine
- * that is off is recovered without waiting.
+ * S26: a node that returns within the fencing grace period is not fenced and causes no restarts; a machine that is
+ * powered off is recovered without waiting.
  *
- * Early fencing is checked in every run. The other two parts are checked while no other fault can explain a stop or a delay.
+ * Premature fencing is checked in every run. The other two parts are checked only while no other fault can explain a
+ * stop or a delay.
  */
 import { type Cib, fencingGraceMs, type NodeState } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
@@ -16,7 +17,7 @@ const id = 'S26';
 const driftMs = 20;
 /** A pause must leave this much of the grace period for rejoining. */
 const rejoinMs = 1000;
-/** From the first quorate view without the node: a `status` call and two plans. */
+/** Time allowed after the first quorate view without the node: one `status` call and two policy engine runs. */
 const powerCheckMs = 500;
 
 export const graceLaws = (settings: ClusterSettings): readonly Law[] =>
@@ -31,7 +32,7 @@ const hasFailedToStop = ({ history }: NodeState): boolean =>
   history.some(({ operations }) => operations.some((one) => one.operation === 'stop' && one.exitCode !== 0));
 
 function waitsForLostNodes({ watchdog }: ClusterSettings): Law {
-  /** By daemon: the nodes that its CIB has as lost, and since when. */
+  /** For each daemon, the nodes that its CIB lists as lost, and since when. */
   const lostSince = new Map<number, ReadonlyMap<string, { readonly at: number; readonly graceMs: number }>>();
   const cibs = new Map<number, Cib>();
   const lastPowerChange = new Map<number, number>();
@@ -96,7 +97,7 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
   };
 }
 
-/** Only power switches can tell that a machine is off. */
+/** Applies only with power switches, because no other device can report that a machine is off. */
 function powerCutIsNotWaitedFor(settings: ClusterSettings): Law {
   let isOver = hasWatchdogs(settings);
   let hasGrace = false;

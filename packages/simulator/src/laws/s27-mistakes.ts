@@ -1,12 +1,12 @@
 /**
- * S27: a change with a mistake is refused, or it harms only the resources that it names and those that depend on them, and the
- * operator is warned about whatever has no effect. Judged until any other fault happens, since that can cause the same harm.
+ * S27: a mistaken change is either rejected or harms only the resources that it names and their dependents, and the
+ * operator is warned about any setting that has no effect. Checked only until another fault occurs, because that can
+ * cause the same harm.
  */
-import type { Configuration } from '@systole/cib';
-import { resourceOf } from '../world/services/services.ts';
+import { type Configuration, resourceIdOf } from '@systole/cib';
 import type { Law } from './law.ts';
 
-/** The resources, and all that are colocated with or ordered after them. */
+/** The named resources and all resources that are colocated with or ordered after them. */
 function withDependents(named: readonly string[], { constraints }: Configuration): ReadonlySet<string> {
   const affected = new Set(named);
   for (const id of affected) {
@@ -23,7 +23,7 @@ export function mistakesAreContained(): Law {
   let last: { readonly text: string; readonly affected: ReadonlySet<string> } | undefined;
   return {
     id: 'S27',
-    statement: 'a mistaken change is refused, or harms only what it names',
+    statement: 'a mistaken change is rejected, or harms only the resources that it names',
     see: (event, world) => {
       if (event.type === 'quiet') isAttributable = false;
       if (event.type === 'fault')
@@ -45,7 +45,7 @@ export function mistakesAreContained(): Law {
         case 'operation': {
           const disturbs =
             event.operation === 'stop' || event.operation === 'demote' || event.operation === 'migrate_to';
-          if (!disturbs || last.affected.has(resourceOf(event.instance))) return undefined;
+          if (!disturbs || last.affected.has(resourceIdOf(event.instance))) return undefined;
           return `${event.operation} of ${event.instance} on ${world.nameOf(event.machine)} after "${last.text}", which does not concern it`;
         }
         default:

@@ -1,23 +1,24 @@
 /**
- * S28: a configuration error fences at most one node.
+ * S28: a configuration error gets at most one node fenced.
  *
- * It counts the orders to fence a member for a stop that exited with "not configured". The members remember the first failure only
- * in memory, so the count starts again under a DC that has not seen it. It also starts again with each `misconfigured` fault.
+ * The law counts the requests to fence a member because of a stop that exited with "not configured". Members keep the
+ * first failure only in memory, so the count restarts under a DC that has not seen it. It also restarts with each
+ * `misconfigured` fault.
  */
 import type { Law } from './law.ts';
 
-interface Order {
+interface FencingRequest {
   readonly target: string;
   readonly incarnation: number | undefined;
-  /** The daemons that had seen the failure by then. */
+  /** The daemons that had seen the failure at that time. */
   readonly witnesses: ReadonlySet<number>;
 }
 
 export function fencesOneAtMost(): Law {
-  const first = new Map<string, Order>();
-  /** By daemon: the resource whose stop it has just reported as the reason to fence. */
+  const first = new Map<string, FencingRequest>();
+  /** For each daemon, the resource whose failed stop it has just reported as the reason for fencing. */
   const reasons = new Map<number, string>();
-  /** By resource and node: the daemons that have seen its stop fail there. */
+  /** The daemons that have seen a stop fail, by resource and node. */
   const witnesses = new Map<string, Set<number>>();
   const faultEnds = new Map<string, number>();
   return {
@@ -40,7 +41,7 @@ export function fencesOneAtMost(): Law {
         if (failed !== undefined) witnesses.set(key, (witnesses.get(key) ?? new Set()).add(daemon));
       }
       if (effect.type === 'report' && effect.event === 'fencing.requested') {
-        // The controller's wording, or the policy engine's own.
+        // Match either the controller's or the policy engine's wording.
         const [, stopped, failed = stopped] =
           /: (?:the stop of ([^:\s]+)\S* failed: not configured|([^:\s]+)\S* failed there)/.exec(effect.text) ?? [];
         if (failed !== undefined && witnesses.has(`${failed} ${String(effect.fields['target'])}`))

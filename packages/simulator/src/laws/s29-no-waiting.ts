@@ -1,4 +1,7 @@
-/** S29: an order, a result or a request leaves as soon as it can. None waits for an unrelated event, such as the next view. */
+/**
+ * S29: commands, results and requests are sent as soon as possible. None waits for an unrelated event, such as the next
+ * view.
+ */
 import { LastReports } from './last-reports.ts';
 import type { Law } from './law.ts';
 

@@ -1,4 +1,4 @@
-/** S30: a change that a client was told had not been made is in no node's CIB, then or later. */
+/** S30: a change that was reported to the client as refused never appears in any node's CIB. */
 import type { Law } from './law.ts';
 
 export function refusedIsAbsent(): Law {

@@ -1,18 +1,18 @@
 /**
- * S31: an operation that changes a resource has a result soon after its timeout, whatever its agent does; and no agent is started
- * while another one of the same resource lives on that machine.
+ * S31: an operation that changes a resource has a result soon after its timeout, whatever its agent does, and no agent
+ * starts while another agent of the same resource is still alive on that machine.
  */
 import type { Law } from './law.ts';
 
 /** SIGKILL follows after 1 s, and a stuck process is reported after another 0.5 s. */
 const GRACE_MS = 4000;
-/** A daemon that has shown no activity for so long was paused. That time is not held against it. */
+/** A daemon that was inactive for this long was paused. The pause does not count towards its deadlines. */
 const PAUSE_MS = 500;
 
 interface Running {
   readonly operation: string;
   readonly timeoutMs: number;
-  /** Absent until the agent really runs. */
+  /** Absent until the agent is actually running. */
   deadline?: number;
 }
 
@@ -22,7 +22,7 @@ export function keepsDeadlines(): Law {
   const daemons = new Map<number, { lastSeen: number; readonly running: Map<string, Running> }>();
   return {
     id: 'S31',
-    statement: 'a timeout is reported on time, and nothing is started beside an agent that still lives',
+    statement: 'a timeout is reported on time, and no agent starts while another agent of the same resource is alive',
     see: (event, world) => {
       if (event.type === 'daemonEnded') daemons.delete(event.daemon);
       if (event.type === 'operation') {
@@ -52,7 +52,7 @@ export function keepsDeadlines(): Law {
       const other = world.processes(event.machine).find((id) => resourceIn(id) === resource);
       return other === undefined
         ? undefined
-        : `${operation} of ${resource} begins on ${node()} while ${other} still lives`;
+        : `${operation} of ${resource} begins on ${node()} while ${other} is still alive`;
     },
   };
 }

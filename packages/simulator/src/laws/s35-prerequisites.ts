@@ -1,11 +1,11 @@
 /**
- * S35: the order of resources holds across transitions. The prerequisites of a resource are the earlier members of its group and
- * the resource that it is configured `with`. The law ends for a run when an operator removes or renames resources, or stops
- * managing some, because their order constraints no longer apply then.
+ * S35: resource ordering holds across transitions. A resource's prerequisites are the earlier members of its group and
+ * the resource that it is configured `with`. The law stops applying once an operator removes, renames or unmanages
+ * resources, because their ordering constraints no longer hold then.
  */
+import { resourceIdOf } from '@systole/cib';
 import type { ClusterSettings } from '../plan/settings.ts';
 import { isRemoteMachine } from '../world/machines/machine-names.ts';
-import { resourceOf } from '../world/services/services.ts';
 import type { Law } from './law.ts';
 
 const removesOrders: ReadonlySet<string> = new Set(['delete', 'rename', 'import', 'managed', 'maintenance']);
@@ -33,7 +33,7 @@ export function keepsPrerequisites({ resources }: ClusterSettings): Law {
       if (!applies || event.type !== 'operation' || isRemoteMachine(event.machine)) return undefined;
       const { daemon, operation } = event;
       if (operation !== 'start' && operation !== 'stop') return undefined;
-      const resource = resourceOf(event.instance);
+      const resource = resourceIdOf(event.instance);
       running.set(`${daemon} ${resource}`, operation);
       const others = pairs.flatMap(([first, then]) =>
         operation === 'start' ? (then === resource ? [first] : []) : first === resource ? [then] : [],

@@ -1,6 +1,6 @@
 /**
- * S4: quorate views follow each other: growing numbers, and each has a member of the one before. A view of which all its members'
- * disks have lost every trace binds no later one.
+ * S4: quorate views form a chain: their numbers increase, and each shares a member with its predecessor. A view that
+ * has been lost from the disks of all its members does not constrain later ones.
  */
 import { nodeIdOf } from '@systole/kernel';
 import type { ViewTag } from '@systole/messaging';
@@ -29,11 +29,11 @@ export function chain(): Law {
       known.add(tagText(tag));
       const before = last;
       last = { tag, members };
-      const isForgotten =
+      const isHistoryLost =
         before?.members.every((member) => forgetful.has(member)) === true &&
         !world.isOnDisk(`"lineage":${before.tag.number},`);
       forgetful.clear();
-      if (before === undefined || isForgotten) return undefined;
+      if (before === undefined || isHistoryLost) return undefined;
       if (tag.number <= before.tag.number)
         return `view ${tag.number} becomes quorate at ${world.nameOf(event.machine)} after view ${before.tag.number}`;
       if (members.some((member) => before.members.includes(member))) return undefined;

@@ -1,20 +1,25 @@
-/** S5: the guarantees of messaging (G1 to G9 of its specification), from what all nodes delivered. */
+/**
+ * S5: the messaging guarantees (labelled G1 to G9 in violations), checked against the deliveries of all nodes.
+ */
 import type { ViewTag } from '@systole/messaging';
 import type { Law } from './law.ts';
 import { tagText } from './last-reports.ts';
 
-/** Everything known of one view, from all its members. */
+/** What all members of one view have reported. */
 interface ViewRecord {
   readonly members: string;
   readonly size: number;
   readonly installedBy: Set<number>;
-  /** The one order: what the k-th delivery is, by the daemon that delivered it first. */
+  /** The total order: each delivery, as recorded by the first daemon to deliver it. */
   readonly log: string[];
-  /** How far each daemon has delivered. */
+  /** The number of messages that each daemon has delivered. */
   readonly delivered: Map<number, number>;
-  /** The furthest safe or durable entry that one of them delivered regularly: all must have it before they leave. */
+  /**
+   * The highest safe or durable entry that any member delivered regularly. All members must deliver it before they
+   * leave the view.
+   */
   safeUpTo: number;
-  /** How many entries those had who went on to each next view. */
+  /** For each successor view, the number of entries delivered by the members that moved to it. */
   readonly movedWith: Map<string, number>;
 }
 
@@ -32,7 +37,7 @@ export function order(): Law {
   return {
     id: 'S5',
     statement:
-      'messages are delivered in one order, in the view in which they were ordered, and to all who go on together',
+      'messages are delivered in one total order, in the view that ordered them, and to all members that move to the next view together',
     see: (event, world) => {
       if (event.type === 'daemonStarted') {
         daemons.set(event.daemon, { current: undefined, isActive: false, fates: new Map() });
@@ -43,7 +48,7 @@ export function order(): Law {
       const self = daemons.get(daemon);
       if (self === undefined) return undefined;
       const { effect } = seen;
-      const who = world.nameOf(machine);
+      const nodeName = world.nameOf(machine);
       switch (effect.type) {
         case 'view': {
           const { tag, members } = effect.view;
@@ -51,7 +56,7 @@ export function order(): Law {
           const listed = members.map(({ node, incarnation }) => `${node}.${incarnation}`).join(' ');
           const before = self.current;
           if (before !== undefined && tag.number <= before.number)
-            return `G2: ${who} goes from view ${before.number} to view ${tag.number}`;
+            return `G2: ${nodeName} goes from view ${before.number} to view ${tag.number}`;
           const record = views.get(key) ?? {
             members: listed,
             size: members.length,
@@ -64,7 +69,7 @@ export function order(): Law {
           views.set(key, record);
           if (views.size > VIEWS_MAX) views.delete([...views.keys()][0] ?? '');
           if (record.members !== listed)
-            return `G1: view ${key} has members ${listed} at ${who}, and ${record.members} elsewhere`;
+            return `G1: view ${key} has members ${listed} at ${nodeName}, and ${record.members} elsewhere`;
           record.installedBy.add(daemon);
           self.current = tag;
           self.isActive = false;
@@ -72,25 +77,25 @@ export function order(): Law {
           if (old === undefined) return undefined;
           const count = old.delivered.get(daemon) ?? 0;
           if (count < old.safeUpTo)
-            return `G6: ${who} leaves view ${before?.number} after ${count} deliveries, but entry ${old.safeUpTo} was delivered as safe`;
+            return `G6: ${nodeName} leaves view ${before?.number} after ${count} deliveries, but entry ${old.safeUpTo} was delivered as safe`;
           const others = old.movedWith.get(key);
           if (others !== undefined && others !== count)
-            return `G4: ${who} comes from view ${before?.number} to view ${tag.number} with ${count} deliveries, another with ${others}`;
+            return `G4: ${nodeName} comes from view ${before?.number} to view ${tag.number} with ${count} deliveries, another with ${others}`;
           old.movedWith.set(key, count);
           return undefined;
         }
         case 'viewActive': {
           const record = views.get(tagText(effect.view));
           if (record !== undefined && record.installedBy.size < record.size)
-            return `G5: view ${effect.view.number} is active at ${who} before all members have installed it`;
+            return `G5: view ${effect.view.number} is active at ${nodeName} before all members have installed it`;
           self.isActive = true;
           return undefined;
         }
         case 'deliver': {
           const key = tagText(effect.view);
           if (self.current === undefined || tagText(self.current) !== key)
-            return `G9: ${who} delivers a message of view ${effect.view.number} in view ${self.current?.number}`;
-          if (!self.isActive) return `G5: ${who} delivers in view ${effect.view.number} before it is active`;
+            return `G9: ${nodeName} delivers a message of view ${effect.view.number} in view ${self.current?.number}`;
+          if (!self.isActive) return `G5: ${nodeName} delivers in view ${effect.view.number} before it is active`;
           const record = views.get(key);
           if (record === undefined) return undefined;
           const index = record.delivered.get(daemon) ?? 0;
@@ -98,7 +103,7 @@ export function order(): Law {
           const known = record.log[index];
           if (known === undefined) record.log.push(entry);
           else if (known !== entry)
-            return `G3: delivery ${index + 1} of view ${effect.view.number} is ${entry} at ${who}, and ${known} elsewhere`;
+            return `G3: delivery ${index + 1} of view ${effect.view.number} is ${entry} at ${nodeName}, and ${known} elsewhere`;
           record.delivered.set(daemon, index + 1);
           if (effect.service !== 'agreed' && !effect.transitional)
             record.safeUpTo = Math.max(record.safeUpTo, index + 1);
@@ -107,7 +112,8 @@ export function order(): Law {
         case 'accepted':
         case 'rejected': {
           const fate = self.fates.get(effect.handle);
-          if (fate !== undefined) return `G8: message ${effect.handle} of ${who} was ${fate} and is now ${effect.type}`;
+          if (fate !== undefined)
+            return `G8: message ${effect.handle} of ${nodeName} was ${fate} and is now ${effect.type}`;
           self.fates.set(effect.handle, effect.type);
           return undefined;
         }
@@ -118,7 +124,7 @@ export function order(): Law {
   };
 }
 
-/** Length and a sample of the bytes: bodies are JSON whose ids and numbers differ near their ends. */
+/** Hashes the length and a sample of the bytes. Bodies are JSON whose ids and numbers differ near the end. */
 function digest(body: Uint8Array): number {
   const stride = Math.max(1, body.length >> 5);
   let hash = body.length;

@@ -1,4 +1,7 @@
-/** S7 and S8: fencing is ordered only with quorum, and called done only when the machine was really without power. */
+/**
+ * S7 and S8: fencing is requested only with quorum, and is reported as successful only if the machine actually lost
+ * power.
+ */
 import { byDisks } from '../configuration/cluster-configuration.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { Law } from './law.ts';
@@ -8,14 +11,14 @@ export function fencingNeedsQuorum(): Law {
   const lastReports = new LastReports();
   return {
     id: 'S7',
-    statement: 'only who holds quorum orders a node to be fenced',
+    statement: 'only a node with quorum requests fencing',
     see: (event, world) => {
       const lastReport = lastReports.see(event, world.now);
       if (event.type !== 'seen' || event.seen.part !== 'crm' || event.seen.effect.type !== 'fence') return undefined;
       if (lastReport === undefined || lastReport.quorum === 'held' || event.seen.effect.action === 'on')
         return undefined;
       if (lastReport.quorum === 'lost' && world.settings.noQuorumPolicy === 'ignore') return undefined;
-      return `${world.nameOf(event.machine)} orders ${event.seen.effect.target} to be fenced while its quorum is ${lastReport.quorum}`;
+      return `${world.nameOf(event.machine)} requests fencing of ${event.seen.effect.target} while its quorum is ${lastReport.quorum}`;
     },
   };
 }
@@ -26,9 +29,9 @@ export function fencedMeansOff(): Law {
   const running = new Map<number, Set<string>>();
   return {
     id: 'S8',
-    statement: 'fencing is reported as done only if the machine was off since it was ordered',
+    statement: 'fencing is reported as successful only if the machine has been off since it was requested',
     see: (event, world) => {
-      // Until it has booted it was without power.
+      // A power-on event also proves that the machine was off until now.
       if (event.type === 'power') lastOff.set(event.machine, world.now);
       if (event.type === 'service') {
         const here = running.get(event.machine) ?? new Set<string>();
@@ -40,23 +43,23 @@ export function fencedMeansOff(): Law {
       const { seen, daemon } = event;
       if (seen.part === 'crm' && seen.effect.type === 'fence')
         ordered.set(`${daemon}/${seen.effect.requestId}`, world.now);
-      const told = believed(seen);
-      if (told === undefined) return undefined;
-      const { requestId, action, target, devices } = told;
+      const reported = believed(seen);
+      if (reported === undefined) return undefined;
+      const { requestId, action, target, devices } = reported;
       const orderedAt = ordered.get(`${daemon}/${requestId}`);
       const machine = world.machineOf(target);
       if (action === 'on' || machine === undefined || orderedAt === undefined) return undefined;
-      // A watchdog spares a node that has lost quorum and runs nothing: it is as good as off. So is one that has booted, or
-      // left in order, while a message to it was waited for.
+      // A watchdog does not reset a node that has lost quorum and runs nothing, which is equivalent to being off. The
+      // same holds for a node that rebooted or shut down gracefully while its disk message was pending.
       const isSpared = devices.includes('watchdog') || devices.includes(byDisks);
       if (isSpared && (running.get(machine)?.size ?? 0) === 0) return undefined;
       if (!world.isPowered(machine) || (lastOff.get(machine) ?? -1) >= orderedAt) return undefined;
-      return `${world.nameOf(event.machine)} takes ${target} for fenced, but it has had power since the order`;
+      return `${world.nameOf(event.machine)} considers ${target} fenced, but it has had power since the request`;
     },
   };
 }
 
-/** The fencer says that it is done, or the controller tells the cluster so. */
+/** A successful fencing, as reported by the fencer or announced to the cluster by the controller. */
 function believed(seen: Extract<WorldEvent, { type: 'seen' }>['seen']): Fenced | undefined {
   if (seen.part === 'stonith' && seen.effect.type === 'fenceEnded')
     return seen.effect.outcome === 'ok' ? seen.effect : undefined;

@@ -1,5 +1,5 @@
 /** For S9: the services that a partition without quorum may leave running, because of maintenance or a failed stop. */
-import type { Cib } from '@systole/cib';
+import { type Cib, resourceIdOf } from '@systole/cib';
 import { commandsToEndMaintenance } from '../operators/operator-commands.ts';
 import type { OperatorCommand } from '../plan/operator-command.ts';
 import { type ClusterSettings, guestsByResource, primitivesOf } from '../plan/settings.ts';
@@ -8,17 +8,17 @@ import { firstNameOf } from '../world/services/services.ts';
 
 interface Maintenance {
   readonly configuration: Cib['configuration'];
-  /** What an operator would have to do to end it. */
+  /** The operator commands that would end the maintenance. */
   readonly commands: readonly OperatorCommand[];
-  /** When the machine last learned that some of it had ended. */
+  /** When the machine last learned that part of the maintenance had ended. */
   readonly endedAt: number;
 }
 
 export class BlockedStops {
   readonly #settings: ClusterSettings;
-  /** By machine, according to the last CIB that it had. */
+  /** The maintenance state in each machine's latest CIB. */
   readonly #maintenance = new Map<number, Maintenance>();
-  /** By machine: the families of the resources whose stop or demotion has failed there since it booted. */
+  /** For each machine, the resource families with a failed stop or demotion there since it booted. */
   readonly #failed = new Map<number, ReadonlySet<string>>();
 
   constructor(settings: ClusterSettings) {
@@ -39,7 +39,7 @@ export class BlockedStops {
     return (this.#maintenance.get(machine)?.commands.length ?? 0) > 0;
   }
 
-  /** The machine's deadlines count from here at the earliest. */
+  /** The machine's deadlines count from this time at the earliest. */
   maintenanceEndedAt(machine: number): number {
     return this.#maintenance.get(machine)?.endedAt ?? 0;
   }
@@ -69,7 +69,7 @@ export class BlockedStops {
 
   /** Resources whose stops are ordered relative to each other share a family: members of a group, and `with`. */
   #familyOf(instance: string): string {
-    const id = firstNameOf(instance.replace(/:\d+$/, ''));
+    const id = firstNameOf(resourceIdOf(instance));
     const resource = this.#settings.resources.find((one) => primitivesOf([one]).includes(id));
     return resource?.with ?? resource?.id ?? id;
   }

@@ -1,9 +1,9 @@
 /**
- * S9: a partition that has lost quorum does what no-quorum-policy says, in time; where a watchdog is the only fencing, its
- * machine goes down if it does not.
+ * S9: a partition without quorum applies `no-quorum-policy` in time. If a watchdog is the only fencing, a machine that
+ * fails to do so is reset.
  *
- * Times count while nothing else speaks against it: a pause or a broken agent may make any stop late, and a
- * stop that failed leaves its service to the fencing that only the others can do.
+ * Deadlines are suspended while a fault can explain a delay: a pause or a broken agent can delay any stop, and after a
+ * failed stop only fencing by the other partition can stop the service.
  */
 import { readClusterOptions } from '@systole/cib';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -14,40 +14,45 @@ import type { Law, TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
 import { BlockedStops } from './s9-blocked-stops.ts';
 
-/** A new view, its CIB and a plan; a start that is under way; what each stop waits for. */
+/**
+ * Time allowed for a new view, its CIB, a transition and a start in progress, plus a time per resource for ordered
+ * stops.
+ */
 const ORDERLY_MS = 10_000;
 const ORDERLY_EACH_MS = 1000;
-/** An uncertain node feeds its watchdog for a second; the watchdog is looked at each half second. */
+/**
+ * A node with uncertain quorum feeds its watchdog for one more second, and the watchdog is checked every half second.
+ */
 const WATCHDOG_SLACK_MS = 2000;
-/** A machine that resets itself is down in the same instant. */
+/** A machine that resets itself goes down immediately. */
 const RESET_MS = 50;
 
 /** Services on a machine, with their states. */
 type Running = ReadonlyMap<string, { readonly instance: string; readonly state: string }>;
 
-export function obeysPolicy(settings: ClusterSettings): Law {
+export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
   const lastReports = new LastReports();
   const running = new Map<number, Running>();
-  /** Since when each daemon is without quorum, in one view and undisturbed. */
+  /** Since when each daemon has been continuously without quorum in an active view. */
   const lostSince = new Map<number, number>();
   const heldQuorum = new Set<number>();
-  /** Daemons that have had a CIB that members agreed on. A node that has lost its own knows no policy before. */
+  /** Daemons that have had an agreed CIB. Until then, a node that has lost its own copy does not know the policy. */
   const haveCib = new Set<number>();
-  /** Since when each daemon does not hold quorum, whatever else there may be. */
+  /** Since when each daemon has not held quorum, for any reason. */
   const notHeldSince = new Map<number, number>();
-  /** Who was told to leave stops its services by itself. */
+  /** Daemons that are shutting down, and so stop their services regardless of the policy. */
   const leaving = new Set<number>();
   const blocked = new BlockedStops(settings);
   const single = new Set(primitivesOf(settings.resources.filter(({ kind }) => kind !== 'promotable')));
   const orderlyMs = ORDERLY_MS + ORDERLY_EACH_MS * primitivesOf(settings.resources).length;
-  /** By daemon: whether its CIB is older than the operator's first change, which sets the policy. */
-  const lacksPolicy = new Map<number, boolean>();
+  /** For each daemon, whether its CIB predates the operator's first change, which sets the policy. */
+  const isPolicyMissing = new Map<number, boolean>();
   let disturbedUntil = 0;
-  let nextLook = Infinity;
+  let nextCheckAt = Infinity;
   const hasWatchdog = hasWatchdogs(settings);
 
   const wrong = (machine: number, daemon: number, forMs: number): string | undefined => {
-    if (settings.noQuorumPolicy === 'suicide' && settings.fencing && lacksPolicy.get(daemon) !== true)
+    if (settings.noQuorumPolicy === 'suicide' && settings.fencing && isPolicyMissing.get(daemon) !== true)
       return heldQuorum.has(daemon) && haveCib.has(daemon) && forMs > RESET_MS ? 'it has not reset itself' : undefined;
     if (forMs <= orderlyMs || ['freeze', 'ignore'].includes(settings.noQuorumPolicy)) return undefined;
     const names = [...(running.get(machine)?.values() ?? [])]
@@ -57,7 +62,7 @@ export function obeysPolicy(settings: ClusterSettings): Law {
           settings.noQuorumPolicy !== 'demote' || single.has(instance) || /promot|demot/.test(state),
       )
       .map(({ instance, state }) => `${instance} (${state})`);
-    return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
+    return names.length === 0 ? undefined : `still running: ${names.join(', ')}`;
   };
 
   const noteQuorum = (daemon: number, isHeld: boolean, now: number): void => {
@@ -67,17 +72,17 @@ export function obeysPolicy(settings: ClusterSettings): Law {
     } else if (!notHeldSince.has(daemon)) notHeldSince.set(daemon, now);
   };
 
-  const look = (world: TrueWorld): string | undefined => {
-    nextLook = Infinity;
+  const check = (world: TrueWorld): string | undefined => {
+    nextCheckAt = Infinity;
     for (const { machine, daemon } of lastReports.all) {
       const notHeld = notHeldSince.get(daemon);
-      // No node need count on a machine whose services are left alone; whether one does is for S8 to say.
+      // No node may rely on the watchdog of a machine in maintenance. S8 checks that none does.
       const isGuarded = hasWatchdog && !blocked.hasMaintenance(machine);
       if (isGuarded && notHeld !== undefined && (running.get(machine)?.size ?? 0) > 0) {
         const forMs = world.now - Math.max(notHeld, blocked.maintenanceEndedAt(machine));
         if (forMs > WATCHDOG_MS + WATCHDOG_SLACK_MS)
           return `${world.nameOf(machine)} has not held quorum for ${forMs / 1000} s, and its watchdog has not reset it`;
-        nextLook = Math.min(nextLook, world.now + 250);
+        nextCheckAt = Math.min(nextCheckAt, world.now + 250);
       }
       const since = leaving.has(daemon) ? undefined : lostSince.get(daemon);
       if (since === undefined) continue;
@@ -90,14 +95,14 @@ export function obeysPolicy(settings: ClusterSettings): Law {
       const text = wrong(machine, daemon, world.now - begin);
       if (text !== undefined)
         return `${world.nameOf(machine)} has been without quorum for ${(world.now - begin) / 1000} s under ${settings.noQuorumPolicy}: ${text}`;
-      nextLook = Math.min(nextLook, world.now + 250);
+      nextCheckAt = Math.min(nextCheckAt, world.now + 250);
     }
     return undefined;
   };
 
   return {
     id: 'S9',
-    statement: 'a partition without quorum is in the state that no-quorum-policy demands, or its machines are down',
+    statement: 'a partition without quorum is in the state that no-quorum-policy requires, or its machines are down',
     see: (event, world) => {
       const lastReport = lastReports.see(event, world.now);
       blocked.see(event, world.now);
@@ -121,7 +126,7 @@ export function obeysPolicy(settings: ClusterSettings): Law {
             leaving.add(daemon);
           if (seen.part === 'crm' && seen.effect.type === 'integrated') haveCib.add(daemon);
           if (seen.part === 'crm' && seen.effect.type === 'cibChanged')
-            lacksPolicy.set(
+            isPolicyMissing.set(
               daemon,
               readClusterOptions(seen.effect.after.configuration).written('no-quorum-policy') === undefined,
             );
@@ -132,13 +137,13 @@ export function obeysPolicy(settings: ClusterSettings): Law {
           if (!isNews) break;
           if (lastReport?.quorum !== 'lost' || !lastReport.isActive) lostSince.delete(daemon);
           else if (!lostSince.has(daemon)) lostSince.set(daemon, world.now);
-          nextLook = Math.min(nextLook, world.now + 1);
+          nextCheckAt = Math.min(nextCheckAt, world.now + 1);
           break;
         }
         default:
           break;
       }
-      return world.now >= nextLook ? look(world) : undefined;
+      return world.now >= nextCheckAt ? check(world) : undefined;
     },
   };
 }
@@ -151,7 +156,7 @@ function note(running: Map<number, Running>, event: Extract<WorldEvent, { type: 
   else here.set(identity, { instance, state: after });
 }
 
-/** Until when a fault may make what a node does late, or keep it from doing it. */
+/** The time until which a fault can delay or prevent a node's actions. */
 function disturbedBy(fault: Fault, now: number): number {
   switch (fault.kind) {
     case 'pause':

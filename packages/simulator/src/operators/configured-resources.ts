@@ -1,4 +1,4 @@
-/** The resources of a CIB: what an agent is told of each, and what an operator makes of them while they run. */
+/** The configured definition of each resource, and the effect of operator commands on the resources in a CIB. */
 import {
   type AgentName,
   allPrimitives,
@@ -9,31 +9,32 @@ import {
   type Primitive,
   replicaNames,
   type Resource,
+  resourceIdOf,
 } from '@systole/cib';
 import { addressOf, configurationFor, operationsOf, withPrimitives } from '../configuration/cluster-configuration.ts';
 import type { ClusterSettings } from '../plan/settings.ts';
 import type { ResourceCommand } from '../plan/operator-command.ts';
-import { type Definition, firstNameOf, type Parameters, renamed, resourceOf } from '../world/services/services.ts';
+import { type Definition, firstNameOf, type Parameters, renamed } from '../world/services/services.ts';
 
 const agentNamed = (name: string): AgentName => {
   const [provider = '', type = ''] = name.split(':');
   return { class: 'ocf', provider, type };
 };
 
-/** What the agent of an instance is to be told; undefined where it is not configured. */
+/** The agent and parameters configured for an instance; undefined if it is not configured. */
 export function definitionOf({ configuration }: Cib, instance: string): Definition | undefined {
   for (const one of configuration.resources) {
     if (one.kind === 'bundle' && replicaNames(one).some(({ container }) => container === instance))
       return { instance, agent: 'heartbeat:podman', parameters: { address: one.container['image'] ?? '' } };
   }
-  const primitive = allPrimitives(configuration.resources).find(({ id }) => id === resourceOf(instance));
+  const primitive = allPrimitives(configuration.resources).find(({ id }) => id === resourceIdOf(instance));
   if (primitive?.agent === undefined) return undefined;
   const pairs = primitive.parameters.flatMap((set) => set.pairs);
   const parameters: Parameters = Object.fromEntries(pairs.map(({ name, value }) => [name, value] as const));
   return { instance, agent: `${primitive.agent.provider}:${primitive.agent.type}`, parameters };
 }
 
-/** A configuration after an operator's command about its resources. One that was renamed answers to its first name, too. */
+/** Applies a resource command to a configuration. A renamed resource can also be addressed by its original name. */
 export function withCommand(before: Configuration, asked: ResourceCommand, settings: ClusterSettings): Configuration {
   const isKnown = namesOf(before.resources).has(asked.resource);
   const command = isKnown ? asked : { ...asked, resource: renamed(asked.resource) };
@@ -100,7 +101,7 @@ export function withCommand(before: Configuration, asked: ResourceCommand, setti
   }
 }
 
-/** All that were made with an address get another. */
+/** Gives every OCF primitive in the resource a new address. */
 const withAddress = (resource: Resource, address: number | undefined): Resource =>
   address === undefined
     ? resource
@@ -111,14 +112,14 @@ const withAddress = (resource: Resource, address: number | undefined): Resource 
 const namesOf = (resources: readonly Resource[]): ReadonlySet<string> =>
   new Set([...resources, ...allPrimitives(resources)].map(({ id }) => id));
 
-/** The same resource under another name, in all that names it. */
+/** Renames a resource and all references to it. */
 function withName(before: Configuration, id: string, change: (id: string) => string): Configuration {
   const { resources, constraints } = before;
   const text = JSON.stringify({ resources, constraints }).replaceAll(JSON.stringify(id), JSON.stringify(change(id)));
   return { ...before, ...(JSON.parse(text) as Pick<Configuration, 'resources' | 'constraints'>) };
 }
 
-/** Without some resources, or members of groups; a group whose members are all gone goes too. */
+/** Removes resources or group members. A group that becomes empty is removed too. */
 function without(before: Configuration, ids: readonly string[]): Configuration {
   const resources = before.resources.flatMap((resource): readonly Resource[] => {
     if (ids.includes(resource.id)) return [];
@@ -129,14 +130,14 @@ function without(before: Configuration, ids: readonly string[]): Configuration {
   return withoutDangling({ ...before, resources });
 }
 
-/** Constraints go with the resources that they name. */
+/** Removes constraints that refer to resources which no longer exist. */
 function withoutDangling(configuration: Configuration): Configuration {
   const known = new Set(configuration.resources.map(({ id }) => id));
   const constraints = configuration.constraints.filter((one) => namedResources(one).every((id) => known.has(id)));
   return { ...configuration, constraints };
 }
 
-/** With a parameter or meta attribute; undefined takes it away. */
+/** Sets a parameter or meta attribute, or removes it if `value` is undefined. */
 const withPair = <R extends Resource>(
   resource: R,
   where: 'meta' | 'parameters',
@@ -144,7 +145,10 @@ const withPair = <R extends Resource>(
   value: string | undefined,
 ): R => ({ ...resource, [where]: withValue(resource[where], `${resource.id}-${where}`, name, value) });
 
-/** With a value in the first set, which gets this id if there is none; undefined takes it away. */
+/**
+ * Sets a value in the first set, or removes it if `value` is undefined. If there is no set, one is created with the id
+ * `idOfNew`.
+ */
 export function withValue(
   sets: readonly AttributeSet[],
   idOfNew: string,

@@ -1,4 +1,4 @@
-/** What an operator's commands make of a CIB. */
+/** Translates the simulated operator's commands into CIB changes and node requests. */
 import { allPrimitives, type Cib, type ConfiguredNode } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
 import { attributeSets } from '../configuration/cluster-configuration.ts';
@@ -8,7 +8,7 @@ import { hostOf } from '../world/network/network.ts';
 import type { ClusterSettings } from '../plan/settings.ts';
 import type { OperatorCommand } from '../plan/operator-command.ts';
 
-/** The CIB after an operator's command; undefined where the command changes no configuration, or nothing at all. */
+/** The CIB after an operator command; undefined if the command is not a configuration change or has no effect. */
 export function applyCommand(cib: Cib, command: OperatorCommand, settings: ClusterSettings): Cib | undefined {
   const { configuration } = cib;
   const withNode = (name: string, attribute: string, value: string | undefined): Cib | undefined => {
@@ -85,7 +85,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
   }
 }
 
-/** Commands that are requests to a node, not changes of the configuration. */
+/** The request for a command that is sent to a node instead of changing the configuration. */
 export function requestOf(command: OperatorCommand, nodes: number): NodeRequest | undefined {
   switch (command.type) {
     case 'cleanUp':
@@ -116,7 +116,7 @@ export function requestOf(command: OperatorCommand, nodes: number): NodeRequest 
   }
 }
 
-/** Commands that end all maintenance that a CIB knows of. */
+/** The commands that end all maintenance and unmanaged states in a CIB. */
 export function commandsToEndMaintenance({ configuration }: Cib): readonly OperatorCommand[] {
   const has = (pairs: readonly { readonly name?: string }[], name: string): boolean =>
     pairs.some((pair) => pair.name === name);

@@ -1,6 +1,6 @@
 /**
- * The people at the cluster: an operator who sets it up and gives commands as the plan says, and a client that changes the
- * configuration again and again. What either was told is safe must never be lost.
+ * The simulated users: an operator who sets up the cluster and runs the plan's commands, and a background client that
+ * changes the configuration continuously. No change acknowledged to either may ever be lost.
  */
 import type { Cib } from '@systole/cib';
 import { diff, fencingFailures, whyNotFenced } from '@systole/cib';
@@ -17,24 +17,27 @@ import { applyCommand, commandsToEndMaintenance, requestOf } from './operator-co
 import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts';
 import { mistakeIn } from '../plan/mistakes.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { FaultPlan } from '../plan/fault-plan.ts';
 import type { OperatorCommand } from '../plan/operator-command.ts';
 
-/** A cluster that has not formed by then is not set up any more. */
+/** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
-/** After the end of the faults: some departures are only noticed, or end, some time later. */
-const FORGIVE_AFTER_MS = [5000, 20_000, 40_000, 80_000] as const;
-/** A change of the links has ended, or will not, after so long: a link is tried for five seconds. */
+/**
+ * When the operator cleans up after the faults have ended. It is repeated because some departures are detected, or end,
+ * only later.
+ */
+const CLEANUP_AFTER_MS = [5000, 20_000, 40_000, 80_000] as const;
+/** Time allowed for a link change to finish or fail. A new link is tried for five seconds. */
 const LINK_CHANGE_MS = 7000;
-/** The client's changes that stay in the configuration. */
+/** Number of the client's marker changes that stay in the configuration. */
 const MARKERS_KEPT = 40;
 
 export interface OperatorParts {
-  readonly plan: Plan;
+  readonly plan: FaultPlan;
   readonly events: EventQueue;
   readonly daemons: Daemons;
   readonly arbiter: Arbiter | undefined;
-  /** The cluster key that a machine's key file says is sealed with. */
+  /** The primary cluster key in a machine's key file. */
   readonly primaryKeyOf: (machine: number) => ClusterKey | undefined;
   readonly see: (event: WorldEvent) => void;
 }
@@ -42,8 +45,8 @@ export interface OperatorParts {
 export class Operator {
   readonly #parts: OperatorParts;
   #isConfigured = false;
-  #isAtRest = false;
-  #looksAfterArbiter = false;
+  #isStopped = false;
+  #isMaintainingArbiterKey = false;
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
@@ -58,7 +61,7 @@ export class Operator {
     const chosen = daemons.all.find(([, { quorum, cib }]) => quorum === 'held' && cib !== undefined);
     if (chosen === undefined) return;
     const [machine, { cib }] = chosen;
-    // Nodes enter the CIB by themselves; the operator waits until all are known.
+    // Nodes add themselves to the CIB; wait until all of them have.
     if (cib === undefined || cib.configuration.nodes.length < plan.settings.nodes) return;
     const wanted = { ...cib, configuration: configurationFor(plan.settings, cib.configuration) };
     const request = { type: 'change', change: diff(cib, wanted), user: 'root', command: 'set up' } as const;
@@ -71,14 +74,14 @@ export class Operator {
   }
 
   /**
-   * The client stops, and the operator forgives the nodes that came and went too often: each of them may be kept out for
-   * five minutes by any other, which is longer than a run waits (simulator, seed 21728).
+   * Ends the fault phase: the client stops, and the operator repairs what the faults left behind. That includes
+   * readmitting flapping nodes, whose quarantine can last five minutes, longer than a run waits.
    */
-  rest(): void {
-    this.#isAtRest = true;
+  quiesce(): void {
+    this.#isStopped = true;
     const { events, daemons, plan } = this.#parts;
     const nodes = Array.from({ length: plan.settings.nodes }, (_, index) => nodeIdOf(machineName(index + 1)));
-    for (const after of FORGIVE_AFTER_MS) {
+    for (const after of CLEANUP_AFTER_MS) {
       events.after(after, () => {
         for (const [, { daemon }] of daemons.all) for (const node of nodes) daemon.give({ type: 'readmit', node });
         this.#endMaintenance();
@@ -89,7 +92,7 @@ export class Operator {
     }
   }
 
-  /** All that were asked for, in their order: any of them may have been carried out by some nodes only. */
+  /** All link changes in the plan, in order. Any of them may have been applied on only some nodes. */
   #linkChanges(): readonly OperatorCommand[] {
     return this.#parts.plan.entries.flatMap(({ fault }) => {
       const isOne =
@@ -108,7 +111,7 @@ export class Operator {
     const request = requestOf(command, this.#parts.plan.settings.nodes);
     if (request !== undefined) {
       daemons.ask(machine, request, () => undefined);
-      if (command.type === 'rotateKey') this.#lookAfterArbiter();
+      if (command.type === 'rotateKey') this.#maintainArbiterKey();
       return;
     }
     const wanted = applyCommand(cib, command, this.#parts.plan.settings);
@@ -128,7 +131,7 @@ export class Operator {
     });
   }
 
-  /** Returns to an earlier configuration, except for the client's markers, and clears the failures. */
+  /** Restores an earlier configuration, except for the client's markers, and clears the failures. */
   #restore(configuration: Cib['configuration']): void {
     const chosen = this.#someNode('restore', this.#parts.events.now);
     const cib = chosen?.[1].cib;
@@ -142,29 +145,28 @@ export class Operator {
     this.#parts.daemons.ask(chosen[0], { type: 'cleanUp', isWhole: false }, () => undefined);
   }
 
-  /** Changes a parameter of the first of the instances that is a primitive: it is restarted. */
+  /** Changes a parameter of the first primitive among `instances`, which restarts it. */
   touch(instances: readonly string[]): void {
     const { plan, events } = this.#parts;
     const resource = plan.settings.resources.find(({ id, kind }) => kind === 'primitive' && instances.includes(id))?.id;
     if (resource !== undefined) this.command({ type: 'parameter', resource, value: events.now });
   }
 
-  /** The arbiter's key file is changed by hand, some time after the cluster's key. */
-  #lookAfterArbiter(): void {
+  /** Simulates the operator updating the arbiter's key file some time after the cluster key is rotated. */
+  #maintainArbiterKey(): void {
     const { arbiter, events, plan, primaryKeyOf } = this.#parts;
-    if (arbiter === undefined || this.#looksAfterArbiter) return;
-    this.#looksAfterArbiter = true;
-    const look = (): void => {
-      events.after(between(1000, 6000, plan.seed, 'arbiterKey', events.now), look);
+    if (arbiter === undefined || this.#isMaintainingArbiterKey) return;
+    this.#isMaintainingArbiterKey = true;
+    const check = (): void => {
+      events.after(between(1000, 6000, plan.seed, 'arbiterKey', events.now), check);
       const some = this.#someNode('arbiterKey', events.now);
       const key = some === undefined ? undefined : primaryKeyOf(some[0]);
       if (key !== undefined && key.id > (arbiter.keyId ?? 0)) arbiter.putKey(key);
     };
-    look();
+    check();
   }
 
-  /** Maintenance ends: what runs is not looked after while it lasts. Asked until the configuration says so. */
-  /** A resource that was blocked instead of its node being fenced waits for the operator. */
+  /** Cleans up the resources that were blocked instead of their node being fenced. */
   #cleanUpBlocked(): void {
     const cib = this.#someNode('cleanUpBlocked', this.#parts.events.now)?.[1].cib;
     const failures = cib === undefined ? [] : fencingFailures(cib);
@@ -181,14 +183,14 @@ export class Operator {
   }
 
   #load(count: number): void {
-    if (this.#isAtRest) return;
+    if (this.#isStopped) return;
     const { events, plan } = this.#parts;
     events.after(between(1, 2 * plan.settings.loadMs, plan.seed, 'load', count), () => this.#load(count + 1));
     const chosen = this.#someNode('load', count);
     const cib = chosen?.[1].cib;
     if (chosen === undefined || cib === undefined) return;
     const marker = `m${count}`;
-    // The oldest by number go. By place they would not: one that was put into an old CIB stands among older ones.
+    // Evict the oldest markers by number, not by position: a marker added to an old CIB can be listed among older ones.
     const old = cib.configuration.tags.map(({ id }) => Number(id.slice(1))).toSorted((a, b) => b - a);
     const oldest = old[MARKERS_KEPT - 1] ?? 0;
     const kept = cib.configuration.tags.filter(({ id }) => Number(id.slice(1)) >= oldest);
@@ -210,7 +212,7 @@ export class Operator {
     });
   }
 
-  /** Some running node that has a CIB, those with quorum first. */
+  /** A random running node that has a CIB, preferably one with quorum. */
   #someNode(...names: readonly (string | number)[]): readonly [number, Running] | undefined {
     const able = this.#parts.daemons.all.filter(([, running]) => running.cib !== undefined);
     const quorate = able.filter(([, running]) => running.quorum === 'held');

@@ -1,13 +1,16 @@
-/** Machines that are slow or half dead: a bad state disk, or no name server, while something else fails. */
+/**
+ * Faults that leave a machine degraded but alive, such as a bad state disk or an unreachable name server, while
+ * something else fails.
+ */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import type { Fault } from './fault.ts';
-import type { Plan } from './plan.ts';
+import type { FaultPlan } from './fault-plan.ts';
 import { type ClusterSettings, hasArbiter } from './settings.ts';
 
 type Timed = readonly [ms: number, fault: Fault];
 
 const PRELUDE_SHARE = 0.2;
-/** Long enough for a name to be looked up again, and for a machine to boot and another one to fail. */
+/** Long enough for a name to be resolved again, for a machine to boot, and for another to fail. */
 const PRELUDE_MS = 24_000;
 
 function badDisk(seed: number, index: number, node: number, forMs: number): Fault {
@@ -16,7 +19,7 @@ function badDisk(seed: number, index: number, node: number, forMs: number): Faul
   return { kind, node, flushMs: pick([400, 700, 5000], seed, 'badDiskFlush', index), forMs };
 }
 
-/** Among the other faults of a seed. */
+/** One degraded machine among a seed's other faults. */
 export function degradedMachine(seed: number, settings: ClusterSettings, index: number): readonly Timed[] {
   const forMs = between(2000, 25_000, seed, 'degradedFor', index);
   const disk = badDisk(seed, index, between(1, settings.nodes, seed, 'degraded', index), forMs);
@@ -24,8 +27,8 @@ export function degradedMachine(seed: number, settings: ClusterSettings, index: 
 }
 
 /**
- * A node confirms views that never reach its disk, while another node is down. Then it loses power together with all who know
- * of those views, and is back before them.
+ * While a minority is down, a node confirms views that never reach its disk. It then loses power together with all
+ * other nodes that know those views, and boots before them.
  */
 export function unsavedViews(seed: number, { nodes }: ClusterSettings, index: number): readonly Timed[] {
   if (nodes < 3) return [];
@@ -44,10 +47,10 @@ export function unsavedViews(seed: number, { nodes }: ClusterSettings, index: nu
 }
 
 /**
- * Some plans begin with a phase in which one machine is degraded and nodes fail one at a time, with no other fault that could
- * excuse an outage: that is where law S25 applies. The rest of the plan follows it.
+ * Starts some plans with a phase in which one machine is degraded and nodes fail one at a time, with no other fault
+ * that could justify an outage. Law S25 applies during that phase. The rest of the plan follows it.
  */
-export function withDegradedPrelude(plan: Plan): Plan {
+export function withDegradedPrelude(plan: FaultPlan): FaultPlan {
   const { seed, settings, faultsMs, entries } = plan;
   if (settings.nodes < 2 || share(seed, 'prelude') >= PRELUDE_SHARE) return plan;
   const node = (name: string): number => between(1, settings.nodes, seed, name);

@@ -1,19 +1,19 @@
 /**
- * Clusters with a fencing grace period. Half of them begin with pauses that fit into it and a power cut, before any other
- * fault, so that law S26 can tell exactly what must and must not happen.
+ * Gives some clusters a fencing grace period. Half of those plans start with pauses shorter than the grace period and a
+ * power cut, before any other fault, so that law S26 can check exactly what must and must not happen.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { remoteMachines } from './machine-numbers.ts';
-import type { Plan, PlanEntry } from './plan.ts';
+import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import { guestMachines } from './settings.ts';
 
 const graceShare = 0.15;
-/** Enough for the first start of all resources. */
+/** Enough time for the initial start of all resources. */
 const startMs = 15_000;
-/** Enough to rejoin after a pause, or to recover from a power cut. */
+/** Enough time to rejoin after a pause or to recover from a power cut. */
 const recoveryMs = 8000;
 
-export function withGrace(plan: Plan, isForced: boolean): Plan {
+export function withGrace(plan: FaultPlan, isForced: boolean): FaultPlan {
   const { seed } = plan;
   if (!isForced && share(seed, 'grace') >= graceShare) return plan;
   const graceMs = pick([3000, 8000, 20_000, 35_000], seed, 'graceMs');

@@ -2,7 +2,7 @@
 import type { Fault, FaultKind } from './fault.ts';
 import type { OperatorCommand } from './operator-command.ts';
 
-/** After these, every machine that has power still has a daemon that works, and agents that work. */
+/** After these faults, every powered machine still has a working daemon and working agents. */
 const harmlessFaults: ReadonlySet<FaultKind> = new Set([
   ...(['partition', 'cut', 'linkDown', 'clog', 'swizzle', 'weather', 'multicastLost', 'mtu', 'replay'] as const),
   ...(['arbiterDown', 'arbiterCut', 'witness', 'clockStep', 'clockSkew', 'serviceDies'] as const),

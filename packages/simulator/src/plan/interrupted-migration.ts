@@ -1,13 +1,13 @@
 /**
- * A virtual machine is told to migrate, and meanwhile something happens to the DC, to its source or to what is known there;
- * perhaps it is wanted elsewhere by then.
+ * A virtual machine is told to migrate, and meanwhile the DC, the source node or the recorded history is disturbed. The
+ * machine may also be moved again.
  */
 import type { ClusterSettings } from './settings.ts';
 import type { OperatorCommand } from './operator-command.ts';
 import type { Fault } from './fault.ts';
 import { between, pick, share } from '../determinism/random-choices.ts';
 
-/** Within the copying, the agent's last moments, and the second half of a migration. */
+/** Delays that fall within the memory copy, at the end of the agent's run, and in the second half of a migration. */
 const gapsMs = [0, 100, 300, 900, 3000, 9000] as const;
 
 const steps = [

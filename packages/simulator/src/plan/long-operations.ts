@@ -11,7 +11,7 @@ const seedShare = 0.3;
 const timeoutMs = 30_000;
 const durationsMs = [8000, 15_000, 25_000] as const;
 
-/** In some seeds, one resource or more get long timeouts. */
+/** In some seeds, gives one or more resources long timeouts. */
 export function withLongTimeouts(seed: number, settings: ClusterSettings): ClusterSettings {
   if (share(seed, 'longOperations') >= seedShare) return settings;
   const first = pick(settings.resources, seed, 'longResource');

@@ -1,14 +1,14 @@
-/** Plans in which nothing fails, and an operator makes one configuration mistake after another. Law S27 judges them. */
+/** Plans in which nothing fails, but an operator makes a series of configuration mistakes. Law S27 checks them. */
 import { between } from '../determinism/random-choices.ts';
 import { clusterStatements, line } from './mistakes.ts';
-import type { Plan, PlanEntry } from './plan.ts';
+import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import type { ClusterSettings } from './settings.ts';
 import type { Statement } from './statement.ts';
 
-/** Enough for the first start of all resources, also on guest nodes. */
+/** Enough time for the initial start of all resources, including those on guest nodes. */
 const startMs = 30_000;
 
-/** An accepted mistake stays in the configuration this long; the next one follows after twice that. */
+/** How long an accepted mistake stays in the configuration. Mistakes are twice this time apart. */
 export const mistakeLastsMs = 5000;
 
 const primitive = (id: string, agent: string): Statement => ({
@@ -24,7 +24,10 @@ const primitive = (id: string, agent: string): Statement => ({
   ],
 });
 
-/** What the operator means to configure. `edited` runs already; the agent of `added` cannot stop without its address. */
+/**
+ * What the operator intends to configure. `edited` is already running; the agent of `added` cannot stop without its
+ * address.
+ */
 export const intendedStatements: readonly Statement[] = [
   primitive('edited', 'ocf:sim:service'),
   primitive('added', 'ocf:sim:mount'),
@@ -33,7 +36,7 @@ export const intendedStatements: readonly Statement[] = [
 ];
 
 /** All resources are sticky, so that none moves merely to balance the load. */
-export function mistakenOperatorPlan(seed: number, settings: ClusterSettings): Plan {
+export function mistakenOperatorPlan(seed: number, settings: ClusterSettings): FaultPlan {
   const common = { kind: 'primitive', members: [], migrationThreshold: 3 } as const;
   const resources = [
     ...settings.resources,

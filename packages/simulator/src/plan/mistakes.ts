@@ -1,4 +1,4 @@
-/** Turns a correct statement into one with an ordinary mistake. The simulator and the tests on real daemons share this. */
+/** Turns a correct statement into one with a typical mistake. Shared by the simulator and the tests on real daemons. */
 import { between, pick } from '../determinism/random-choices.ts';
 import type { Line, Setting, Statement, ValueKind } from './statement.ts';
 
@@ -17,7 +17,10 @@ export interface Mistake {
 
 const durationNames = /(?:interval|timeout|delay)$/;
 
-/** `line('op monitor', 'interval=10s')`. Parameters are free text; the kind of any other value is inferred from it. */
+/**
+ * Builds a line, as in `line('op monitor', 'interval=10s')`. Parameters are free text; the kind of any other value is
+ * inferred.
+ */
 export function line(head: string, ...pairs: readonly string[]): Line {
   const [section, operation] = head.split(' ') as [Line['section'], string?];
   const settings = pairs.map((pair): Setting => {
@@ -29,7 +32,7 @@ export function line(head: string, ...pairs: readonly string[]): Line {
   return { section, ...(operation === undefined ? {} : { operation }), settings };
 }
 
-/** Correct statements that affect the whole cluster, and disturb nothing. */
+/** Correct statements that apply to the whole cluster and disturb no resource. */
 export const clusterStatements = (node: string): readonly Statement[] => [
   {
     keyword: 'property',
@@ -64,7 +67,7 @@ export const clusterStatements = (node: string): readonly Statement[] => [
 
 type Choose = <T>(choices: readonly T[]) => T;
 
-/** Drops, doubles or swaps letters, never the first, so that the result is no other valid word. */
+/** Drops, doubles or swaps letters. The first letter is kept, so that the result is not another valid word. */
 function misspelt(word: string, choose: Choose): string {
   const positions = Array.from(word.matchAll(/[a-z]/gi), ({ index }) => index).filter((index) => index > 0);
   const at = choose(positions.length === 0 ? [0] : positions);
@@ -85,7 +88,9 @@ interface Edit {
   readonly mustBeReported: boolean;
 }
 
-/** Free text is only ever extended, so that a mistyped path stays in its directory. */
+/**
+ * Applies a mistake to one setting. Free text is only ever extended, so that a mistyped path stays in its directory.
+ */
 function editOf(kind: Mistake['kind'], setting: Setting, choose: Choose): Edit {
   const { name, value } = setting;
   const named = (other: string): Edit => ({ setting: { ...setting, name: other }, mustBeReported: true });

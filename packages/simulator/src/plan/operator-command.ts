@@ -1,55 +1,60 @@
-/** What operators do to the cluster while it runs. */
+/** The commands that operators run against a live cluster. */
 
-/** A person's command, given through a random node that is up. */
+/** An operator command, submitted through a random running node. */
 export type OperatorCommand =
   | { readonly type: 'standby' | 'online'; readonly node: number }
   | { readonly type: 'cleanUp'; readonly resource: string }
   | { readonly type: 'move'; readonly resource: string; readonly node: number }
   | { readonly type: 'clear'; readonly resource: string }
   | ResourceCommand
-  /** Of one node, or of the whole cluster. Ends with the faults. */
+  /** Maintenance of one node or of the whole cluster. It is ended after the fault phase. */
   | { readonly type: 'maintenance'; readonly node?: number; readonly isOn: boolean }
-  /** Forgets all that is known of a resource, everywhere or on one node. */
+  /** Clears a resource's whole history, on one node or on all. */
   | { readonly type: 'refresh'; readonly resource: string; readonly node?: number }
-  /** Takes a node out of the configuration, whether it runs or not; it comes back by itself when it joins. */
+  /** Removes a node from the configuration, whether or not it is running. It adds itself again when it joins. */
   | { readonly type: 'removeNode'; readonly node: number }
   | { readonly type: 'fence'; readonly node: number; readonly action: 'off' | 'reboot' }
-  /** Submits the statement with this mistake of the seed (`mistakes.ts`), and undoes it later if it is accepted. */
+  /**
+   * Submits a statement with the seed's mistake number `index` (`mistakes.ts`), and undoes it later if it is accepted.
+   */
   | { readonly type: 'mistake'; readonly index: number }
-  /** A new cluster key for all. */
+  /** Rotates the cluster key. */
   | { readonly type: 'rotateKey' }
-  /** A link more, or less, for all. What came to no end is asked for again after the faults. */
+  /** Adds or removes a link on all nodes. Unfinished changes are requested again after the fault phase. */
   | { readonly type: 'addLink' | 'removeLink'; readonly link: number }
-  /** Ends the wait for nodes that have not been seen. */
+  /** Stops waiting for nodes that have not been seen. */
   | { readonly type: 'quorumProceed' };
 
-/** Of a resource's configuration, while it may run. */
+/** A change to the configuration of a resource that may be running. */
 export type ResourceCommand =
   | { readonly type: 'stop' | 'start'; readonly resource: string }
-  /** Of a primitive; `value` unless another name is given. */
+  /** Changes a primitive's parameter. The default name is `value`. */
   | { readonly type: 'parameter'; readonly resource: string; readonly name?: ParameterName; readonly value: number }
   | { readonly type: 'agentType'; readonly resource: string; readonly agent: SimulatedAgent }
-  /** Unmanaged it is left alone. Ends with the faults. */
+  /** Manages or unmanages a resource. It is managed again after the fault phase. */
   | { readonly type: 'managed'; readonly resource: string; readonly isOn: boolean }
   | { readonly type: 'cloneKind'; readonly resource: string; readonly kind: CloneKind }
-  /** Of the bundle: at most as many as it had at the beginning. */
+  /** Sets the bundle's number of replicas, at most the initial number. */
   | { readonly type: 'replicas'; readonly resource: string; readonly count: number }
-  /** Of a primitive, group or clone, or of a member of a group. */
+  /** Deletes a primitive, group, clone or group member. */
   | { readonly type: 'delete'; readonly resource: string }
-  /** What runs is to go on under another name, or under its first one again. */
+  /** Renames a resource that may be running, or restores its original name. */
   | { readonly type: 'rename'; readonly resource: string }
-  /** As it was at the beginning, but for its address, where one is given. */
+  /** Re-creates a resource with its initial definition, optionally with a new address. */
   | { readonly type: 'create'; readonly resource: string; readonly address?: number }
-  /** Replaces the whole configuration by that of the beginning without one resource; all others get an address, if given. */
+  /**
+   * Replaces the whole configuration with the initial one, minus one resource. If `address` is given, all others get
+   * that address.
+   */
   | { readonly type: 'import'; readonly resource: string; readonly address?: number };
 
 /**
- * What an agent is told of its service: `address` says which service is meant, `value` is read when it starts, and `level`
- * when it starts and again when it is told to.
+ * The parameters of the simulated agents. `address` identifies the service, `value` is read at start, and `level` is
+ * read at start and on reload.
  */
 export const parameterNames = ['address', 'value', 'level'] as const;
 export type ParameterName = (typeof parameterNames)[number];
-/** An anonymous clone runs once a node, a unique one up to twice. */
+/** An anonymous clone runs one instance per node, a unique one up to two. */
 export const cloneKinds = ['anonymous', 'unique', 'promotable'] as const;
 type CloneKind = (typeof cloneKinds)[number];
 export const simulatedAgents = ['sim:service', 'sim:mount', 'other:service'] as const;

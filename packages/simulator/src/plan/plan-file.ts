@@ -1,19 +1,19 @@
 /**
- * Plans from files: saved by a run, or written by hand. What a file leaves out of the settings is as in `usual`, so that a plan
- * by hand is short:
+ * Reads plans from files, saved by a run or written by hand. Omitted settings come from `defaults`, so a hand-written
+ * plan is short:
  *
- *   { "settings": { "nodes": 3 }, "entries": [{ "at": 4000, "fault": { "kind": "power", "node": 1, "forMs": 3000 } }] }
+ * `{ "settings": { "nodes": 3 }, "entries": [{ "at": 4000, "fault": { "kind": "power", "node": 1, "forMs": 3000 } }] }`
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import { diskMessages } from '@systole/stonith';
 import { Ajv } from 'ajv';
 import { type TObject, type TSchema, Type } from 'typebox';
-import { type Plan } from './plan.ts';
+import { type FaultPlan } from './fault-plan.ts';
 import { type ClusterSettings, fenceDelays, hintKinds } from './settings.ts';
 import { cloneKinds, type OperatorCommand, parameterNames, simulatedAgents } from './operator-command.ts';
 import type { FaultKind } from './fault.ts';
 
-const usual: ClusterSettings = {
+const defaults: ClusterSettings = {
   nodes: 3,
   links: 1,
   multicast: true,
@@ -24,13 +24,13 @@ const usual: ClusterSettings = {
   loadMs: 500,
   isSealed: false,
 };
-/** After the last fault there is so much time before everything is healed. */
+/** The default time between the last fault and the end of the fault phase. */
 const quietMs = 10_000;
 
 const closed = { additionalProperties: false };
 const ms = Type.Number({ minimum: 0 });
 const node = Type.Integer({ minimum: 1, maximum: 63 });
-/** A machine that is no member (`machine-numbers.ts`). */
+/** A machine that is not a member (`machine-numbers.ts`). */
 const remote = Type.Integer({ minimum: 1, maximum: 1250 });
 const nodes = Type.Array(node);
 const disk = Type.Integer({ minimum: 1, maximum: 3 });
@@ -137,7 +137,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   remoteCrash: Type.Object({ remote, forMs: ms }),
   remotePause: Type.Object({ remote, forMs: ms }),
   remotePower: Type.Object({ remote, forMs: ms }),
-  operator: Type.Object({ command: Type.Object({ type: oneOf(...Object.keys(commands)) }) }), // and what its type asks for
+  operator: Type.Object({ command: Type.Object({ type: oneOf(...Object.keys(commands)) }) }), // the other fields are checked by `checkCommand`
 };
 
 const settingsShape = Type.Object({
@@ -183,38 +183,40 @@ const settingsShape = Type.Object({
 
 const ajv = new Ajv({ allErrors: true });
 
-/** Says at the first place what is wrong there. */
+/** Validates a value against a schema. Returns the problems, each prefixed with `where`. */
 function check(shape: TObject, value: object, where: string): string | undefined {
   const validate = ajv.compile({ ...shape, ...closed });
   if (validate(value)) return undefined;
   const problems = (validate.errors ?? []).map(({ instancePath, message, params }) => {
     const words = [params['additionalProperty'] ?? params['allowedValues'] ?? []].flat().join(', ');
-    return `${where}${instancePath} ${message ?? 'is wrong'}${words === '' ? '' : `: ${words}`}`;
+    return `${where}${instancePath} ${message ?? 'is invalid'}${words === '' ? '' : `: ${words}`}`;
   });
   return problems.join('; ');
 }
 
-/** The plan in a file's text, or what is wrong with it and where. */
-export function readPlan(text: string): Result<Plan, string> {
+/** Parses a plan file. On failure, returns each problem with its location. */
+export function readPlan(text: string): Result<FaultPlan, string> {
   let read: unknown;
   try {
     read = JSON.parse(text);
   } catch (error) {
-    return fail(`no JSON: ${String(error)}`);
+    return fail(`invalid JSON: ${String(error)}`);
   }
-  const { seed = 1, settings: given = {}, entries = [], faultsMs } = read as Partial<Plan>;
-  const settings = { ...usual, ...given };
+  const { seed = 1, settings: given = {}, entries = [], faultsMs } = read as Partial<FaultPlan>;
+  const settings = { ...defaults, ...given };
   const problems = [check(settingsShape, settings, 'settings')];
-  if (!Array.isArray(entries)) return fail('entries is no list of { "at": MILLISECONDS, "fault": { "kind": … } }');
-  for (const [index, entry] of (entries as Plan['entries']).entries()) {
+  if (!Array.isArray(entries)) return fail('entries must be a list of { "at": MILLISECONDS, "fault": { "kind": … } }');
+  for (const [index, entry] of (entries as FaultPlan['entries']).entries()) {
     const where = `entries/${index}`;
     const { kind, ...fault } = entry.fault ?? {};
     const shape = faults[kind];
-    if (typeof entry.at !== 'number') problems.push(`${where}/at is no number of milliseconds`);
+    if (typeof entry.at !== 'number') problems.push(`${where}/at must be a number of milliseconds`);
     else if (shape === undefined)
-      problems.push(`${where}: no fault is called ${kind}; there are ${Object.keys(faults).join(', ')}`);
+      problems.push(`${where}: unknown fault kind ${kind}; valid kinds are ${Object.keys(faults).join(', ')}`);
     else
-      problems.push(check(shape, fault, where) ?? checkCommand(entry.fault, where) ?? stranger(fault, settings, where));
+      problems.push(
+        check(shape, fault, where) ?? checkCommand(entry.fault, where) ?? checkNodeNumbers(fault, settings, where),
+      );
   }
   const wrong = problems.filter((problem) => problem !== undefined);
   if (wrong.length > 0) return fail(wrong.join('\n'));
@@ -222,21 +224,21 @@ export function readPlan(text: string): Result<Plan, string> {
   return ok({ seed, settings, faultsMs: faultsMs ?? last + quietMs, entries });
 }
 
-function stranger(fault: object, { nodes: count }: ClusterSettings, where: string): string | undefined {
+function checkNodeNumbers(fault: object, { nodes: count }: ClusterSettings, where: string): string | undefined {
   const unknown = nodesIn(fault).find((number) => number > count);
-  return unknown === undefined ? undefined : `${where}: there is no node ${unknown}, the cluster has ${count}`;
+  return unknown === undefined ? undefined : `${where}: there is no node ${unknown}; the cluster has ${count}`;
 }
 
 const nodeFields = new Set(['node', 'machine', 'side', 'nodes', 'from', 'to']);
 
-/** The nodes that a fault names, at any depth. */
+/** The node numbers that a fault refers to, at any depth. */
 const nodesIn = (value: object): readonly number[] =>
   Object.entries(value).flatMap(([name, inner]: readonly [string, unknown]) => {
     if (nodeFields.has(name)) return [inner].flat() as readonly number[];
     return typeof inner === 'object' && inner !== null ? nodesIn(inner) : [];
   });
 
-function checkCommand(fault: Plan['entries'][number]['fault'], where: string): string | undefined {
+function checkCommand(fault: FaultPlan['entries'][number]['fault'], where: string): string | undefined {
   if (fault.kind !== 'operator') return undefined;
   const { type, ...command } = fault.command;
   return check(commands[type], command, `${where}/command`);

@@ -1,6 +1,6 @@
 /**
- * Plans from seeds, made before the run begins. Each seed is a swarm of its own: it draws which kinds of fault exist in its
- * world at all, how often, how large the cluster is and what it runs.
+ * Generates a plan from a seed before the run starts. This is swarm testing: each seed chooses which kinds of fault
+ * occur at all and how often, as well as the cluster's size and resources.
  */
 import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
@@ -12,7 +12,7 @@ import { remoteFaultsFor } from './remote-faults.ts';
 import { withDegradedPrelude } from './degraded-machines.ts';
 import { mistakenOperatorPlan } from './mistaken-operator.ts';
 import { rareFaultsFor } from './rare-faults.ts';
-import { type Plan, type PlanEntry } from './plan.ts';
+import { type FaultPlan, type PlanEntry } from './fault-plan.ts';
 import {
   type ClusterSettings,
   containersOf,
@@ -28,40 +28,40 @@ import type { OperatorCommand } from './operator-command.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
 
 export interface PlanLimits {
-  /** Length of the phase with faults, in milliseconds. */
+  /** Maximum length of the fault phase, in milliseconds. */
   readonly faultsMs: number;
   readonly nodesMax: number;
-  /** Every cluster has this witness. */
+  /** Every cluster has this kind of witness. */
   readonly witness?: WitnessKind;
   /** Every cluster fences through shared disks. */
   readonly hasFenceDisks?: boolean;
-  /** In every cluster operators change resources while they run. */
+  /** In every cluster, operators change resources while they are running. */
   readonly isReconfigured?: boolean;
-  /** In every cluster a virtual machine migrates, and is interrupted. */
+  /** In every cluster, a virtual machine's live migration is interrupted. */
   readonly hasMigrations?: boolean;
   /** Nothing fails; instead an operator makes configuration mistakes. */
   readonly hasMistakes?: boolean;
-  /** Every cluster tells people of what happens. */
+  /** Every cluster has alerts configured. */
   readonly hasAlerts?: boolean;
   /** Every cluster has remote nodes. */
   readonly hasRemotes?: boolean;
   /** Every cluster's datagrams go through Corosync. */
   readonly hasCorosync?: boolean;
-  /** Every cluster has machines that are services, and nodes as well. */
+  /** Every cluster has guest nodes. */
   readonly hasGuests?: boolean;
   /** Every cluster has a bundle with a primitive inside. */
   readonly hasBundles?: boolean;
-  /** In every cluster kernels share locks. */
+  /** In every cluster, the kernels share the locks of a cluster file system. */
   readonly hasLocks?: boolean;
-  /** In every cluster of several nodes a machine is copied, with its disk, and the copy switched on. */
+  /** In every multi-node cluster, a machine is cloned with its disk and the clone is powered on. */
   readonly hasCopies?: boolean;
-  /** In every cluster a node misses changes, and is back first. */
+  /** In every cluster, a node misses changes and is the first to boot. */
   readonly hasOutdated?: boolean;
-  /** No cluster has fencing, and there are only faults that such a cluster must survive without a second copy. */
+  /** No cluster has fencing, and the only faults are those that such a cluster must survive without a second copy. */
   readonly isUnfenced?: boolean;
   /** Every cluster has `no-quorum-policy=ignore`. */
   readonly ignoresQuorum?: boolean;
-  /** Every cluster of several nodes has a quorum device, whose vote passes from one part to another. */
+  /** Every multi-node cluster has a quorum device, whose vote passes from one partition to another. */
   readonly hasDevices?: boolean;
   /** Every cluster has a fencing grace period. */
   readonly hasGrace?: boolean;
@@ -73,7 +73,7 @@ const FENCE_DISKS_SHARE = 0.05;
 export const quickLimits: PlanLimits = { faultsMs: 30_000, nodesMax: 5 };
 export const soakLimits: PlanLimits = { faultsMs: 300_000, nodesMax: 16 };
 
-export function planFor(seed: number, limits: PlanLimits = quickLimits): Plan {
+export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPlan {
   if (limits.hasMistakes === true) return mistakenOperatorPlan(seed, settingsFor(seed, limits));
   const settings = withLongTimeouts(seed, settingsFor(seed, limits));
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
@@ -183,7 +183,10 @@ function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
   };
 }
 
-/** A few clusters have a witness, in place of what else they would have; those that must have a device and have none, an arbiter. */
+/**
+ * Gives a few clusters a witness instead of their other quorum settings. A cluster that must have a device and has no
+ * witness gets an arbiter.
+ */
 function deviceFor(seed: number, nodes: number, limits: PlanLimits): Partial<ClusterSettings> {
   const hasWitness = limits.witness !== undefined || share(seed, 'witness') < WITNESS_SHARE;
   if (nodes === 1 || (!hasWitness && limits.hasDevices !== true)) return {};
@@ -192,7 +195,7 @@ function deviceFor(seed: number, nodes: number, limits: PlanLimits): Partial<Clu
   return { quorum, witness: limits.witness ?? pick(['disk', 'http'] as const, seed, 'witnessKind') };
 }
 
-/** A few clusters fence through disks, in place of what else they would have. */
+/** Makes a few clusters fence through shared disks instead of their other fencing. */
 function fenceDisksFor(seed: number, { hasFenceDisks = false }: PlanLimits): Partial<ClusterSettings> {
   if (!hasFenceDisks && share(seed, 'fenceDisks') >= FENCE_DISKS_SHARE) return {};
   return { watchdog: false, fenceDisks: pick([1, 3] as const, seed, 'fenceDisksCount') };
@@ -292,7 +295,7 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'remoteCrash':
     case 'remotePause':
     case 'remotePower':
-      return undefined; // among the rare ones
+      return undefined; // generated elsewhere, as rare or remote faults
     case 'powerAll':
       return share(seed, 'all', index) < 0.3 ? { kind, forMs } : undefined;
     case 'pause':
@@ -390,7 +393,7 @@ function commandFor(seed: number, index: number, settings: ClusterSettings, node
     [
       ...(['standby', 'online', 'cleanUp', 'move', 'clear', 'stop', 'start', 'parameter'] as const),
       ...(['maintenance', 'maintenance', 'refresh', 'removeNode', 'fence', 'quorumProceed'] as const),
-      // With an arbiter it is among the rare faults.
+      // With an arbiter, key rotation is generated as a rare fault instead.
       ...(hasArbiter(settings) ? [] : (['rotateKey', 'rotateKey'] as const)),
     ],
     seed,

@@ -1,28 +1,29 @@
 /**
- * Faults that need several things at once, which chance alone brings together too seldom: each seed has few of them or none,
- * at times of their own, beside what else is planned. Each was added where a broken variant of the code went uncaught.
+ * Compound faults that need several things to coincide, which independent random faults achieve too rarely. Each seed
+ * has few or none, at their own times, in addition to its other faults. Each was added because a deliberately broken
+ * variant of the code went undetected.
  */
 import { diskMessages } from '@systole/stonith';
 import { between, pick, share } from '../determinism/random-choices.ts';
-import { type PlanEntry } from './plan.ts';
+import { type PlanEntry } from './fault-plan.ts';
 import { type ClusterSettings, hasArbiter, primitivesOf } from './settings.ts';
 import type { Fault } from './fault.ts';
 import { degradedMachine, unsavedViews } from './degraded-machines.ts';
 import { interruptedMigration } from './interrupted-migration.ts';
 import { longOperation } from './long-operations.ts';
 import { reconfiguration } from './reconfiguration.ts';
-import { votePassedOn } from './vote-passed-on.ts';
+import { votePassedOn } from './vote-handover.ts';
 
-/** What happens, and how long after the first of it. */
+/** Generates the faults, each with its delay after the first. */
 type Rare = (
   seed: number,
   settings: ClusterSettings,
   index: number,
 ) => readonly (readonly [ms: number, fault: Fault])[];
 
-/** How many seeds have them at all, and how they are made. */
+/** For each kind, the fraction of seeds that have it, and its generator. */
 const kinds: Readonly<Record<string, { readonly share: number; readonly make: Rare }>> = {
-  /** No disk has what all nodes have; then the power is gone. */
+  /** All disks stall, so that none has what the nodes hold in memory, and then all machines lose power. */
   blackout: {
     share: 0.12,
     make: (seed, _settings, index) => {
@@ -41,7 +42,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
   },
   degradedMachine: { share: 0.2, make: degradedMachine },
   unsavedViews: { share: 0.06, make: unsavedViews },
-  /** A machine is cloned and the clone switched on, while something may befall the one that was there. */
+  /** A machine is cloned and the clone is powered on, while the original may suffer another fault. */
   copied: {
     share: 0.15,
     make: (seed, { nodes, fenceDisks }, index) => {
@@ -49,15 +50,15 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const node = between(1, nodes, seed, 'copied', index);
       const forMs = between(1000, 20_000, seed, 'copiedFor', index);
       const at = between(0, 6000, seed, 'copiedWhen', index);
-      const awayMs = pick([300, 2000, 8000], seed, 'copiedAway', index);
+      const downMs = pick([300, 2000, 8000], seed, 'copiedAway', index);
       const kind = pick(['crash', 'power', 'pause', 'leave', 'copy'] as const, seed, 'copiedAnd', index);
       return [
         [0, { kind: 'copy', node, forMs }],
-        [at, { kind, node, forMs: awayMs }],
+        [at, { kind, node, forMs: downMs }],
       ];
     },
   },
-  /** The cable is out for a moment: all is well again before a slow or patient fence device has come to its end. */
+  /** A brief partition that heals before a slow or delayed fence device has acted. */
   hiccup: {
     share: 0.3,
     make: (seed, { nodes, fencing, fenceDevices = 2 }, index) => {
@@ -71,7 +72,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       return [...(share(seed, 'hiccupSlow', index) < 0.5 ? slow : []), [20, { kind: 'partition', side, forMs }]];
     },
   },
-  /** A resource's stop exits with "not configured" on every node, and something makes it stop again and again. */
+  /** A resource's stop exits with "not configured" on every node, and the resource is made to stop repeatedly. */
   misconfigured: {
     share: 0.12,
     make: (seed, { resources }, index) => {
@@ -86,13 +87,13 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       return [[0, { kind: 'agent', fault, forMs: 25_000 }], ...[100, 5000, 10_000].map((ms) => [ms, cause] as const)];
     },
   },
-  /** The cluster's key is changed, and then, by hand, the arbiter's. */
+  /** The cluster key is rotated, and then the operator updates the arbiter's key. */
   arbiterKey: {
     share: 0.4,
     make: (_seed, settings) =>
       hasArbiter(settings) ? [[0, { kind: 'operator', command: { type: 'rotateKey' } }]] : [],
   },
-  /** The ways to a witness are bad: of all nodes, or of those on one side. */
+  /** The path to the witness is faulty for all nodes or for some. */
   witness: {
     share: 0.8,
     make: (seed, settings, index) => {
@@ -102,7 +103,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       return [[0, { kind: 'witness', fault, forMs: pick([500, 3000, 8000, 20_000], seed, 'witnessFor', index) }]];
     },
   },
-  /** So are those to a disk through which nodes are fenced. */
+  /** The path to a fencing disk is faulty for all nodes or for some. */
   fenceDisk: {
     share: 0.8,
     make: (seed, settings, index) => {
@@ -116,7 +117,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
-  /** A person has a hand in the slots there, whether their nodes run or not. */
+  /** An operator writes to the slots of a fencing disk, whether or not their nodes are running. */
   slots: {
     share: 0.3,
     make: (seed, { nodes, fenceDisks }, index) => {
@@ -128,8 +129,8 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
     },
   },
   /**
-   * A member that does not see the disks is fenced, and lost to the others before the message counts. (Written for a node that
-   * was fed on the strength of the very quorum that had it fenced.)
+   * A member that cannot read the disks is fenced, and loses contact with the others before the message takes effect.
+   * It must not keep feeding its watchdog on the strength of the quorum that is fencing it.
    */
   fencedUnseen: {
     share: 0.4,
@@ -153,7 +154,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
-  /** While the daemon is away, what it had written rots. */
+  /** A stored record is corrupted while the daemon is down. */
   rot: {
     share: 0.12,
     make: (seed, { nodes }, index) => {
@@ -167,15 +168,15 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
     },
   },
   /**
-   * The power fails, perhaps while a node is away, and takes records with it, but never those of all nodes; they come back in
-   * any order.
+   * A power failure, possibly while one node is down, destroys the records of some but never all nodes. The nodes boot
+   * in any order.
    */
   forgetting: {
     share: 0.15,
     make: (seed, { nodes }, index) => {
       const all = Array.from({ length: nodes }, (_, each) => each + 1);
       const away = between(1, nodes, seed, 'forgetfulAway', index);
-      const whole = between(1, nodes, seed, 'forgetfulNot'); // the same each time: one node remembers
+      const whole = between(1, nodes, seed, 'forgetfulNot'); // the same node for every index, so that one always keeps its records
       const forgetful = all.filter((node) => node !== whole && share(seed, 'forgetful', index, node) < 0.6);
       const cutAt = pick([0, 3000, 6000], seed, 'forgetfulCut', index);
       return [
@@ -192,7 +193,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
-  /** A node misses changes, then the power fails. The one node whose disk keeps them is the last to be back. */
+  /** A node misses changes, and then the power fails. The only node whose disk still has them boots last. */
   outdated: {
     share: 0.08,
     make: (seed, { nodes }, index) => {
@@ -214,11 +215,11 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
-  /** Another link is added, and the one before taken away. */
+  /** A link is added, and then it or the first link is removed. */
   relink: {
     share: 0.12,
     make: (seed, { links, corosync = false }, index) => {
-      if (corosync) return []; // its links are not the cluster's
+      if (corosync) return []; // Corosync's links are not managed by the cluster
       const add: Fault = { kind: 'operator', command: { type: 'addLink', link: links } };
       const remove: Fault = {
         kind: 'operator',
@@ -231,8 +232,8 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
     },
   },
   /**
-   * A node in maintenance is updated: its services go on without it, and an operator ends the maintenance too early. The others
-   * need not have seen it go.
+   * A node in maintenance shuts down for an update while its services keep running, and an operator ends the
+   * maintenance too early. The other nodes may not have seen it leave.
    */
   leftInMaintenance: {
     share: 0.12,
@@ -252,7 +253,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
-  /** An operator has the cluster forget something while a node is on its way out. */
+  /** An operator clears history or removes the node while that node is shutting down. */
   forgottenOnLeaving: {
     share: 0.12,
     make: (seed, { nodes, resources }, index) => {
@@ -304,7 +305,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
   interruptedMigration: { share: 0, make: interruptedMigration },
 };
 
-/** For which machines a way is bad; nothing: for all. */
+/** The machines for which a path is faulty. No list means all machines. */
 function fromSome(seed: number, { nodes }: ClusterSettings, name: string, index: number): { from?: readonly number[] } {
   const from = Array.from({ length: nodes }, (_, each) => each + 1).filter(
     (node) => share(seed, name, index, node) < 0.5,

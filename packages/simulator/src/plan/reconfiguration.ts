@@ -1,13 +1,14 @@
 /**
- * Operators who change a resource again and again while it runs, fails and moves: its parameters, its agent, its kind, its name; who
- * mistype a value, delete it and make it anew, replace the whole configuration, leave it unmanaged for a while, have it forgotten.
+ * Operators repeatedly change a resource while it runs, fails and moves: its parameters, agent, kind and name. They
+ * also mistype a value, delete and re-create the resource, replace the whole configuration, unmanage it temporarily,
+ * and refresh it.
  */
 import { type ClusterSettings, primitivesOf } from './settings.ts';
 import { cloneKinds, type OperatorCommand, simulatedAgents } from './operator-command.ts';
 import type { Fault } from './fault.ts';
 import { between, pick, share } from '../determinism/random-choices.ts';
 
-/** Within a start or stop, within a transition, and after it. */
+/** Delays that fall within a start or stop, within a transition, and after it. */
 const gapsMs = [0, 30, 200, 500, 1500, 4000] as const;
 
 const steps = [
@@ -15,10 +16,10 @@ const steps = [
   ...(['delete', 'create', 'create', 'import', 'unmanage', 'manage', 'refresh', 'refresh', 'cleanUp'] as const),
   ...(['move', 'stop', 'start', 'maintenance', 'crash', 'power', 'partition', 'fails', 'dies'] as const),
 ];
-/** It takes two changes of a clone's kind to come back to the first. */
+/** Kind changes are more frequent, because it takes two to return a clone to its original kind. */
 const stepsOfClones = [...steps, ...Array.from({ length: 12 }, () => 'cloneKind' as const)];
 
-/** What happens to one resource, and how long after the first of it. */
+/** The changes to one resource, each with its delay after the first. */
 export function reconfiguration(
   seed: number,
   settings: ClusterSettings,
@@ -35,10 +36,10 @@ export function reconfiguration(
     const node = between(1, nodes, seed, 'changeNode', ...names);
     const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
     const forMs = pick([300, 2000, 8000], seed, 'changeFor', ...names);
-    /** No other of the run has it. */
+    /** A value that is unique within the run. */
     const fresh = 10 * index + each + 1;
     const address = share(seed, 'changeAddress', ...names) < 0.5 ? { address: fresh } : {};
-    // Of a group a member may be deleted, and all of it.
+    // Either one member of a group or the whole group can be deleted.
     const part = share(seed, 'changeWhole', ...names) < 0.3 && rest.kind === 'group' ? resource : whole;
     const fault = (): Fault => {
       const step = pick(isClone ? stepsOfClones : steps, seed, 'change', ...names);
@@ -98,7 +99,7 @@ export function reconfiguration(
   return share(seed, 'mistyped', index) < 0.2 ? [...changes, ...mistyped(seed, resource, index, at)] : changes;
 }
 
-/** A value with which the resource starts nowhere, and later a good one. */
+/** Sets a value with which the resource cannot start anywhere, and corrects it later. */
 function mistyped(seed: number, resource: string, index: number, at: number): readonly (readonly [number, Fault])[] {
   const given = (value: number): Fault => ({
     kind: 'operator',

@@ -1,6 +1,9 @@
-/** What befalls remote nodes: their links, their executors and their machines, and the members that hold them. */
+/**
+ * Faults that affect remote nodes: their connections, executors and machines, and the members that hold the
+ * connections.
+ */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { PlanEntry } from './plan.ts';
+import type { PlanEntry } from './fault-plan.ts';
 import type { ClusterSettings } from './settings.ts';
 import type { Fault } from './fault.ts';
 
@@ -16,7 +19,7 @@ const kinds = [
   'pause',
 ] as const;
 
-/** `machines`: the remote nodes, by the numbers of their machines. */
+/** `machines` lists the machine numbers of the remote nodes. */
 export function remoteFaultsFor(
   seed: number,
   { nodes }: ClusterSettings,

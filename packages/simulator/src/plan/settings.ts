@@ -1,45 +1,48 @@
-/** What the cluster of a run is like: its nodes, links, quorum, fencing and resources. */
+/** The settings of a simulated cluster: nodes, links, quorum, fencing and resources. */
 import { firstReplica } from './machine-numbers.ts';
 
 export interface ResourceSettings {
   readonly id: string;
   readonly kind: 'primitive' | 'group' | 'clone' | 'promotable';
-  /** Of a group. */
+  /** The member ids of a group. */
   readonly members: readonly string[];
   readonly stickiness: number;
   readonly migrationThreshold: number;
-  /** The node it prefers, by number, if any; a remote node's is above 30, a guest's above 35. */
+  /** The number of the preferred node, if any. Remote nodes are numbered above 30, guests above 35. */
   readonly prefers?: number;
-  /** Must be where this one is, and start after it. */
+  /** The resource that this one is colocated with and ordered after. */
   readonly with?: string;
-  /** The timeout of its start, stop, promotion, demotion and migration, if they may take long. */
+  /** A long timeout for start, stop, promote, demote and migrate_to, if set. */
   readonly timeoutMs?: number;
-  /** A virtual machine, which moves without a stop. */
+  /** The resource is a virtual machine that moves by live migration. */
   readonly migrates?: boolean;
-  /** The machine that it is, whose services the cluster runs as well: numbered from 36 on. */
+  /** The machine number, from 36, of the guest node that this resource runs. */
   readonly guest?: number;
-  /** Of the clone or promotable clone that is called `bundle`: its instances run in so many containers. */
+  /** For the clone or promotable clone named `bundle`, the number of containers that its instances run in. */
   readonly replicas?: number;
 }
 
 export interface ClusterSettings {
   readonly nodes: number;
-  /** Machines without a vote; they are numbered from 31 on. Absent: none. */
+  /** Number of remote nodes, whose machine numbers start at 31. Default: none. */
   readonly remotes?: number;
   readonly links: number;
   readonly multicast: boolean;
-  /** Datagrams are messages to a process group of Corosync; there is one link. */
+  /** Datagrams are sent as messages to a Corosync process group. There is only one link. */
   readonly corosync?: boolean;
   readonly fencing: boolean;
-  /** Fencing is by each machine's watchdog alone: there are no devices. */
+  /** Fencing relies only on each machine's watchdog; there are no fence devices. */
   readonly watchdog?: boolean;
-  /** Fencing is by messages on so many shared disks, with a watchdog behind each reader: there are no devices. */
+  /** Fencing uses messages on this many shared disks, backed by each node's watchdog, instead of power switches. */
   readonly fenceDisks?: 1 | 3;
-  /** How many fence devices reach every machine; absent: two. */
+  /** Number of fence devices, each of which can fence every machine. Default: 2. */
   readonly fenceDevices?: number;
-  /** They wait before they act: alike for all nodes, for the first node only, by chance, or for the node with the first resource. */
+  /**
+   * The fencing delay: equal for all nodes, for the first node only, random, or for the node that runs the first
+   * resource.
+   */
   readonly fenceDelay?: FenceDelay;
-  /** `fencing-grace`; absent: none. */
+  /** `fencing-grace`. Default: none. */
   readonly graceMs?: number;
   readonly noQuorumPolicy: 'stop' | 'freeze' | 'demote' | 'suicide' | 'ignore';
   readonly quorum:
@@ -48,23 +51,23 @@ export interface ClusterSettings {
     | 'waitForAll'
     | 'tieBreaker'
     | 'lastManStanding'
-    /** A third site votes where nodes are split in half (`arbiter`), or for the last that is left (`arbiterLast`). */
+    /** A third site breaks an even split (`arbiter`), or votes for the last surviving node (`arbiterLast`). */
     | 'arbiter'
     | 'arbiterLast';
-  /** What votes in the arbiter's place: a shared disk, or an object behind HTTP. */
+  /** A witness that votes instead of the arbiter: a shared disk or an HTTP object. */
   readonly witness?: WitnessKind;
-  /** How kernels say that something of a service has ended; absent: not at all, and the next monitor finds out. */
+  /** How kernels report that part of a service has exited. If absent, only the next monitor detects it. */
   readonly hints?: HintKind;
   readonly resources: readonly ResourceSettings[];
   /** Cluster options are written in several sets, under former names and in mixed letter case, as this seed decides. */
   readonly spellingSeed?: number;
-  /** People are told of what happens. */
+  /** Alerts are configured. */
   readonly alerts?: boolean;
-  /** All machines mount one file system, whose locks their kernels share. */
+  /** All machines mount a cluster file system, and their kernels share its locks. */
   readonly locks?: boolean;
-  /** A change of the configuration is submitted about so often; 0: never. */
+  /** Average interval between the background client's configuration changes; 0 disables the client. */
   readonly loadMs: number;
-  /** Seal datagrams for real; else only their frame is there, which is quicker. */
+  /** Use real datagram encryption instead of a faster stand-in. */
   readonly isSealed: boolean;
 }
 
@@ -76,11 +79,11 @@ export type HintKind = (typeof hintKinds)[number];
 
 export type WitnessKind = 'disk' | 'http';
 
-/** Each machine has a watchdog, which resets it when it is not fed. */
+/** Whether each machine has a watchdog that resets it unless it is fed. */
 export const hasWatchdogs = ({ fencing, watchdog, fenceDisks }: ClusterSettings): boolean =>
   fencing && (watchdog === true || fenceDisks !== undefined);
 
-/** Something votes beside the nodes. */
+/** Whether the cluster has a quorum device. */
 export const hasDevice = ({ quorum }: ClusterSettings): boolean => quorum === 'arbiter' || quorum === 'arbiterLast';
 export const hasArbiter = (settings: ClusterSettings): boolean => hasDevice(settings) && settings.witness === undefined;
 
@@ -88,7 +91,7 @@ export const hasArbiter = (settings: ClusterSettings): boolean => hasDevice(sett
 export const containersOf = ({ id, replicas = 0 }: ResourceSettings): readonly string[] =>
   Array.from({ length: replicas }, (_, number) => `${id}-podman-${number}`);
 
-/** Machines that are services of members, and nodes, by the resource that each one is. */
+/** The machine number of each guest node and bundle replica, by the resource that runs it. */
 export const guestsByResource = ({ resources }: Pick<ClusterSettings, 'resources'>): ReadonlyMap<string, number> =>
   new Map(
     resources.flatMap((one) =>
@@ -102,7 +105,7 @@ export const guestMachines = (settings: Pick<ClusterSettings, 'resources'>): rea
   ...guestsByResource(settings).values(),
 ];
 
-/** Ids that agents see: of a group its members, of a clone its primitive. */
+/** The primitive ids that agents see: a group's members, or a clone's primitive. */
 export const primitivesOf = (resources: readonly ResourceSettings[]): readonly string[] =>
   resources.flatMap(({ id, kind, members }) =>
     kind === 'group' ? members : kind === 'primitive' ? [id] : [`${id}-p`],

@@ -1,31 +1,32 @@
 /**
- * Makes a failing plan small: takes out faults, resources, nodes and links, halves durations, rounds times, as long as
- * the same law still breaks. Chance inside a run is named, not drawn in sequence, so what is taken out changes nothing else.
+ * Shrinks a failing plan. It removes faults, resources, nodes and links, halves durations and rounds times, as long as
+ * the same law is still violated. Random choices are keyed by name rather than drawn in sequence, so removing one thing
+ * changes nothing else.
  */
-import type { Plan, PlanEntry } from './plan.ts';
+import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
 
-/** Whether a plan still breaks the law in question. */
-export type Fails = (plan: Plan) => boolean;
+/** Whether a plan still violates the law in question. */
+export type Fails = (plan: FaultPlan) => boolean;
 
 export interface ShrinkLimits {
-  /** Runs at most. */
+  /** Maximum number of runs. */
   readonly runsMax: number;
-  /** Asked before each run: whether there is no time left. */
+  /** Called before each run. Returns true if time has run out. */
   readonly isLate?: () => boolean;
 }
 
-export function shrink(plan: Plan, fails: Fails, { runsMax, isLate }: ShrinkLimits = { runsMax: 150 }): Plan {
+export function shrink(plan: FaultPlan, fails: Fails, { runsMax, isLate }: ShrinkLimits = { runsMax: 150 }): FaultPlan {
   let runs = 0;
-  const tryOut = (candidate: Plan): boolean =>
+  const tryOut = (candidate: FaultPlan): boolean =>
     runs < runsMax && isLate?.() !== true && (runs += 1) > 0 && fails(candidate);
   let best = plan;
-  const keep = (candidate: Plan): boolean => {
+  const keep = (candidate: FaultPlan): boolean => {
     if (!tryOut(candidate)) return false;
     best = candidate;
     return true;
   };
-  // Cut after the end: the run may stop as soon as the last fault that matters has begun.
+  // First shorten the fault phase to just after the last fault has begun.
   const last = best.entries.at(-1);
   if (last !== undefined) keep({ ...best, faultsMs: Math.min(best.faultsMs, last.at + 5000) });
   withoutEntries(() => best, keep);
@@ -51,8 +52,8 @@ export function shrink(plan: Plan, fails: Fails, { runsMax, isLate }: ShrinkLimi
   return best;
 }
 
-/** Delta debugging over the faults: halves first, then ever smaller parts. */
-function withoutEntries(best: () => Plan, keep: (candidate: Plan) => boolean): void {
+/** Delta debugging over the faults: removes halves first, then ever smaller parts. */
+function withoutEntries(best: () => FaultPlan, keep: (candidate: FaultPlan) => boolean): void {
   let parts = 2;
   while (best().entries.length > 0) {
     const { entries } = best();
@@ -76,13 +77,13 @@ function halved({ at, fault }: PlanEntry): PlanEntry | undefined {
   return { at, fault: { ...fault, forMs: Math.floor(fault.forMs / 2) } };
 }
 
-const withEntry = (plan: Plan, index: number, entry: PlanEntry): Plan => ({
+const withEntry = (plan: FaultPlan, index: number, entry: PlanEntry): FaultPlan => ({
   ...plan,
   entries: plan.entries.map((each, at) => (at === index ? entry : each)),
 });
 
-/** Fewer machines; faults of those that are gone go too. */
-function withNodes(plan: Plan, nodes: number): Plan {
+/** Reduces the number of machines, and drops the faults of the removed ones. */
+function withNodes(plan: FaultPlan, nodes: number): FaultPlan {
   const isLeft = (node: number): boolean => node <= nodes;
   const entries = plan.entries.flatMap(({ at, fault }): PlanEntry[] => {
     const fits = fitted(fault, isLeft, nodes);

@@ -1,6 +1,6 @@
 /**
- * A configuration statement as plain words, so that it can hold any mistake. `withStatement` stores it without checking it,
- * as a client of the HTTP API can.
+ * A configuration statement as plain strings, so that it can contain any mistake. `withStatement` stores it without
+ * validation, as a client of the HTTP API can.
  */
 import type { AttributeSet, Configuration, Operation, Primitive, Resource } from '@systole/cib';
 
@@ -14,7 +14,7 @@ export interface Setting {
 }
 
 export interface Line {
-  /** `set`: of a statement that consists of one kind of set, such as `property`. */
+  /** `set` is for statements that consist of a single kind of set, such as `property`. */
   readonly section: 'params' | 'meta' | 'op' | 'set';
   readonly operation?: string;
   readonly settings: readonly Setting[];
@@ -23,7 +23,7 @@ export interface Line {
 export interface Statement {
   readonly keyword: 'primitive' | 'clone' | 'location' | 'node' | 'property' | 'rsc_defaults' | 'op_defaults';
   readonly id: string;
-  /** The agent of a primitive, or of the one in a clone; `RESOURCE NODE` of a location constraint. */
+  /** The agent of a primitive or cloned primitive, or `RESOURCE NODE` for a location constraint. */
   readonly subject: string;
   readonly lines: readonly Line[];
 }

@@ -1,47 +1,47 @@
-/** Features that a plan has only on request, and how `--mixed` combines them. */
+/** Optional plan features, selected by command-line flags, and how `--mixed` combines them. */
 import { share } from '../determinism/random-choices.ts';
 import type { PlanLimits } from './plan-from-seed.ts';
 
-/** What few seeds have or none, and all with this flag. */
+/** Features that few or no seeds have by default, and that a flag enables for all seeds. */
 export const variations = [
   { flag: 'fence-disks', limit: 'hasFenceDisks', text: 'every cluster fences through shared disks' },
-  { flag: 'reconfigured', limit: 'isReconfigured', text: 'in every cluster operators change resources while they run' },
+  { flag: 'reconfigured', limit: 'isReconfigured', text: 'operators change running resources in every cluster' },
   {
     flag: 'migrations',
     limit: 'hasMigrations',
-    text: 'in every cluster a virtual machine migrates, and is interrupted',
+    text: 'a live migration is interrupted in every cluster',
   },
-  { flag: 'alerts', limit: 'hasAlerts', text: 'every cluster tells people of what happens' },
+  { flag: 'alerts', limit: 'hasAlerts', text: 'every cluster has alerts configured' },
   { flag: 'remotes', limit: 'hasRemotes', text: 'every cluster has remote nodes' },
-  { flag: 'guests', limit: 'hasGuests', text: 'every cluster has guest nodes: machines that are services of members' },
+  { flag: 'guests', limit: 'hasGuests', text: 'every cluster has guest nodes' },
   { flag: 'bundles', limit: 'hasBundles', text: 'every cluster has a bundle with a primitive inside' },
   { flag: 'grace', limit: 'hasGrace', text: 'every cluster has a fencing grace period' },
-  { flag: 'locks', limit: 'hasLocks', text: 'in every cluster kernels share the locks of a file system' },
+  { flag: 'locks', limit: 'hasLocks', text: 'every cluster has a cluster file system with shared locks' },
   { flag: 'corosync', limit: 'hasCorosync', text: "every cluster's messages go through Corosync" },
-  { flag: 'copies', limit: 'hasCopies', text: 'in every cluster a machine is copied, and the copy switched on' },
+  { flag: 'copies', limit: 'hasCopies', text: 'a machine is cloned and the clone powered on in every cluster' },
   {
     flag: 'outdated',
     limit: 'hasOutdated',
-    text: 'in every cluster a node misses changes, and is back before the one that has them',
+    text: 'in every cluster, a node misses changes and boots before the node that has them',
   },
   {
     flag: 'devices',
     limit: 'hasDevices',
-    text: 'every cluster has a quorum device, whose vote passes from one part to another',
+    text: 'every cluster has a quorum device whose vote passes between partitions',
   },
   { flag: 'mistakes', limit: 'hasMistakes', text: 'nothing fails, but an operator makes configuration mistakes' },
   { flag: 'unfenced', limit: 'isUnfenced', text: 'no cluster has fencing, and no fault keeps a node from stopping' },
   { flag: 'ignore-quorum', limit: 'ignoresQuorum', text: 'every cluster has no-quorum-policy=ignore' },
 ] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
 
-/** How often a mixed seed has each variation: about three per seed. */
+/** The probability of each variation in a mixed seed, which gives about three per seed. */
 const MIXED_SHARE = 0.25;
 
-/** Less often those that take laws or faults away from all the others. */
+/** A lower probability for the variations that disable other laws or faults. */
 const RESTRICTING_SHARE = 0.08;
 const restricting: ReadonlySet<string> = new Set(['mistakes', 'unfenced', 'ignore-quorum']);
 
-/** `limits`, with the variations that this seed draws in addition. */
+/** `limits` plus the variations that this seed chooses. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {
   const drawn = variations.filter(
     ({ flag }) => share(seed, 'mixed', flag) < (restricting.has(flag) ? RESTRICTING_SHARE : MIXED_SHARE),

@@ -1,29 +1,33 @@
-/** What of a run's events belongs into its transcript, and in which words. */
+/** Selects and formats the events that appear in a run's transcript. */
 import type { WorldEvent } from './world-event.ts';
 import { describeFault } from '../plan/fault.ts';
 import { described } from '../world/services/services.ts';
 import type { Transcript } from './transcript.ts';
 import type { ClusterSettings } from '../plan/settings.ts';
 
-/** What a line needs of the world beside the event. */
-interface ToldWorld {
+/** The parts of the world that formatting needs. */
+interface DescribedWorld {
   readonly settings: ClusterSettings;
   nameOf(machine: number): string;
 }
 
-export function tell(event: WorldEvent, world: ToldWorld & { readonly now: number }, transcript: Transcript): void {
-  const line = words(event, world);
+export function recordEvent(
+  event: WorldEvent,
+  world: DescribedWorld & { readonly now: number },
+  transcript: Transcript,
+): void {
+  const line = describeEvent(event, world);
   if (line !== undefined) transcript.add(world.now, 'machine' in event ? world.nameOf(event.machine) : '', line);
 }
 
-function words(event: WorldEvent, world: ToldWorld): string | undefined {
+function describeEvent(event: WorldEvent, world: DescribedWorld): string | undefined {
   switch (event.type) {
     case 'service':
       return `  ${event.instance}: ${event.before} → ${event.after} (${event.why})`;
     case 'daemonStarted':
       return `daemon ${event.daemon} starts`;
     case 'daemonEnded':
-      return `daemon gone: ${event.why}`;
+      return `daemon exited: ${event.why}`;
     case 'power':
       return `power ${event.isOn ? 'on' : 'off'}: ${event.why}${event.fencedBy === undefined ? '' : ` by ${world.nameOf(event.fencedBy)}`}`;
     case 'damage':
@@ -44,21 +48,24 @@ function words(event: WorldEvent, world: ToldWorld): string | undefined {
       return `change ${event.marker} refused: ${event.reason}`;
     case 'locks':
       return event.members === undefined ? '  locks: none' : `  locks: shared by ${event.members.join(', ')}`;
-    case 'told':
-      return `people are told of ${event.events.join(' ')}`;
+    case 'alertSent':
+      return `alert sent for ${event.events.join(' ')}`;
     case 'operation':
       return event.operation === 'monitor' ? undefined : `  agent ${event.operation} of ${described(event)} begins`;
-    case 'obeyed':
-      return `link: obeys term ${event.term}`;
-    case 'ordered':
+    case 'termAccepted':
+      return `connection: accepts term ${event.term}`;
+    case 'remoteCommand':
     case 'cib':
       return undefined;
     case 'seen':
-      return seenWords(event.seen, world);
+      return describeEffect(event.seen, world);
   }
 }
 
-function seenWords(seen: Extract<WorldEvent, { type: 'seen' }>['seen'], world: ToldWorld): string | undefined {
+function describeEffect(
+  seen: Extract<WorldEvent, { type: 'seen' }>['seen'],
+  world: DescribedWorld,
+): string | undefined {
   const { effect } = seen;
   switch (effect.type) {
     case 'view': {

@@ -1,4 +1,4 @@
-/** What happens in a run, as laws and the transcript see it. Times are true milliseconds since the run began. */
+/** The events of a run, as seen by the laws and the transcript. Times are true milliseconds since the run started. */
 import type { Cib, Change } from '@systole/cib';
 import type { NodeObservation } from '@systole/node';
 import type { Definition, ServiceEvent } from '../world/services/services.ts';
@@ -6,7 +6,7 @@ import type { Fault } from '../plan/fault.ts';
 
 export type WorldEvent =
   | ({ readonly type: 'service' } & ServiceEvent)
-  /** A daemon started. Its number is unique in the run: a daemon that is started again has another. */
+  /** A daemon started. Its number is unique within the run, so a restarted daemon gets a new one. */
   | { readonly type: 'daemonStarted'; readonly machine: number; readonly daemon: number }
   | { readonly type: 'daemonEnded'; readonly machine: number; readonly daemon: number; readonly why: string }
   | {
@@ -16,9 +16,9 @@ export type WorldEvent =
       readonly why: string;
       readonly fencedBy?: number;
     }
-  /** One of its parts wants something done. */
+  /** A component of a daemon emitted an effect. */
   | { readonly type: 'seen'; readonly machine: number; readonly daemon: number; readonly seen: NodeObservation }
-  /** An agent was started for a node; `onNode`: its name, as the agent is told. */
+  /** An agent was started. `onNode` is the node name that was passed to the agent. */
   | ({
       readonly type: 'operation';
       readonly machine: number;
@@ -26,17 +26,17 @@ export type WorldEvent =
       readonly operation: string;
       readonly onNode?: string;
     } & Definition)
-  /** A remote node's executor has taken a member for its holder, by the term that came with the link. */
-  | { readonly type: 'obeyed'; readonly machine: number; readonly daemon: number; readonly term: string }
-  /** An order arrives at a remote node, over a link that came with this term. */
+  /** A remote node's executor accepted a member's connection with this term. */
+  | { readonly type: 'termAccepted'; readonly machine: number; readonly daemon: number; readonly term: string }
+  /** A command arrived at a remote node over a connection with this term. */
   | {
-      readonly type: 'ordered';
+      readonly type: 'remoteCommand';
       readonly machine: number;
       readonly daemon: number;
       readonly term: string;
       readonly operation: string;
       readonly resource: string;
-      /** The executor has begun something at once. */
+      /** The executor started acting on the command immediately. */
       readonly hasEffect: boolean;
     }
   | {
@@ -46,20 +46,25 @@ export type WorldEvent =
       readonly cib: Cib;
       readonly isConfiguration: boolean;
     }
-  /** A receiver has taken a message about these events. */
-  | { readonly type: 'told'; readonly machine: number; readonly daemon: number; readonly events: readonly string[] }
-  /** A kernel shares the locks of the common file system with these nodes; absent: it grants none. */
+  /** A recipient accepted an alert about these events. */
+  | {
+      readonly type: 'alertSent';
+      readonly machine: number;
+      readonly daemon: number;
+      readonly events: readonly string[];
+    }
+  /** A kernel shares the cluster file system's locks with these nodes. Without `members`, it grants no locks. */
   | { readonly type: 'locks'; readonly machine: number; readonly members?: readonly string[] }
-  /** A client was told that its change is safe. `marker` is the value it set. */
+  /** A change was acknowledged to a client. `marker` is the value that it set. */
   | {
       readonly type: 'acknowledged';
       readonly machine: number;
       readonly marker: string | undefined;
       readonly change: Change;
     }
-  /** A client was told that the change with this marker was not made. */
+  /** The change with this marker was refused. */
   | { readonly type: 'changeRefused'; readonly marker: string; readonly reason: string }
-  /** An operator submits a change with a mistake that names these resources. `configuration`: before it. */
+  /** An operator submits a mistaken change that names these resources. `configuration` is the one before the change. */
   | {
       readonly type: 'mistake';
       readonly machine: number;
@@ -73,9 +78,9 @@ export type WorldEvent =
       readonly isAccepted: boolean;
       readonly isSilentlyIgnored: boolean;
     }
-  /** A record on its disk was not what had been written. */
+  /** A record on a machine's disk differed from what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }
   | { readonly type: 'threw'; readonly machine: number; readonly daemon: number; readonly error: unknown }
   | { readonly type: 'fault'; readonly fault: Fault }
-  /** Faults are over and everything works again. */
+  /** The fault phase has ended and everything works again. */
   | { readonly type: 'quiet' };

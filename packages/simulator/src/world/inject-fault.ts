@@ -1,4 +1,4 @@
-/** What each fault of a plan does to the world, and how it ends. */
+/** Applies each kind of fault to the world, and schedules its end. */
 import type { EventQueue } from '../determinism/event-queue.ts';
 import type { Agents } from './services/agents.ts';
 import { diskName } from '../configuration/cluster-configuration.ts';
@@ -32,7 +32,7 @@ export interface FaultyParts {
   readonly operator: Operator;
   readonly device: QuorumDevice | undefined;
   readonly fenceDisks: FenceDisks | undefined;
-  /** Faults are over: what would end a fault later has been undone already. */
+  /** True once the fault phase is over. All faults have been undone by then, so scheduled undo steps are skipped. */
   readonly isQuiet: () => boolean;
 }
 
@@ -43,7 +43,7 @@ export function inject(fault: Fault, parts: FaultyParts): void {
   const allBut = (side: readonly number[]): readonly number[] => all.filter((node) => !side.includes(node));
   const undo = (forMs: number, run: () => void): void =>
     events.after(forMs, () => (parts.isQuiet() ? undefined : run()));
-  /** Its guests stand still with it. */
+  /** Pauses a machine together with its guests. */
   const pause = (machine: number, forMs: number): void => {
     for (const id of [machine, ...guests.on(machine)]) if (machines.isOn(id)) machines.get(id).pause(forMs);
   };

@@ -1,11 +1,11 @@
-/** The programs that daemons start on their machines: agents of services, and fence agents. */
+/** The programs that daemons start on their machines: resource agents, fence agents and alert senders. */
 import type { StartProcess } from '@systole/kernel';
 import { between, share } from '../determinism/random-choices.ts';
 import { fenceDescription, type FenceDevices, parseFenceInput } from './fencing/fence-devices.ts';
 import type { FenceDisks } from './fencing/fence-disks.ts';
 import { isCopy } from './machines/machine-names.ts';
 import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
-import { isMessage } from './services/people.ts';
+import { isAlertMessage } from './services/alert-messages.ts';
 import { agentDescription, type Agents, definitionIn } from './services/agents.ts';
 
 export interface ProgramParts {
@@ -18,7 +18,7 @@ export interface ProgramParts {
 export function programsWith(parts: ProgramParts): Programs {
   return (machine, effect) => {
     if (effect.id.startsWith('admission/')) return admissionMetadata(effect);
-    if (isMessage(effect)) return messenger(machine, effect, parts);
+    if (isAlertMessage(effect)) return messenger(machine, effect, parts);
     if (effect.argv[0]?.includes('/fence') === true) return fenceAgent(machine, effect, parts);
     return effect.argv[1] === 'meta-data' ? description(machine, parts) : agent(machine, effect, parts);
   };
@@ -31,7 +31,7 @@ function fenceAgent(machine: Machine, { stdin }: StartProcess, { fence, fenceDis
     const input = parseFenceInput(stdin);
     if (input.action === 'metadata') later(10, () => exit(0, fenceDescription, ''));
     else if (input.disks.length > 0) {
-      // A copy of a machine does not see the disks.
+      // A copy of a machine has no access to the shared disks.
       if (!isCopy(machine.id))
         fenceDisks?.fence({ machine, isOver }, input, ({ code, stdout, stderr }) => exit(code, stdout, stderr));
     } else {
@@ -46,7 +46,7 @@ function fenceAgent(machine: Machine, { stdin }: StartProcess, { fence, fenceDis
   return { ...harmless, run };
 }
 
-/** A receiver may take its time, or take nothing. */
+/** The program that sends an alert. The recipient can be slow or reject it. */
 const messenger = (machine: Machine, { id }: StartProcess, { seed }: ProgramParts): Program => ({
   ...harmless,
   run: ({ later, exit }) =>

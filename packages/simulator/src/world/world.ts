@@ -1,8 +1,9 @@
 /**
- * The world of a run: machines, their network, disks, services and fence devices, with the real node code on each
- * machine. It executes a plan and shows everything that happens to laws and the transcript.
+ * The world of a run: machines, network, disks, services and fence devices, with the production node code on each
+ * machine. It executes a fault plan and reports every event to the laws and the transcript.
  *
- * Phases: all machines boot; when one is quorate the operator loads the configuration; faults as planned; quiet.
+ * A run has four phases: all machines boot; the operator loads the configuration once a node has quorum; the faults are
+ * injected; the quiet phase follows.
  */
 import type { Cib } from '@systole/cib';
 import type { ScheduleOutcome } from '@systole/crm';
@@ -31,7 +32,7 @@ import { Operator } from '../operators/operator.ts';
 import { quorumDevice } from './quorum-device/quorum-device.ts';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import { Guests } from './machines/guests.ts';
-import { type Plan } from '../plan/plan.ts';
+import { type FaultPlan } from '../plan/fault-plan.ts';
 import { guestMachines, hasWatchdogs } from '../plan/settings.ts';
 import type { Fault } from '../plan/fault.ts';
 import { Hints } from './services/hints.ts';
@@ -40,7 +41,7 @@ import { type Service, Services } from './services/services.ts';
 import { programsWith } from './programs.ts';
 
 export interface WorldParts {
-  readonly plan: Plan;
+  readonly plan: FaultPlan;
   readonly makeNode: MakeNode;
   readonly makeRemote: MakeRemote;
   /** The policy engine. */
@@ -50,18 +51,18 @@ export interface WorldParts {
 
 const primaryOf = (ring: KeyRing | undefined): number => ring?.keys.find(({ primary }) => primary)?.id ?? 0;
 
-/** The operator looks for the first time whether the cluster has formed. */
+/** When the operator first checks whether the cluster has formed. */
 const SETUP_FROM_MS = 1000;
 
 export class World {
   readonly events = new EventQueue();
   readonly services: Services;
-  readonly #plan: Plan;
+  readonly #plan: FaultPlan;
   readonly #see: (event: WorldEvent) => void;
   readonly #parts: FaultyParts;
   readonly #locks: LockKernels | undefined;
   #isQuiet = false;
-  /** When the cluster was set up: the plan's times count from here. */
+  /** When setup finished. Times in the fault plan are relative to this. */
   startedAt: number | undefined;
 
   constructor({ plan, makeNode, makeRemote, schedule, see }: WorldParts) {
@@ -131,7 +132,7 @@ export class World {
       configurationOf: (machine) => nodeConfigurationFor(settings, machine, machines.all),
       fenceDisks,
       locks,
-      takeDown: (id, how, why) => (how === 'off' ? machines.powerOff(id, why) : machines.reset(id, why)),
+      powerDown: (id, how, why) => (how === 'off' ? machines.powerOff(id, why) : machines.reset(id, why)),
     });
     const remotes = new RemoteExecutors({
       events,
@@ -193,13 +194,13 @@ export class World {
     events.after(SETUP_FROM_MS, () => operator.setUp(() => this.#begin()));
   }
 
-  // --- what laws may ask ------------------------------------------------------------------------------------------
+  // --- queries for laws ---
 
   get now(): number {
     return this.events.now;
   }
 
-  get settings(): Plan['settings'] {
+  get settings(): FaultPlan['settings'] {
     return this.#plan.settings;
   }
 
@@ -246,7 +247,7 @@ export class World {
     return this.services.running(machine);
   }
 
-  /** The CIB that the daemon of a machine last showed; undefined while it is down. */
+  /** The CIB that a machine's daemon last reported; undefined while the daemon is down. */
   cibOf(machine: number): Cib | undefined {
     return this.#parts.daemons.of(machine)?.cib;
   }
@@ -264,7 +265,10 @@ export class World {
     return this.#parts.daemons.of(machine)?.daemon.queueUsage ?? [];
   }
 
-  /** Why not all machines share the locks of their file system; undefined: they do, or have none. */
+  /**
+   * Describes why the machines do not all share the file system's locks; undefined if they do, or if locks are not
+   * simulated.
+   */
   get unsharedLocks(): string | undefined {
     return this.#locks?.missing(this.machines);
   }
@@ -277,9 +281,9 @@ export class World {
     return this.#isQuiet;
   }
 
-  // --- phases -----------------------------------------------------------------------------------------------------
+  // --- phases ---
 
-  /** The cluster is set up: from here on the plan counts. */
+  /** Setup has finished: starts the fault plan. */
   #begin(): void {
     this.startedAt = this.now;
     const { entries, faultsMs } = this.#plan;
@@ -287,7 +291,7 @@ export class World {
     this.events.after(faultsMs, () => this.#quiet());
   }
 
-  /** All nodes are told to leave, and are not started again. */
+  /** Shuts down all nodes gracefully and permanently. */
   shutDown(): void {
     const { machines, daemons } = this.#parts;
     for (const machine of machines.all) daemons.leave(machine, Infinity);
@@ -299,12 +303,12 @@ export class World {
     inject(fault, this.#parts);
   }
 
-  /** All faults stop: networks heal, machines get power, disks and agents work, daemons start. */
+  /** Ends all faults: heals the network, restores power, disks and agents, and starts the daemons. */
   #quiet(): void {
     this.#isQuiet = true;
     const { network, agents, fence, fenceDisks, machines, daemons, remotes, operator, device } = this.#parts;
-    operator.rest();
-    this.#locks?.rest();
+    operator.quiesce();
+    this.#locks?.quiesce();
     device?.arbiter?.start();
     device?.paths?.heal();
     if (device?.nameServer !== undefined) device.nameServer.isDown = false;
@@ -313,16 +317,16 @@ export class World {
     fence.heal();
     fenceDisks?.heal();
     machines.heal();
-    daemons.callBack();
+    daemons.cancelDowntimes();
     for (const machine of machines.all) daemons.begin(machine);
-    for (const machine of machines.remotes) remotes.begin(machine); // those that have power
+    for (const machine of machines.remotes) remotes.begin(machine); // starts only those that have power
     this.#bringKeys();
     this.#see({ type: 'quiet' });
   }
 
   /**
-   * The cluster's key may have been changed while a copy of a machine was a member in its place. The machine itself says that it has
-   * missed that, and a person does as it says: brings the key file, and starts the daemon again.
+   * The cluster key may have been rotated while a copy of a machine was a member in its place. The original then
+   * reports that it missed the rotation, and an operator follows its advice: copy the key file and restart the daemon.
    */
   #bringKeys(): void {
     const { machines, daemons } = this.#parts;
@@ -331,7 +335,7 @@ export class World {
       .reduce((best, ring) => (primaryOf(ring) > primaryOf(best) ? ring : best), undefined);
     for (const machine of machines.copied) {
       if (primaryOf(machine.disk.read('keys') as KeyRing | undefined) >= primaryOf(newest)) continue;
-      daemons.end(machine, 'started again with the key of the others');
+      daemons.end(machine, 'restarted with the current cluster key');
       machine.disk.replace('keys', structuredClone(newest), () => daemons.begin(machine));
     }
   }

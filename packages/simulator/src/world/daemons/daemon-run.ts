@@ -1,61 +1,60 @@
 /**
- * One run of a node's daemon: the real node, driven as the daemon's host drives it.
+ * One run of a node's daemon: the production node code, driven the way the daemon's host drives it.
  *
- * The host's promises are kept here: datagrams are read before the clock is consulted, and effects are carried out in their
- * order.
+ * It keeps the host's guarantees: datagrams are read before timers are checked, and effects are executed in order.
  */
 import type { NodeEffect, NodeInput, NodeObservation, NodeStart } from '@systole/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';
 
-/** What the simulator needs of a node. `Node` of `@systole/daemon/node` is one. */
+/** The interface that the simulator needs from a node. The production node in `@systole/node` implements it. */
 export interface SimNode {
   step(input: NodeInput, now: Instant): readonly NodeEffect[];
   wakeAt(): Instant;
-  /** Absent: never. */
+  /** Default: false. */
   isHeartbeatPrepared?(now: Instant): boolean;
-  /** What a device's connection looks at; only clusters with one need it. */
+  /** The status that a quorum device connection reads. Needed only in clusters with a device. */
   messagingStatus?(now: Instant): EngineStatus;
-  /** How full its queues are. */
+  /** The fill levels of the node's queues. */
   queueUsage?(now: Instant): readonly QueueUsage[];
-  /** Absent: always. */
+  /** Default for these three: true. */
   readonly mayFeedWatchdog?: boolean;
   readonly isWatchdogReliedOn?: boolean;
   readonly isQuorumExclusive?: boolean;
-  /** Absent: never. */
+  /** Default: false. */
   readonly isBeingFenced?: boolean;
 }
 
 export type MakeNode = (start: NodeStart) => SimNode;
 
-/** What a daemon asks of its machine. */
+/** The services that a daemon needs from its machine. */
 export interface DaemonHost {
   readonly now: () => number;
   readonly wall: () => number;
-  /** Calls back when the machine's monotonic clock shows `at`, once; an earlier call replaces a later one. */
+  /** Requests one wake-up when the machine's monotonic clock reaches `at`. An earlier time replaces a later one. */
   readonly wake: (at: number) => void;
-  readonly carryOut: (effect: Exclude<NodeEffect, { type: 'saveMembership' }>) => void;
+  readonly execute: (effect: Exclude<NodeEffect, { type: 'saveMembership' }>) => void;
   readonly saveMembership: (effect: Extract<NodeEffect, { type: 'saveMembership' }>, done: () => void) => void;
-  /** The node threw: it is dead, and that is a broken law. */
+  /** The node threw an exception. It is dead, and that violates a law. */
   readonly failed: (error: unknown) => void;
 }
 
-/** A host that meets so many waiting datagrams says that it has a backlog: as many as a socket gives in a turn. */
+/** The host reports a backlog above this many waiting datagrams, the number that a socket delivers in one turn. */
 const BACKLOG = 32;
 const INBOX_MAX = 5000;
 const STEPS_MAX = 2000;
 
-/** After these the view, its activity or the base may be another. */
+/** Effects after which the view, its activation or the stored base may have changed. */
 const newsForDevice: ReadonlySet<string> = new Set(['view', 'viewActive', 'quorum', 'save', 'storeDurable']);
 
 export class DaemonRun {
   readonly #node: SimNode;
   readonly #host: DaemonHost;
   #inbox: NodeInput[] = [];
-  /** What the kernel keeps until this daemon wakes for something else, and since when. */
-  #kept: { readonly since: number; readonly datagram: Extract<NodeInput, { type: 'datagram' }> }[] = [];
-  #wallToldAt = -Infinity;
+  /** Datagrams left in the kernel until the daemon wakes for another reason, with their arrival times. */
+  #unread: { readonly since: number; readonly datagram: Extract<NodeInput, { type: 'datagram' }> }[] = [];
+  #wallClockSentAt = -Infinity;
   #wallAhead: number;
   #connection: DeviceConnection | undefined;
   #hasNews = true;
@@ -78,31 +77,31 @@ export class DaemonRun {
     this.#arm();
   }
 
-  /** From now on the quorum device's vote counts. */
+  /** Connects the quorum device, whose vote counts from now on. */
   connectDevice(connect: (status: EngineStatus) => DeviceConnection): void {
     const status = this.#node.messagingStatus?.(instant(this.#host.now()));
     if (status !== undefined) this.#connection = connect(status);
     this.#arm();
   }
 
-  /** The cluster's keys are others now, and on disk. */
+  /** The cluster keys have changed and have been saved. */
   useKeys(keys: readonly ClusterKey[]): void {
     this.#connection?.useKeys(keys);
   }
 
-  /** A datagram of the arbiter arrives. */
+  /** Delivers a datagram from the arbiter. */
   arbiterDatagram(datagram: Uint8Array): void {
     this.hear((now) => this.#connection?.received?.(datagram, now) ?? []);
   }
 
-  /** The connection has heard something; `tell` says what the node must hear of it. */
-  hear(tell: (now: Instant) => readonly NodeInput[]): void {
+  /** The device connection has received something. `toInputs` returns the resulting inputs for the node. */
+  hear(toInputs: (now: Instant) => readonly NodeInput[]): void {
     if (this.isOver) return;
-    for (const input of tell(instant(this.#host.now()))) this.give(input);
+    for (const input of toInputs(instant(this.#host.now()))) this.give(input);
     this.#arm();
   }
 
-  /** Something arrives; it is handled in the next turn. */
+  /** Queues an input for the next turn. */
   give(input: NodeInput): void {
     if (this.isOver) return;
     if (input.type === 'datagram' && this.#inbox.length >= INBOX_MAX) return; // the socket's buffer is full
@@ -110,12 +109,12 @@ export class DaemonRun {
     this.#host.wake(this.#host.now());
   }
 
-  /** A datagram arrives that can wait: it is handled with whatever comes next. */
+  /** Queues a non-urgent datagram, which is handled with the next other input. */
   keep(datagram: Extract<NodeInput, { type: 'datagram' }>): void {
-    if (!this.isOver && this.#kept.length < INBOX_MAX) this.#kept.push({ since: this.#host.now(), datagram });
+    if (!this.isOver && this.#unread.length < INBOX_MAX) this.#unread.push({ since: this.#host.now(), datagram });
   }
 
-  // What the feeder of the machine's watchdog asks.
+  // The state that the watchdog feeder reads.
 
   get mayFeedWatchdog(): boolean {
     return !this.isOver && this.#node.mayFeedWatchdog !== false;
@@ -133,7 +132,9 @@ export class DaemonRun {
     return this.#node.isBeingFenced === true;
   }
 
-  /** So long a device's vote for its view still holds, by the machine's clock; undefined: it does not say. */
+  /**
+   * The remaining lease of the device's vote for this view, by the machine's clock; undefined if the node reports none.
+   */
   get deviceLeaseMs(): number | undefined {
     return this.#node.messagingStatus?.(instant(this.#host.now())).deviceLeaseMs;
   }
@@ -143,34 +144,36 @@ export class DaemonRun {
     return [inbox, ...(this.#node.queueUsage?.(instant(this.#host.now())) ?? [])];
   }
 
-  /** One turn of the host's loop. */
+  /** One turn of the host's event loop. */
   turn(): void {
     if (this.isOver) return;
     const now = instant(this.#host.now());
     const inputs = this.#inbox;
     this.#inbox = [];
     const isBacklog = inputs.length > BACKLOG;
-    this.#tellClock(now);
+    this.#sendWallClock(now);
     if (isBacklog) this.#step({ type: 'backlog', present: true }, now);
-    if (inputs.length > 0) this.#readKept(now);
+    if (inputs.length > 0) this.#processUnread(now);
     for (const input of inputs) this.#step(input, now);
     if (isBacklog) this.#step({ type: 'backlog', present: false }, now);
     let steps = 0;
     while (!this.isOver && this.#node.wakeAt() <= now) {
-      if (this.#node.isHeartbeatPrepared?.(now) !== true) this.#readKept(now);
+      if (this.#node.isHeartbeatPrepared?.(now) !== true) this.#processUnread(now);
       this.#step({ type: 'tick' }, now);
       steps += 1;
       if (steps > STEPS_MAX) {
         this.isOver = true;
-        this.#host.failed(new Error(`the node asks to be woken at ${this.#node.wakeAt()} again and again at ${now}`));
+        this.#host.failed(
+          new Error(`the node keeps asking to be woken at ${this.#node.wakeAt()} although the time is ${now}`),
+        );
       }
     }
-    this.#askDevice(now);
+    this.#pollDevice(now);
     this.#arm();
   }
 
-  #readKept(now: Instant): void {
-    for (const { since, datagram } of this.#kept.splice(0)) this.#step({ ...datagram, waitedMs: now - since }, now);
+  #processUnread(now: Instant): void {
+    for (const { since, datagram } of this.#unread.splice(0)) this.#step({ ...datagram, waitedMs: now - since }, now);
   }
 
   #arm(): void {
@@ -179,22 +182,22 @@ export class DaemonRun {
     this.#host.wake(this.#inbox.length > 0 ? this.#host.now() : due);
   }
 
-  #askDevice(now: Instant): void {
+  #pollDevice(now: Instant): void {
     if (this.isOver || this.#connection === undefined) return;
     const status = this.#hasNews ? this.#node.messagingStatus?.(now) : undefined;
-    // Heartbeats tell who has stored the CIB, and no effect says so.
+    // Which members have stored the CIB is learned from heartbeats, and no effect reports it, so keep polling.
     this.#hasNews = status?.quorum.state === 'held' && status.storedOn.length < status.view.members.length;
     for (const input of this.#connection.turn(status, now)) this.#inbox.push(input);
   }
 
-  /** The wall clock's reading each second, and a jump of it against the monotonic clock. */
-  #tellClock(now: Instant): void {
+  /** Reports the wall clock once a second, and any jump of it relative to the monotonic clock. */
+  #sendWallClock(now: Instant): void {
     const ahead = this.#host.wall() - now;
     const jump = ahead - this.#wallAhead;
     this.#wallAhead = ahead;
     if (jump > 100) this.#step({ type: 'clockStepped', wallAheadMs: jump }, now);
-    if (now - this.#wallToldAt >= 1000) {
-      this.#wallToldAt = now;
+    if (now - this.#wallClockSentAt >= 1000) {
+      this.#wallClockSentAt = now;
       this.#step(
         { type: 'wallClock', wall: this.#host.wall() as Extract<NodeInput, { type: 'wallClock' }>['wall'] },
         now,
@@ -205,17 +208,17 @@ export class DaemonRun {
   #step(input: NodeInput, now: Instant): void {
     if (this.isOver) return;
     try {
-      for (const effect of this.#node.step(input, now)) this.#carryOut(effect);
+      for (const effect of this.#node.step(input, now)) this.#execute(effect);
     } catch (error) {
       this.isOver = true;
       this.#host.failed(error);
     }
   }
 
-  #carryOut(effect: NodeEffect): void {
+  #execute(effect: NodeEffect): void {
     if (this.isOver) return;
     if (effect.type === 'saveMembership')
       this.#host.saveMembership(effect, () => this.give({ type: 'saved', token: effect.token, isOk: true }));
-    else this.#host.carryOut(effect);
+    else this.#host.execute(effect);
   }
 }

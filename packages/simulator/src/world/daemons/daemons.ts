@@ -1,6 +1,6 @@
 /**
- * The daemons on the machines: starts them with what the disk kept, wakes them, gives them what arrives, and carries out
- * what they ask of the world.
+ * Manages the daemons on all machines: starts them from their disks, wakes them, delivers their inputs, and executes
+ * their effects in the simulated world.
  */
 import type { Cib } from '@systole/cib';
 import type { Answer, ScheduleOutcome } from '@systole/crm';
@@ -22,7 +22,7 @@ import { targetOf } from '@systole/stonith';
 import { operationIn } from '../services/agents.ts';
 import type { Hints } from '../services/hints.ts';
 import type { LockKernels } from '../locks/lock-kernels.ts';
-import { eventsIn, isMessage } from '../services/people.ts';
+import { eventsIn, isAlertMessage } from '../services/alert-messages.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { installed } from '../../configuration/node-configuration.ts';
 import { machineName } from '../machines/machine-names.ts';
@@ -42,21 +42,21 @@ import type { FenceDisks } from '../fencing/fence-disks.ts';
 import type { Client, QuorumDevice } from '../quorum-device/quorum-device.ts';
 import { type ResetMode, SelfFencing } from '../fencing/self-fencing.ts';
 
-/** A daemon that runs. */
+/** A running daemon. */
 export interface Running {
   readonly number: number;
   readonly daemon: DaemonRun;
   readonly linkFile: LinkFile;
   readonly selfFencing: SelfFencing;
   wakeAt: number;
-  /** Its newest CIB, as it told. */
+  /** The latest CIB that it reported. */
   cib: Cib | undefined;
   quorum: 'held' | 'uncertain' | 'lost';
-  /** The DC of its view, as it told last. */
+  /** The DC that it last reported. */
   dc: string | undefined;
   scheduled: number;
   isLeaving: boolean;
-  /** Resources of which it wants to hear when something of them ends. */
+  /** The resources for which it wants a hint when one of their processes exits. */
   readonly watched: Set<string>;
 }
 
@@ -68,24 +68,27 @@ export interface DaemonsParts {
   readonly makeNode: MakeNode;
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
   readonly configurationOf: (machine: Machine) => NodeConfiguration;
-  /** How many links the machines' files begin with. */
+  /** The initial number of links in the machines' configuration files. */
   readonly links: number;
-  /** Set where something has a vote beside the nodes. */
+  /** Set if the cluster has a quorum device. */
   readonly device: QuorumDevice | undefined;
   readonly hints: Hints;
   readonly remotes: () => RemoteExecutors;
   readonly see: (event: WorldEvent) => void;
-  /** Set where it carries the datagrams. */
+  /** Set if Corosync carries the datagrams. */
   readonly corosync: CorosyncNetwork | undefined;
-  /** Set where machines share a file system. */
+  /** Set if the machines share a cluster file system. */
   readonly locks: LockKernels | undefined;
-  /** Set where machines are fenced through them. */
+  /** Set if the machines are fenced through shared disks. */
   readonly fenceDisks: FenceDisks | undefined;
-  /** A node, or a watcher of its disks, takes its machine down. */
-  readonly takeDown: (id: number, how: ResetMode, why: string) => void;
+  /** Called when a node, or a watcher of its fencing disks, resets or powers off its own machine. */
+  readonly powerDown: (id: number, how: ResetMode, why: string) => void;
 }
 
-/** The init system starts a daemon again that did not end in order, and a person one that did, after so long. */
+/**
+ * The range of delays before a daemon is restarted: by the init system after a crash, or by an operator after a
+ * graceful stop.
+ */
 const RESTART_MIN_MS = 1000;
 const RESTART_MAX_MS = 3000;
 
@@ -95,13 +98,13 @@ export class Daemons {
   readonly #runFiles = new Map<number, Map<string, SavedResource>>();
   readonly #bootOfLastDaemon = new Map<number, number>();
   readonly #requests = new Map<string, (answer: Answer) => void>();
-  /** How long a machine stays without its daemon once that has left in order. */
-  readonly #awayMs = new Map<number, number>();
-  /** Daemons that look at their disks before they join. */
+  /** How long each machine's daemon stays down after a graceful stop. */
+  readonly #downMs = new Map<number, number>();
+  /** Daemons that are checking their fencing disks before they join. */
   readonly #preparing = new Map<number, SelfFencing>();
-  /** Machines whose last daemon left in order: it has stopped the watchdog, or does so now. */
+  /** Machines whose last daemon stopped gracefully, and has disarmed the watchdog or is doing so. */
   readonly #disarmed = new Map<number, SelfFencing>();
-  /** Counts the call-backs: a return that was arranged before does not come on top. */
+  /** Incremented by `cancelDowntimes`, which cancels the restarts scheduled before it. */
   #calls = 0;
   #started = 0;
   #requestNumber = 0;
@@ -114,13 +117,13 @@ export class Daemons {
     return this.#running.get(machine);
   }
 
-  /** The machine's watchdog has no reason to reset it: a daemon feeds it, or has stopped it. */
+  /** Whether the machine's watchdog is being fed or has been disarmed. */
   keepsWatchdogQuiet(machine: number): boolean {
     const isUnarmed = this.#disarmed.has(machine) || this.#preparing.get(machine)?.hasBooted === true;
     return isUnarmed || this.#running.get(machine)?.selfFencing.feeds() === true;
   }
 
-  /** The machine of a node that holds quorum and takes itself for the DC. */
+  /** The machine of a node that has quorum and considers itself the DC. */
   get dc(): number | undefined {
     return this.all.find(([machine, { quorum, dc }]) => quorum === 'held' && dc === machineName(machine))?.[0];
   }
@@ -129,18 +132,18 @@ export class Daemons {
     return [...this.#running];
   }
 
-  // --- start and end ------------------------------------------------------------------------------------------------------
+  // --- start and stop ---
 
   begin(machine: Machine): void {
     if (machine.power !== 'on' || this.#running.has(machine.id) || this.#preparing.has(machine.id)) return;
     this.#disarmed.get(machine.id)?.stop();
-    const { events, fenceDisks, takeDown } = this.#parts;
+    const { events, fenceDisks, powerDown } = this.#parts;
     const selfFencing = new SelfFencing({
       machine,
       events,
       disks: fenceDisks,
       hasBooted: this.#hasRebooted(machine),
-      resetMachine: (how, why) => takeDown(machine.id, how, why),
+      resetMachine: (how, why) => powerDown(machine.id, how, why),
       leave: () => this.leave(machine, RESTART_MAX_MS),
     });
     this.#preparing.set(machine.id, selfFencing);
@@ -165,7 +168,7 @@ export class Daemons {
         if (self?.number === number) this.#wake(machine, self, at);
         else early?.push(() => host.wake(at));
       },
-      carryOut: (effect) => this.#carryOut(machine, number, effect),
+      execute: (effect) => this.#execute(machine, number, effect),
       saveMembership: ({ record }, done) => membership.save(record, done),
       failed: (error) => {
         see({ type: 'threw', machine: machine.id, daemon: number, error });
@@ -212,7 +215,7 @@ export class Daemons {
     });
     for (const each of early.splice(0)) each();
     early = undefined;
-    const hear: Client['hear'] = (tell) => machine.whenAwake(() => daemon.hear(tell));
+    const hear: Client['hear'] = (toInputs) => machine.whenAwake(() => daemon.hear(toInputs));
     if (device !== undefined)
       daemon.connectDevice(({ incarnation }) => device.connect({ machine, start, incarnation, hear }));
   }
@@ -223,7 +226,7 @@ export class Daemons {
     this.#over(machine, why)?.stop();
   }
 
-  /** The node is gone. What would have fenced its machine is not yet. */
+  /** Removes the daemon. Returns its self-fencing, which is still running. */
   #over(machine: Machine, why: string): SelfFencing | undefined {
     const running = this.#running.get(machine.id);
     if (running === undefined) return undefined;
@@ -236,24 +239,24 @@ export class Daemons {
     return running.selfFencing;
   }
 
-  /** Told to leave in order; a person starts it again some time after it has, however long that takes. */
-  leave(machine: Machine, awayMs: number): void {
-    this.#awayMs.set(machine.id, awayMs);
+  /** Shuts a daemon down gracefully. An operator restarts it `awayMs` after it has exited, however long that takes. */
+  leave(machine: Machine, downMs: number): void {
+    this.#downMs.set(machine.id, downMs);
     const running = this.#running.get(machine.id);
-    if (running === undefined || running.isLeaving) return; // told twice it would leave at once, whatever runs there
+    if (running === undefined || running.isLeaving) return; // a second request would make it exit immediately, leaving its services running
     running.isLeaving = true;
     const leave = (): void => running.daemon.give({ type: 'shutDown', reason: 'operator' });
     if (this.#parts.locks === undefined) leave();
     else this.#parts.locks.unmount(machine, leave);
   }
 
-  /** Daemons that leave from now on come back soon; the caller starts those that are away. */
-  callBack(): void {
-    this.#awayMs.clear();
+  /** Makes daemons that stop from now on restart soon. The caller starts those that are already down. */
+  cancelDowntimes(): void {
+    this.#downMs.clear();
     this.#calls += 1;
   }
 
-  /** What only this boot of the machine knew. */
+  /** Discards the state that does not survive a reboot. */
   poweredOff(machine: Machine): void {
     this.#parts.locks?.poweredOff(machine);
     this.#parts.corosync?.poweredOff(machine.id);
@@ -269,8 +272,9 @@ export class Daemons {
   #load(machine: Machine, name: RecordName): Found<unknown> {
     const found = machine.disk.load(name);
     const isBelieved = found.type === 'present' && !machine.disk.holds(name, found.content);
-    const what = found.type !== 'present' ? 'lost' : isBelieved ? 'another one now' : 'damaged: its other copy is used';
-    if (found.isHarmed || isBelieved)
+    const what =
+      found.type !== 'present' ? 'lost' : isBelieved ? 'silently altered' : 'damaged: its other copy is used';
+    if (found.isDamaged || isBelieved)
       this.#parts.see({ type: 'damage', machine: machine.id, text: `record ${name} is ${what}`, isBelieved });
     return found;
   }
@@ -330,7 +334,7 @@ export class Daemons {
     });
   }
 
-  // --- what comes in ----------------------------------------------------------------------------------------------
+  // --- inputs ---
 
   arrived(to: Machine, { from, link, via, bytes }: Datagram): void {
     if (to.power !== 'on') return;
@@ -340,13 +344,13 @@ export class Daemons {
     }
     const daemon = this.#running.get(to.id)?.daemon;
     const datagram = { type: 'datagram', link, via, from: hostOf(from, link), bytes } as const;
-    // Not every system can leave a datagram in the kernel that may wait.
+    // Not every system can leave non-urgent datagrams in the kernel.
     const canKeep = draw(this.#parts.seed, 'kernel', to.id) % 4 !== 0;
     if (canKeep && canWait(bytes)) daemon?.keep(datagram);
     else daemon?.give(datagram);
   }
 
-  /** Asks through one node that runs; the answer may never come. */
+  /** Sends a request to a running node. The response may never arrive. */
   ask(machine: number, request: NodeRequest, answered: (answer: Answer) => void): void {
     const running = this.#running.get(machine);
     if (running === undefined) return;
@@ -355,7 +359,7 @@ export class Daemons {
     running.daemon.give({ type: 'request', requestId, request });
   }
 
-  /** A service is there no more, for whatever reason: its machine's kernel may say so. */
+  /** A service has exited, for any reason. The machine's kernel may send a hint. */
   serviceEnded(machine: Machine, instance: string): void {
     const running = this.#running.get(machine.id);
     if (running === undefined || !running.watched.has(instance)) return;
@@ -372,13 +376,13 @@ export class Daemons {
     );
   }
 
-  // --- effects ----------------------------------------------------------------------------------------------------
+  // --- effects ---
 
-  #carryOut(machine: Machine, number: number, effect: Exclude<NodeEffect, { type: 'saveMembership' }>): void {
+  #execute(machine: Machine, number: number, effect: Exclude<NodeEffect, { type: 'saveMembership' }>): void {
     const running = this.#running.get(machine.id);
     if (running?.number !== number) return;
     const { daemon } = running;
-    const { network, see, takeDown } = this.#parts;
+    const { network, see, powerDown } = this.#parts;
     switch (effect.type) {
       case 'transmit': {
         const { corosync } = this.#parts;
@@ -448,7 +452,7 @@ export class Daemons {
       case 'saveLocks':
       case 'answerFileLock':
       case 'saveFileLocks':
-        this.#parts.locks?.carryOut(machine, effect);
+        this.#parts.locks?.execute(machine, effect);
         break;
       case 'killProcess':
         machine.kill(effect.id, effect.signal);
@@ -478,13 +482,13 @@ export class Daemons {
         this.#stopped(machine, number, effect);
         break;
       case 'resetSelf':
-        takeDown(machine.id, 'reset', `resets itself: ${effect.reason}`);
+        powerDown(machine.id, 'reset', `resets itself: ${effect.reason}`);
         break;
       case 'report':
       case 'rejoinGroup':
       case 'keepInput':
       case 'saveFencing':
-        break; // seen by the observer; groups never forget their members here, and a seed is input enough
+        break; // the observer sees these; simulated process groups never drop members, and the seed replaces stored inputs
     }
   }
 
@@ -497,8 +501,8 @@ export class Daemons {
     }
     machine.start(effect, (ended) => {
       if (ended.type === 'processGone') return this.#running.get(machine.id)?.daemon.give(ended);
-      if (isMessage(effect) && ended.outcome.type === 'exited' && ended.outcome.code === 0)
-        this.#parts.see({ type: 'told', machine: machine.id, daemon: number, events: eventsIn(effect) });
+      if (isAlertMessage(effect) && ended.outcome.type === 'exited' && ended.outcome.code === 0)
+        this.#parts.see({ type: 'alertSent', machine: machine.id, daemon: number, events: eventsIn(effect) });
       const score = promotionScore(machine.name, effect, ended);
       if (score !== undefined) this.ask(machine.id, score, () => undefined);
       this.#running.get(machine.id)?.daemon.give(ended);
@@ -512,13 +516,13 @@ export class Daemons {
   ): void {
     const selfFencing = this.#over(machine, `stopped: ${reason}`);
     const restartMs = between(RESTART_MIN_MS, RESTART_MAX_MS, this.#parts.seed, 'restart', number);
-    const awayMs = exitCode === 0 ? (this.#awayMs.get(machine.id) ?? restartMs) : restartMs;
+    const downMs = exitCode === 0 ? (this.#downMs.get(machine.id) ?? restartMs) : restartMs;
     if (selfFencing === undefined || exitCode !== 0 || needsWatchdog) {
       selfFencing?.stop();
-      this.#beginAgain(machine, awayMs);
+      this.#beginAgain(machine, downMs);
     } else {
       this.#disarmed.set(machine.id, selfFencing);
-      selfFencing.end(() => this.#beginAgain(machine, awayMs));
+      selfFencing.end(() => this.#beginAgain(machine, downMs));
     }
   }
 
@@ -537,10 +541,10 @@ export class Daemons {
   }
 }
 
-/** A copy as a disk gives it back: nothing shared with the daemon that wrote it. */
+/** A deep copy, as read from a disk, that shares nothing with the daemon that wrote it. */
 const copied = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 
-/** The key file holds what the last change of the key left there; without any the cluster's first key. */
+/** Uses the keys saved by the last rotation or, if there was none, the cluster's initial key. */
 const withSavedKeys = (configuration: NodeConfiguration, ring: KeyRing | undefined): NodeConfiguration =>
   ring === undefined
     ? configuration

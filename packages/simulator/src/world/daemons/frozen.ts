@@ -1,6 +1,6 @@
 /**
- * Freezes a value and all that is in it, so that whoever changes it in place throws. The daemon sends its policy engine only
- * those parts of the CIB that are other objects than before: what was changed in place would never get there.
+ * Deep-freezes a value, so that modifying it in place throws. The daemon sends its policy engine only the parts of the
+ * CIB whose object identity has changed, so an in-place change would never arrive there.
  */
 export function frozen<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;

@@ -1,4 +1,7 @@
-/** Saves the membership record as the host does: one write at a time, only the newest record, and again after a failure. */
+/**
+ * Saves the membership record as the host does: one write at a time, only the newest record, with a retry after a
+ * failure.
+ */
 import type { StateRecord } from '@systole/messaging';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';

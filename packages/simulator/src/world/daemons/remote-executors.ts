@@ -1,4 +1,4 @@
-/** The executors of remote nodes on their machines, and the links that members have to them. */
+/** The executors that run on remote nodes, and the connections from cluster members to them. */
 import { isReplicaAddress } from '@systole/cib';
 import type { NodeInput } from '@systole/node';
 import {
@@ -19,7 +19,7 @@ import type { Stream, StreamEnd, Streams } from '../network/streams.ts';
 import { operationIn } from '../services/agents.ts';
 import { promotionScore } from '../services/promotion-scores.ts';
 
-/** What the simulator needs of an executor; `RemoteNode` is one. */
+/** The part of `RemoteNode` that the simulator uses. */
 interface SimRemote {
   begin(now: Instant): readonly RemoteEffect[];
   step(input: RemoteInput, now: Instant): readonly RemoteEffect[];
@@ -43,7 +43,7 @@ export interface ExecutorParts {
   readonly streams: Streams;
   readonly makeRemote: MakeRemote;
   readonly see: (event: WorldEvent) => void;
-  /** The daemon that runs on a member, by its number. */
+  /** Returns the daemon that runs on a member, given its machine number. */
   readonly member: (
     machine: number,
   ) => { readonly number: number; readonly give: (input: NodeInput) => void } | undefined;
@@ -51,7 +51,7 @@ export interface ExecutorParts {
   readonly reset: (machine: number, why: string) => void;
 }
 
-/** The numbers of executors among those of daemons. */
+/** Executors are numbered from here, so that their numbers do not collide with those of daemons. */
 const FIRST_NUMBER = 1_000_000;
 
 export class RemoteExecutors {
@@ -60,7 +60,7 @@ export class RemoteExecutors {
   readonly #machines = new Map<string, Machine>();
   readonly #files = new Map<number, Map<string, SavedResource>>();
   readonly #bootOfLast = new Map<number, number>();
-  /** Links by member, its daemon's number and theirs. */
+  /** Open connections, keyed by member, daemon number and connection number. */
   readonly #ofMembers = new Map<string, Stream>();
   #count = 0;
 
@@ -72,7 +72,7 @@ export class RemoteExecutors {
     return this.#running.has(machine);
   }
 
-  // ---- start and end ------------------------------------------------------------------------------------------------------
+  // --- start and exit ---
 
   begin(machine: Machine): void {
     this.#machines.set(machine.name, machine);
@@ -118,9 +118,9 @@ export class RemoteExecutors {
     this.#parts.see({ type: 'daemonEnded', machine: machine.id, daemon: running.number, why });
   }
 
-  // ---- links --------------------------------------------------------------------------------------------------------------
+  // --- connections ---
 
-  /** A member's daemon dials. */
+  /** Connects a member's daemon to a remote node. */
   dial(from: Machine, daemon: number, dial: Extract<RemoteLinkEffect, { type: 'dialRemote' }>): void {
     const { link, node } = dial;
     const { streams, member, guestsOn } = this.#parts;
@@ -133,14 +133,14 @@ export class RemoteExecutors {
       });
     const caller: StreamEnd = {
       machine: from.id,
-      isThere: () => (from.power === 'on' ? member(from.id)?.number === daemon : undefined),
+      isAlive: () => (from.power === 'on' ? member(from.id)?.number === daemon : undefined),
       received: (text) => give({ type: 'remoteReceived', link, message: JSON.parse(text) as unknown }),
       closed: (reason) => {
         this.#ofMembers.delete(key);
         give({ type: 'remoteClosed', link, reason, isRefused: reason === 'ECONNREFUSED' });
       },
     };
-    // A replica's socket is on its host alone.
+    // The socket of a bundle replica is reachable only from its host.
     if (to === undefined || (isReplicaAddress(dial) && !guestsOn(from.id).includes(to.id))) {
       caller.closed('ENOTFOUND');
       return;
@@ -151,17 +151,18 @@ export class RemoteExecutors {
       this.#count += 1;
       number = this.#count;
       const own = number;
-      const take = (input: RemoteInput): void =>
+      const deliver = (input: RemoteInput): void =>
         to.whenAwake(() => {
           if (running !== undefined && !running.isOver) this.#give(to, running, input);
         });
       return {
         machine: to.id,
-        isThere: () => (to.power === 'on' ? running !== undefined && !running.isOver : undefined),
-        received: (text) => take({ type: 'received', link: own, message: JSON.parse(text) as unknown }),
+        isAlive: () => (to.power === 'on' ? running !== undefined && !running.isOver : undefined),
+        received: (text) => deliver({ type: 'received', link: own, message: JSON.parse(text) as unknown }),
         closed: () => {
-          take({ type: 'disconnected', link: own });
-          // A paused executor first reads what had come before (seed 484).
+          deliver({ type: 'disconnected', link: own });
+          // A paused executor must read the data that arrived before the close, so the connection is removed only when
+          // it resumes.
           to.whenAwake(() => running?.links.delete(own));
         },
       };
@@ -187,7 +188,7 @@ export class RemoteExecutors {
     this.#ofMembers.delete(key);
   }
 
-  /** A member's daemon has gone; its machine says so, if it still can. */
+  /** A member's daemon has exited. Its machine resets the connections if it still has power. */
   memberEnded(machine: Machine, daemon: number): void {
     for (const [key, stream] of this.#ofMembers) {
       if (!key.startsWith(`${machine.id} ${daemon} `)) continue;
@@ -196,7 +197,7 @@ export class RemoteExecutors {
     }
   }
 
-  // ---- turns --------------------------------------------------------------------------------------------------------------
+  // --- turns ---
 
   #give(machine: Machine, running: Running, input: RemoteInput): void {
     if (running.isOver) return;
@@ -207,27 +208,27 @@ export class RemoteExecutors {
     });
   }
 
-  /** What laws look at: under which term a link came, and what is ordered over it. */
+  /** Records for the laws which term a connection was opened in, and which commands arrive over it. */
   #note(
     machine: Machine,
     running: Running,
     { link, message }: Extract<RemoteInput, { type: 'received' }>,
     effects: readonly RemoteEffect[],
   ): void {
-    const told = message as {
+    const received = message as {
       readonly type: string;
       readonly term?: string;
       readonly order?: { readonly type: string; readonly operation?: string; readonly resource?: string };
     };
     const known = running.links.get(link);
     if (known === undefined) return;
-    if (told.type === 'hello') known.term = told.term ?? '';
-    const { order } = told;
-    if (told.type !== 'order' || order === undefined) return;
+    if (received.type === 'hello') known.term = received.term ?? '';
+    const { order } = received;
+    if (received.type !== 'order' || order === undefined) return;
     const { operation = order.type, resource = '' } = order;
     const hasEffect = effects.some(({ type }) => type === 'startProcess' || type === 'saveResource');
     this.#parts.see({
-      type: 'ordered',
+      type: 'remoteCommand',
       machine: machine.id,
       daemon: running.number,
       term: known.term,
@@ -239,7 +240,7 @@ export class RemoteExecutors {
 
   #do(machine: Machine, running: Running, act: () => readonly RemoteEffect[]): void {
     try {
-      for (const effect of act()) this.#carryOut(machine, running, effect);
+      for (const effect of act()) this.#execute(machine, running, effect);
     } catch (error) {
       this.#parts.see({ type: 'threw', machine: machine.id, daemon: running.number, error });
       this.end(machine, 'threw');
@@ -264,14 +265,14 @@ export class RemoteExecutors {
     });
   }
 
-  #carryOut(machine: Machine, running: Running, effect: RemoteEffect): void {
+  #execute(machine: Machine, running: Running, effect: RemoteEffect): void {
     if (running.isOver) return;
     const give = (input: RemoteInput): void => this.#give(machine, running, input);
     switch (effect.type) {
       case 'send': {
         const known = running.links.get(effect.link);
         if (effect.message.type === 'welcome' && known !== undefined)
-          this.#parts.see({ type: 'obeyed', machine: machine.id, daemon: running.number, term: known.term });
+          this.#parts.see({ type: 'termAccepted', machine: machine.id, daemon: running.number, term: known.term });
         known?.stream.send(machine.id, effect.message);
         break;
       }

@@ -1,7 +1,9 @@
 /**
- * Fence devices: switches that really take a machine's power, slowly, and not always. They are reached from any machine
- * whose path to them the plan has not cut; one that fails says so, one that hangs says nothing, one that lies says that it
- * has done what it has not (only for scenarios: about a target that no member hears, nothing can find out that it lied).
+ * Simulated power switches. They cut a machine's power after a delay, and are reachable from every machine unless the
+ * fault plan says otherwise.
+ *
+ * A failing device reports an error, a hanging device never responds, and a lying device reports success without
+ * acting. Lying devices appear only in scenarios: no member can detect the lie if the target is unreachable.
  */
 import { between } from '../../determinism/random-choices.ts';
 import type { FenceFault } from '../../plan/fault.ts';
@@ -10,17 +12,17 @@ export interface FenceInput {
   readonly action: string;
   readonly device: string;
   readonly target: string | undefined;
-  /** Set for the agent that fences through them. */
+  /** Non-empty for disk-based fencing (`fence_disk`). */
   readonly disks: readonly string[];
 }
 
 export interface FenceAnswer {
-  /** Undefined: it never answers. */
+  /** Undefined if the device never responds. */
   readonly durationMs: number | undefined;
   readonly end: () => { readonly code: number; readonly stdout: string; readonly stderr: string };
 }
 
-/** What the devices do to machines. */
+/** The power operations that fence devices perform on machines. */
 export interface PowerControl {
   isOn(machine: string): boolean;
   off(machine: string, by: number): void;
@@ -57,12 +59,12 @@ export class FenceDevices {
       (each) => each.device === device && (each.from === undefined || each.from === from),
     );
     const isSwitch = action === 'off' || action === 'reboot' || action === 'on';
-    const usual = isSwitch ? between(200, 1500, this.#seed, 'fence', device, this.#runs) : 50;
-    const durationMs = fault?.kind === 'hangs' ? undefined : fault?.kind === 'slow' ? usual * 10 : usual;
+    const normalMs = isSwitch ? between(200, 1500, this.#seed, 'fence', device, this.#runs) : 50;
+    const durationMs = fault?.kind === 'hangs' ? undefined : fault?.kind === 'slow' ? normalMs * 10 : normalMs;
     return {
       durationMs,
       end: () => {
-        if (fault?.kind === 'fails') return failed('the device does not answer');
+        if (fault?.kind === 'fails') return failed('the device is not responding');
         return fault?.kind === 'lies' && isSwitch ? done('') : this.#act(action, target, from);
       },
     };
@@ -87,12 +89,12 @@ export class FenceDevices {
         this.#power.on(target);
         return done('');
       default:
-        return failed(`no action ${action}`);
+        return failed(`unknown action ${action}`);
     }
   }
 }
 
-/** Fence agents read `name=value` lines. */
+/** Parses the `name=value` lines that a fence agent reads from standard input. */
 export function parseFenceInput(stdin: string): FenceInput {
   const lines = new Map(
     stdin.split('\n').map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)] as const),

@@ -1,6 +1,6 @@
 /**
- * Disks through which machines are fenced, with a slot for each: the agent and the watchers that ship, on disks in memory and
- * virtual time. Each machine's way to each disk has troubles of its own.
+ * Shared disks for disk-based fencing, with one slot per node. The production agent and watchers run on in-memory disks
+ * in virtual time. Each path from a machine to a disk can fail independently.
  */
 import {
   createSlots,
@@ -22,18 +22,18 @@ import type { FenceInput } from './fence-devices.ts';
 import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
 
-/** Together with a machine's watchdog a message is proof after seven seconds. */
+/** With the machine's watchdog, a message confirms fencing after seven seconds. */
 const times: DiskTimes = { watchdogS: 3, allocateS: 1, loopS: 1, msgwaitS: 6 };
-/** Without a look at a disk for so long a node is out of its reach. */
+/** A node that has not read a disk for this long considers it unreachable. */
 export const REACH_MS = times.watchdogS * 1000;
 const SECTOR_BYTES = 512;
 const STEP_MAX_MS = 4;
-/** As the host has it. */
+/** The timeout of a disk command; the same as in production. */
 const COMMAND_MS = 3000;
 
 const nothing = new Uint8Array();
 
-/** For whom something is done, and for how long. */
+/** The machine that performs an operation, and whether the operation has been cancelled. */
 export interface Driver {
   readonly machine: Machine;
   readonly isOver: () => boolean;
@@ -59,27 +59,30 @@ class FenceDisk {
     this.make();
   }
 
-  /** An operator makes its slots, for the first time or anew: no node has one then. */
+  /** Creates or re-creates the slot area, as an operator would. No node has a slot afterwards. */
   make(): void {
     this.#times += 1;
     const uuid = draw(this.#seed, 'uuid', this.#times).toString(16).padStart(32, '0');
-    this.#atOnce(createSlots(times, { sectorBytes: SECTOR_BYTES, uuid }));
+    this.#runSynchronously(createSlots(times, { sectorBytes: SECTOR_BYTES, uuid }));
   }
 
-  /** A person writes into a node's slot. */
+  /** Writes a message into a node's slot, as an operator would. */
   post(node: string, message: DiskMessage): void {
     try {
-      this.#atOnce(writeMessage(node, { message, from: 'a person' }));
+      this.#runSynchronously(writeMessage(node, { message, from: 'operator' }));
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error; // it has none now
+      if (!(error instanceof DiskError)) throw error; // the node has no slot at present
     }
   }
 
-  #atOnce(procedure: DiskProcedure<unknown>): void {
+  #runSynchronously(procedure: DiskProcedure<unknown>): void {
     for (let at = procedure.next(nothing); at.done !== true;) at = procedure.next(this.#do(at.value));
   }
 
-  /** `ended` is told what came of it, or why the disk is of no use now; nothing, if the driver is over before. */
+  /**
+   * Runs a procedure on the disk. `ended` receives the result or the disk error; it is not called if the driver is
+   * cancelled first.
+   */
   run<Value>(
     { machine, isOver }: Driver,
     procedure: DiskProcedure<Value>,
@@ -98,9 +101,9 @@ class FenceDisk {
           return;
         }
         if (at.done === true) ended(at.value);
-        else if (!isOver()) carryOut(at.value);
+        else if (!isOver()) execute(at.value);
       });
-    const carryOut = (step: DiskStep): void => {
+    const execute = (step: DiskStep): void => {
       if (step.type === 'pause') this.#events.after(step.ms, () => go(() => procedure.next(nothing)));
       else if (paths.has('fails', machine.id))
         paths.pass(machine, () => go(() => procedure.throw(new DiskError('input/output error'))));
@@ -143,22 +146,22 @@ export class FenceDisks {
     for (const { paths } of this.#disks.values()) paths.heal();
   }
 
-  /** The agent `fence_disk`, as a process on a machine. */
+  /** Runs the `fence_disk` agent as a process on a machine. */
   fence(driver: Driver, { action, disks, target = '' }: FenceInput, ended: (end: AgentEnd) => void): void {
-    const said: string[] = [];
+    const reports: string[] = [];
     const procedure = fenceByDisk(action, {
       disks,
       target,
       sender: driver.machine.name,
       watcher: 'known',
-      report: (text) => said.push(text),
+      report: (text) => reports.push(text),
     });
     const go = (responses: readonly DiskResponse[]): void => {
       if (driver.isOver()) return;
       const at = procedure.next(responses);
       if (at.done === true) {
         const { code, out = '', complaint = '' } = at.value;
-        ended({ code, stdout: out, stderr: [...said, complaint].join('\n') });
+        ended({ code, stdout: out, stderr: [...reports, complaint].join('\n') });
       } else if (at.value.type === 'pause')
         this.#events.after(at.value.ms, () => driver.machine.whenAwake(() => go([])));
       else this.#runOnDisks(driver, at.value, go);
@@ -166,7 +169,7 @@ export class FenceDisks {
     go([]);
   }
 
-  /** Each disk's command is a process of its own, which is given up when the disk does not answer. */
+  /** Runs the command for each disk in its own process, which times out if the disk does not respond. */
   #runOnDisks(
     driver: Driver,
     { disks, commandFor }: { readonly disks: readonly string[]; readonly commandFor: (disk: string) => DiskCommand },
@@ -184,7 +187,7 @@ export class FenceDisks {
         runDiskCommand(commandFor(disk), SECTOR_BYTES),
         (found) => end(found instanceof DiskError ? { disk, problem: found.message } : { disk, found }),
       );
-      this.#events.after(COMMAND_MS, () => driver.machine.whenAwake(() => end({ disk, problem: 'did not answer' })));
+      this.#events.after(COMMAND_MS, () => driver.machine.whenAwake(() => end({ disk, problem: 'did not respond' })));
     }
   }
 }

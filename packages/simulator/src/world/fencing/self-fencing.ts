@@ -1,6 +1,6 @@
 /**
- * Resets a machine whose node must not go on, as the host does: the feeder of its watchdog, and a watcher for each disk on
- * which it can be told to reset. Each run of a daemon has its own.
+ * Self-fencing as the production host does it: a watchdog feeder, and one watcher for each disk that can carry a reset
+ * message. Each run of a daemon has its own instance.
  */
 import { WatchdogFeeder, type WatchdogFeederParts } from '@systole/node';
 import { DiskReachability, firstPollMs, Watcher, type WatcherNote } from '@systole/stonith';
@@ -9,9 +9,9 @@ import { WATCHDOG_MS } from '../machines/machine-control.ts';
 import { type FenceDisks, REACH_MS } from './fence-disks.ts';
 import type { Machine } from '../machines/machine.ts';
 
-/** A disk that hangs holds up the daemon's end for so long at most. */
-const TAKE_BACK_MS = 6000;
-const LOOK_EVERY_MS = 100;
+/** The longest that a hanging disk can delay the daemon's exit. */
+const DISARM_TIMEOUT_MS = 6000;
+const POLL_INTERVAL_MS = 100;
 
 export type ResetMode = 'reset' | 'off' | 'crashdump';
 
@@ -21,7 +21,7 @@ export interface SelfFencingParts {
   readonly disks: FenceDisks | undefined;
   readonly hasBooted: boolean;
   readonly resetMachine: (how: ResetMode, why: string) => void;
-  /** A message asks the node to leave in order. */
+  /** Called when a slot message asks the node to shut down gracefully. */
   readonly leave: () => void;
 }
 
@@ -29,9 +29,9 @@ export class SelfFencing {
   readonly #parts: SelfFencingParts;
   readonly #boots: number;
   readonly #view: DiskReachability;
-  /** Disks that have not been looked at yet. */
+  /** Disks that have not been read yet. */
   readonly #unseen: Set<string>;
-  /** Disks on which the last note does not stand yet. */
+  /** Disks to which the latest note has not been written yet. */
   readonly #unnoted = new Set<string>();
   #feeder: WatchdogFeeder | undefined;
   #note: WatcherNote | undefined;
@@ -52,19 +52,20 @@ export class SelfFencing {
     return this.#parts.hasBooted;
   }
 
-  /** The daemon goes on when all disks have been seen, or after a while. */
+  /** Calls `prepared` once all disks have been read, or after a timeout. */
   prepare(prepared: () => void): void {
     const { events, machine } = this.#parts;
-    const goesOnAt = events.now + firstPollMs;
-    const look = (): void => {
+    const deadline = events.now + firstPollMs;
+    const check = (): void => {
       if (this.#isDead()) return;
-      if (this.#unseen.size > 0 && events.now < goesOnAt) events.after(LOOK_EVERY_MS, () => machine.whenAwake(look));
+      if (this.#unseen.size > 0 && events.now < deadline)
+        events.after(POLL_INTERVAL_MS, () => machine.whenAwake(check));
       else prepared();
     };
-    look();
+    check();
   }
 
-  /** From here on the watchdog is armed, and the disks are told so. */
+  /** Arms the watchdog and records that on the disks. */
   begin(node: WatchdogFeederParts['node'], isQuorumHeldNow: () => boolean): void {
     const { machine, disks, resetMachine } = this.#parts;
     this.#note = { isArmed: true, deathS: (REACH_MS + WATCHDOG_MS) / 1000 };
@@ -82,34 +83,34 @@ export class SelfFencing {
     });
   }
 
-  /** Whether the watchdog is fed now. */
+  /** Whether the feeder feeds the watchdog now. */
   feeds(): boolean {
     this.#isFed = false;
     this.#feeder?.feedIfAllowed();
     return this.#isFed;
   }
 
-  /** The daemon is dead, and its watchers with it. */
+  /** The daemon has died, and its watchers with it. */
   stop(): void {
     this.#isOver = true;
   }
 
-  /** The node has left in order: first the disks hear that nothing stands behind it any more, then nothing does. */
+  /** The node has shut down gracefully. The disks must record that the watchdog is disarmed before it actually is. */
   end(ended: () => void): void {
     const { disks, events, machine } = this.#parts;
     this.#note = { isArmed: false, deathS: 0 };
     for (const name of disks?.names ?? []) this.#unnoted.add(name);
-    const giveUpAt = events.now + TAKE_BACK_MS;
-    const look = (): void => {
+    const deadline = events.now + DISARM_TIMEOUT_MS;
+    const check = (): void => {
       if (this.#isDead()) return;
-      if (this.#unnoted.size > 0 && events.now < giveUpAt) {
-        events.after(LOOK_EVERY_MS, () => machine.whenAwake(look));
+      if (this.#unnoted.size > 0 && events.now < deadline) {
+        events.after(POLL_INTERVAL_MS, () => machine.whenAwake(check));
         return;
       }
       this.stop();
       ended();
     };
-    look();
+    check();
   }
 
   #isDead(): boolean {
@@ -125,7 +126,7 @@ export class SelfFencing {
       start: 'always',
       nowMs: () => machine.monotonic(),
       reset: (how, from) => {
-        resetMachine(how, `${from} says "${how}" on ${name}`);
+        resetMachine(how, `${from} wrote "${how}" to ${name}`);
         return undefined;
       },
       report: (event) => {

@@ -1,6 +1,6 @@
 /**
- * The kernels' part of shared locks: each machine mounts one file system that all share, unmounts it now and then, and does as its
- * daemon says. Kernels outlive their daemons, and not their machines.
+ * The kernel side of shared locks. Each machine mounts one shared file system, unmounts it occasionally, and follows
+ * its daemon's instructions. Kernel state survives a daemon restart but not a power loss.
  */
 import type { KernelLocksEffect } from '@systole/dlm/contract';
 import type { NodeInput, SavedLocks } from '@systole/node';
@@ -10,12 +10,12 @@ import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { Machine } from '../machines/machine.ts';
 
 interface Kernel {
-  /** With whom it shares the file system's locks; undefined: it does not, or not yet. */
+  /** The nodes that share the file system's locks; undefined while locking is stopped or not yet started. */
   members?: readonly string[];
   want?: 'join' | 'leave';
   started: boolean;
   spaces: SavedLocks['spaces'];
-  /** Called when it is unmounted. */
+  /** Called after the unmount. */
   afterwards?: () => void;
 }
 
@@ -23,7 +23,7 @@ interface LockKernelsParts {
   readonly seed: number;
   readonly events: EventQueue;
   readonly see: (event: WorldEvent) => void;
-  /** To the machine's daemon, if it runs. */
+  /** Delivers an input to the machine's daemon, if it is running. */
   readonly give: (machine: Machine, input: NodeInput) => void;
 }
 
@@ -54,13 +54,16 @@ export class LockKernels {
     );
   }
 
-  /** For a daemon that starts. */
+  /** The lock state that a starting daemon finds. */
   saved(machine: Machine): SavedLocks {
     const { started, spaces } = this.#of(machine);
     return { boot: `${machine.id}/${machine.boots}`, has: started ? [space] : [], spaces };
   }
 
-  /** A daemon runs: it hears what the kernel has asked meanwhile. Some time later a file system is mounted that is not. */
+  /**
+   * Delivers the kernel's pending request to a daemon that has started, and mounts the file system a little later if it
+   * is not mounted.
+   */
   daemonStarted(machine: Machine): void {
     const { want } = this.#of(machine);
     if (want !== undefined) this.#parts.give(machine, { type: 'wanted', space, want });
@@ -74,16 +77,16 @@ export class LockKernels {
     this.#parts.give(machine, { type: 'wanted', space, want: 'join' });
   }
 
-  /** Before its node leaves the cluster. */
+  /** Unmounts the file system, as is required before the node leaves the cluster. */
   unmount(machine: Machine, afterwards: () => void): void {
     const kernel = this.#of(machine);
     kernel.afterwards = afterwards;
-    // A mount that is under way comes to its end first; here it is given up.
+    // A real mount in progress would complete first; the simulation aborts it.
     if (!kernel.started) this.#unmounted(machine);
     else if (kernel.want === undefined) {
       kernel.want = 'leave';
-      // The file system is not in use any more: from here on this kernel takes no locks, whatever it is still told.
-      this.#tell(machine, undefined);
+      // The file system is no longer in use: this kernel takes no more locks, whatever the daemon sends it.
+      this.#report(machine, undefined);
       this.#parts.give(machine, { type: 'wanted', space, want: 'leave' });
     }
   }
@@ -92,7 +95,7 @@ export class LockKernels {
     const kernel = this.#of(machine);
     const { afterwards, spaces } = kernel;
     this.#kernels.set(machine.id, { started: false, spaces });
-    this.#tell(machine, undefined);
+    this.#report(machine, undefined);
     afterwards?.();
   }
 
@@ -100,16 +103,16 @@ export class LockKernels {
     this.#kernels.delete(machine.id);
   }
 
-  /** From now on what is mounted stays mounted. */
-  rest(): void {
+  /** Stops the random unmounts. */
+  quiesce(): void {
     this.#isQuiet = true;
   }
 
-  #tell(machine: Machine, members: readonly string[] | undefined): void {
+  #report(machine: Machine, members: readonly string[] | undefined): void {
     this.#parts.see({ type: 'locks', machine: machine.id, ...(members === undefined ? {} : { members }) });
   }
 
-  carryOut(machine: Machine, effect: KernelLocksEffect): void {
+  execute(machine: Machine, effect: KernelLocksEffect): void {
     const kernel = this.#of(machine);
     switch (effect.type) {
       case 'saveLocks':
@@ -118,7 +121,7 @@ export class LockKernels {
       case 'stopLocks':
         this.#soon(machine, 0, stopMaxMs, () => {
           delete kernel.members;
-          this.#tell(machine, undefined);
+          this.#report(machine, undefined);
           this.#parts.give(machine, { type: 'locksStopped', space, change: effect.change });
         });
         break;
@@ -126,7 +129,7 @@ export class LockKernels {
         kernel.members = effect.members.map(({ node }) => node).toSorted();
         kernel.started = true;
         if (kernel.want === 'join') delete kernel.want;
-        if (kernel.want !== 'leave') this.#tell(machine, kernel.members);
+        if (kernel.want !== 'leave') this.#report(machine, kernel.members);
         if (effect.isNew)
           this.#soon(machine, 2000, 20_000, () => {
             if (this.#isQuiet || kernel.want !== undefined) return;
@@ -138,16 +141,16 @@ export class LockKernels {
         break;
       case 'answerFileLock':
       case 'saveFileLocks':
-        break; // no program here locks files
+        break; // no simulated program uses file locks
     }
   }
 
-  /** Why not all of these machines share the locks; undefined: they do. */
+  /** Describes why these machines do not all share the locks; undefined if they do. */
   missing(machines: readonly Machine[]): string | undefined {
     const names = machines.map(({ name }) => name).toSorted();
     const odd = machines.find((machine) => this.#of(machine).members?.join() !== names.join());
     if (odd === undefined) return undefined;
     const { members, want } = this.#of(odd);
-    return `${odd.name} shares locks with ${members?.join(', ') ?? 'nobody'}${want === undefined ? '' : `, and wants to ${want}`}`;
+    return `${odd.name} shares locks with ${members?.join(', ') ?? 'no node'}${want === undefined ? '' : `, and is waiting to ${want}`}`;
   }
 }

@@ -1,16 +1,16 @@
 /**
- * A machine's disk as its daemon sees it: named files replaced as a whole, and named logs that grow.
+ * A machine's disk as its daemon sees it: named files that are replaced atomically, and named append-only logs.
  *
- * The host writes aside, flushes, renames and flushes the folder, so a file is the old one or the new one; what a power
- * cut does is decide which. An unflushed tail of a log may be lost or torn in the middle of a record; the last good
- * record is then the end. Full or read-only: writes fail. Slow: the flush takes long.
+ * The host writes a temporary file, flushes it, renames it and flushes the directory, so a power loss leaves either the
+ * old or the new content. The unflushed tail of a log can be lost or torn in the middle of a record; the log then ends
+ * at the last intact record. Writes fail on a full or read-only disk, and flushes take longer on a slow one.
  */
 import { decodeSlot, encodeRecord, encodeSlot, type Found, newestRecord, newestSlot } from '@systole/node';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between, draw } from '../../determinism/random-choices.ts';
 import type { Loss, RecordName } from '../../plan/fault.ts';
 
-/** The two files of a record; undefined: it is not there. */
+/** The two files of a record; undefined for a missing file. */
 type RecordFiles = readonly (Uint8Array | undefined)[];
 
 interface Codec {
@@ -52,10 +52,10 @@ export class Disk {
   readonly #machine: number;
   readonly #events: EventQueue;
   readonly #files = new Map<string, unknown>();
-  /** What stood there before. */
+  /** The previous content of each file. */
   readonly #previous = new Map<string, unknown>();
-  /** Records whose files are not what was written. */
-  readonly #harmed = new Map<string, RecordFiles>();
+  /** Records whose files have been damaged since they were written. */
+  readonly #damaged = new Map<string, RecordFiles>();
   readonly #logs = new Map<string, string[]>();
   readonly #pending = new Set<Pending>();
   #writes = 0;
@@ -74,14 +74,17 @@ export class Disk {
     return this.#flushMs;
   }
 
-  /** Another machine's disk with the same files, as they are now. */
+  /** Returns a disk for another machine with a copy of the current files. */
   copyFor(machine: number): Disk {
     const copy = new Disk(this.#seed, machine, this.#events);
     for (const [name, content] of this.#files) copy.#files.set(name, structuredClone(content));
     return copy;
   }
 
-  /** Flushes take between so many and twice so many milliseconds from now on; one that becomes quick catches up at once. */
+  /**
+   * From now on a flush takes between `flushMs` and twice that. A disk that becomes fast again completes its pending
+   * writes immediately.
+   */
   set flushMs(flushMs: number) {
     this.#flushMs = flushMs;
     if (flushMs > 1) return;
@@ -94,8 +97,8 @@ export class Disk {
   }
 
   /**
-   * A sector of a record rots: in one of its two files, or in both. What is read afterwards is for the host's own code to
-   * say; a new record in its place is whole again.
+   * Corrupts one or both files of a record. The production decoder decides what is read back; writing a new record
+   * repairs it.
    */
   rot(name: RecordName, isTotal: boolean): void {
     const content = this.#files.get(name);
@@ -104,7 +107,7 @@ export class Disk {
     const files = [0, 1].map((file) => {
       const bytes = codecs[name].encode(JSON.stringify(content), 2);
       if (!isTotal && file !== which) return bytes;
-      // One digit is another, in each half: what is still valid JSON is the worst of rot.
+      // Change one digit in each half: corruption that leaves valid JSON is the hardest to detect.
       const half = Math.ceil(bytes.length / 2);
       for (const from of [0, half]) {
         const digits = [...bytes.subarray(from, from + half).keys()].filter((at) => isDigit(bytes[from + at] ?? 0));
@@ -113,45 +116,48 @@ export class Disk {
       }
       return bytes;
     });
-    this.#harmed.set(name, files);
+    this.#damaged.set(name, files);
   }
 
-  /** A power cut or a person leaves a record's files as they should not be. */
+  /** Deletes, truncates or rolls back a record's files, as a power loss or an operator might. */
   lose(name: RecordName, loss: Loss): void {
     const content = this.#files.get(name);
     if (content === undefined) return;
     const bytes = codecs[name].encode(JSON.stringify(content), 2);
     const previous = codecs[name].encode(JSON.stringify(this.#previous.get(name) ?? content), 1);
     const cut = bytes.subarray(0, draw(this.#seed, 'cutAt', this.#machine, this.#writes) % Math.ceil(bytes.length / 3));
-    this.#harmed.set(name, { gone: [undefined, undefined], cut: [cut, cut], old: [previous, bytes] }[loss]);
+    this.#damaged.set(name, { gone: [undefined, undefined], cut: [cut, cut], old: [previous, bytes] }[loss]);
   }
 
-  /** Whether this is what was written last. */
+  /** Whether `content` is what was last written. */
   holds(name: RecordName, content: unknown): boolean {
-    return !this.#harmed.has(name) || JSON.stringify(content) === JSON.stringify(this.#files.get(name));
+    return !this.#damaged.has(name) || JSON.stringify(content) === JSON.stringify(this.#files.get(name));
   }
 
-  /** A record as the host finds it at a start. */
-  load(name: RecordName): Found<unknown> & { readonly isHarmed: boolean } {
-    const harmed = this.#harmed.get(name);
+  /** Reads a record as the host does at startup. */
+  load(name: RecordName): Found<unknown> & { readonly isDamaged: boolean } {
+    const damaged = this.#damaged.get(name);
     const content = this.#files.get(name);
-    if (harmed === undefined)
+    if (damaged === undefined)
       return content === undefined
-        ? { type: 'missing', isHarmed: false }
-        : { type: 'present', content, isHarmed: false };
-    const { text, isDamaged } = codecs[name].decode(harmed);
-    if (text !== undefined) return { type: 'present', content: JSON.parse(text), isHarmed: isDamaged };
-    return { type: isDamaged ? 'damaged' : 'missing', isHarmed: true };
+        ? { type: 'missing', isDamaged: false }
+        : { type: 'present', content, isDamaged: false };
+    const { text, isDamaged } = codecs[name].decode(damaged);
+    if (text !== undefined) return { type: 'present', content: JSON.parse(text), isDamaged };
+    return { type: isDamaged ? 'damaged' : 'missing', isDamaged: true };
   }
 
   readLog(name: string): readonly string[] {
     return this.#logs.get(name) ?? [];
   }
 
-  /** `content` undefined removes the file. `done` comes later, in the order of the writes, unless the power goes first. */
+  /**
+   * Replaces a file, or removes it if `content` is undefined. `done` is called asynchronously and in write order,
+   * unless power is lost first.
+   */
   replace(name: string, content: unknown, done: (written: Written) => void): void {
     this.#queue(() => {
-      this.#harmed.delete(name);
+      this.#damaged.delete(name);
       this.#previous.set(name, this.#files.get(name));
       if (content === undefined) this.#files.delete(name);
       else this.#files.set(name, content);
@@ -170,7 +176,7 @@ export class Disk {
     this.#queue(() => this.#logs.delete(name), done);
   }
 
-  /** The daemon is gone: its writes are not waited for. Those in flight are on disk or not, in order up to some point. */
+  /** Drops the pending writes of a daemon that has exited. A random prefix of them reaches the disk. */
   abandon(): void {
     const waiting = [...this.#pending];
     const kept =

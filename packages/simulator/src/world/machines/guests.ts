@@ -1,6 +1,6 @@
 /**
- * Machines that are services of members: each has power as long as its service runs, stands still with its host, and moves
- * with a live migration.
+ * Guest machines, which run as services on members. A guest has power while its service runs, pauses with its host, and
+ * moves in a live migration.
  */
 import { type ClusterSettings, guestsByResource } from '../../plan/settings.ts';
 import { firstNameOf, type ServiceEvent, type Services } from '../services/services.ts';
@@ -8,7 +8,7 @@ import { migratedTo } from '../services/hypervisors.ts';
 import type { MachineControl } from './machine-control.ts';
 
 export class Guests {
-  /** By the resource that each one is. */
+  /** Machine numbers by resource id. */
   readonly #machines: ReadonlyMap<string, number>;
   readonly #hosts = new Map<number, number>();
   readonly #control: () => MachineControl;
@@ -18,7 +18,7 @@ export class Guests {
     this.#control = control;
   }
 
-  /** A service has begun to run, or has ended. */
+  /** Powers a guest on or off when its service starts or stops. */
   follow({ machine: host, resource, after, why }: ServiceEvent): void {
     const guest = this.#machines.get(firstNameOf(resource));
     if (guest === undefined) return;
@@ -27,17 +27,17 @@ export class Guests {
       this.#control().powerOn(guest);
     } else if (after === 'stopped' && this.#hosts.get(guest) === host) {
       this.#hosts.delete(guest);
-      // One that migrates runs at its target in the same instant.
-      if (!why.startsWith(migratedTo)) this.#control().powerOff(guest, `as a service it is over: ${why}`);
+      // A migrating guest runs on its target from the same instant.
+      if (!why.startsWith(migratedTo)) this.#control().powerOff(guest, `its service stopped: ${why}`);
     }
   }
 
-  /** What runs on the machine, as machines. */
+  /** The guest machines that run on a host. */
   on(host: number): readonly number[] {
     return [...this.#hosts].flatMap(([guest, its]) => (its === host ? [guest] : []));
   }
 
-  /** The machine itself breaks down: its service has ended. */
+  /** The guest crashes, which stops its service. */
   die(guest: number, services: Services): void {
     for (const [resource, machine] of this.#machines) {
       if (machine !== guest) continue;

@@ -1,7 +1,6 @@
 /**
- * What the file of a machine's daemon says of its links, as far as it can be changed while the cluster runs: their
- * numbers. The addresses follow from them. It is on the machine's disk; what was there before the last change is known to
- * the daemon that made it, and to no later one.
+ * The links in a daemon's configuration file, reduced to the part that can change at runtime: their numbers. Addresses
+ * are derived from the numbers. The file is on the machine's disk; only the daemon that made a change can undo it.
  */
 import type { NodeEffect } from '@systole/node';
 import type { Machine } from './machine.ts';
@@ -10,7 +9,7 @@ type ChangeFile = Extract<NodeEffect, { type: 'changeFile' }>;
 
 export type Links = readonly number[];
 
-/** Of a machine whose file was never changed: the first so many. */
+/** A machine whose file was never changed has the first `count` links. */
 export const linksOf = (machine: Machine, count: number): Links =>
   (machine.disk.read('links') as Links | undefined) ?? Array.from({ length: count }, (_, id) => id);
 
@@ -24,10 +23,10 @@ export class LinkFile {
     this.#count = count;
   }
 
-  /** `done` hears what is wrong, or whether the links are others now. */
+  /** `done` receives the problem, if any, and whether the links changed. */
   change({ step, change }: ChangeFile, done: (problem: string | undefined, isChanged: boolean) => void): void {
     const now = linksOf(this.#machine, this.#count);
-    const wanted = step === 'undo' ? (this.#before ?? 'there is nothing to take back') : after(now, change);
+    const wanted = step === 'undo' ? (this.#before ?? 'there is nothing to undo') : after(now, change);
     if (typeof wanted === 'string') return done(wanted, false);
     if (step === 'check') return done(undefined, false);
     this.#machine.disk.replace('links', wanted, ({ ok }) => {
@@ -37,18 +36,18 @@ export class LinkFile {
   }
 }
 
-/** Or why not. Who has it already has nothing to do. */
+/** Returns the links after the change, or the reason for rejecting it. Repeating a change has no effect. */
 function after(links: Links, change: ChangeFile['change']): Links | string {
   switch (change.type) {
     case 'setLink':
       return links.includes(change.link) ? links : [...links, change.link];
     case 'removeLink': {
       const rest = links.filter((link) => link !== change.link);
-      return rest.length === 0 ? `link ${change.link} is the only one` : rest;
+      return rest.length === 0 ? `link ${change.link} is the only link` : rest;
     }
     case 'setValue':
     case 'rename':
     case 'removeNode':
-      return `${change.name} cannot be changed here`;
+      return `${change.name} cannot be changed in the simulator`;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The machines and their power: who is on, what a power cut takes along, how long a boot takes, and the watchdogs, which
- * reset a machine whose daemon does not feed them.
+ * Power control for all machines: power state, the effects of a power loss, boot times, and the watchdogs that reset a
+ * machine when its daemon stops feeding them.
  */
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { firstCopy, isCopy, isGuestMachine, isRemoteMachine, machineName } from './machine-names.ts';
@@ -11,11 +11,11 @@ import { Machine, type Programs } from './machine.ts';
 import type { Network } from '../network/network.ts';
 import type { Services } from '../services/services.ts';
 
-/** A machine whose watchdog is not fed for so long resets itself; its peers wait twice as long. */
+/** A machine resets if its watchdog is not fed for this long. Its peers wait twice as long. */
 export const WATCHDOG_MS = 4000;
-/** How often a watchdog is looked at. */
+/** How often a watchdog is checked. */
 const WATCH_EVERY_MS = 500;
-/** After the faults a machine that was switched off stays so no longer than this. */
+/** After the fault phase, a machine that is switched off is switched on again within this time. */
 const RETURN_MS = 10_000;
 
 export interface MachineControlParts {
@@ -26,14 +26,17 @@ export interface MachineControlParts {
   readonly services: Services;
   readonly network: Network;
   readonly hasWatchdogs: boolean;
-  /** Without fencing, a cloned majority forms a second quorum, which no protocol can prevent. */
+  /**
+   * The maximum number of running copies. Without fencing, a cloned majority forms a second quorum, which no protocol
+   * can prevent.
+   */
   readonly copiesMax: number;
   readonly see: (event: WorldEvent) => void;
-  /** The machine is up: its init system starts the daemon. */
+  /** Called when a machine has booted and its init system starts the daemon. */
   readonly booted: (machine: Machine) => void;
-  /** The machine goes down, and everything on it. */
+  /** Called when a machine goes down with everything on it. */
   readonly goesDown: (machine: Machine, why: string) => void;
-  /** The daemon runs and says that the watchdog may be fed, or has left in order and stopped it. */
+  /** True if the daemon is running and feeds the watchdog, or has shut down gracefully and disarmed it. */
   readonly isWatchdogQuiet: (id: number) => boolean;
 }
 
@@ -42,7 +45,7 @@ export class MachineControl {
   readonly #machines = new Map<number, Machine>();
   readonly #remotes = new Map<number, Machine>();
   readonly #copies = new Map<number, Machine>();
-  /** Machines that the plan keeps down, and until when. */
+  /** Machines that the fault plan keeps powered off, and until when. */
   readonly #downUntil = new Map<number, number>();
   #isHealed = false;
 
@@ -62,12 +65,12 @@ export class MachineControl {
     return [...this.#machines.values()];
   }
 
-  /** Those that are remote nodes. */
+  /** The machines that are remote nodes. */
   get remotes(): readonly Machine[] {
     return [...this.#remotes.values()];
   }
 
-  /** Machines of which a copy was switched on. */
+  /** Machines of which a copy has been started. */
   get copied(): readonly Machine[] {
     return this.all.filter(({ id }) => this.#copies.has(firstCopy + id));
   }
@@ -82,7 +85,7 @@ export class MachineControl {
     return (this.#machines.get(id) ?? this.#remotes.get(id) ?? this.#copies.get(id))?.power === 'on';
   }
 
-  /** An operator has cloned the machine, and leaves the clone on until the mistake is noticed. */
+  /** Starts a copy of the machine, as if an operator had cloned it by mistake and noticed after `forMs`. */
   switchOnCopy(id: number, forMs: number): void {
     const copyId = firstCopy + id;
     const running = [...this.#copies.keys()].filter((each) => this.isOn(each));
@@ -94,7 +97,7 @@ export class MachineControl {
     network.connect(copyId);
     this.#boot(copy);
     events.after(forMs, () => {
-      if (this.#copies.get(copyId) === copy) this.powerOff(copyId, 'the copy is noticed');
+      if (this.#copies.get(copyId) === copy) this.powerOff(copyId, 'the copy was discovered');
     });
   }
 
@@ -106,7 +109,8 @@ export class MachineControl {
     machine.powerOff();
     services.powerOff(id);
     see({ type: 'power', machine: id, isOn: false, why, ...(fencedBy === undefined ? {} : { fencedBy }) });
-    // An operator's `off` that was under way when the faults ended (seed 2561): the operator switches it on again.
+    // An operator's `off` can still be in progress when the fault phase ends. The operator then switches the machine on
+    // again, so that the cluster can converge.
     if (this.#isHealed && !isCopy(id) && !isGuestMachine(id))
       this.#parts.events.after(RETURN_MS, () => this.powerOn(id));
   }
@@ -118,18 +122,18 @@ export class MachineControl {
     machine.power = 'booting';
     const [least, most] = isGuestMachine(id) ? [500, 4000] : [3000, 10_000];
     events.after(between(least, most, seed, 'boot', id, machine.boots), () => {
-      // Another copy may have taken the place of one that was to start again (with remote nodes, seed 1830).
+      // A copy that was about to reboot may have been replaced by a newer copy; only the current one may boot.
       if (machine.power === 'booting' && this.get(id) === machine) this.#boot(machine);
     });
   }
 
-  /** Off and on again. */
+  /** Power-cycles the machine. */
   reset(id: number, why: string): void {
     this.powerOff(id, why);
     this.powerOn(id);
   }
 
-  /** The plug is pulled; the machine cannot be switched on before `forMs` are over. */
+  /** Cuts the power. The machine cannot be switched on for `forMs`. */
   losePower(id: number, forMs: number): void {
     const { events } = this.#parts;
     this.#downUntil.set(id, events.now + forMs);
@@ -137,11 +141,11 @@ export class MachineControl {
     events.after(forMs, () => this.powerOn(id));
   }
 
-  /** All have power, working disks and the right time, and no machine is paused. */
+  /** Gives every machine power, a working disk and the correct time, and resumes paused machines. */
   heal(): void {
     this.#isHealed = true;
     this.#downUntil.clear();
-    for (const copy of this.#copies.keys()) this.powerOff(copy, 'the copy is noticed');
+    for (const copy of this.#copies.keys()) this.powerOff(copy, 'the copy was discovered');
     for (const machine of [...this.#machines.values(), ...this.#remotes.values()]) {
       machine.disk.isFull = false;
       machine.disk.isReadOnly = false;
@@ -162,13 +166,16 @@ export class MachineControl {
     if (hasWatchdogs && !isRemoteMachine(machine.id)) this.#watch(machine, machine.boots, events.now);
   }
 
-  /** The machine's watchdog: hardware, which a pause does not stop. A daemon that runs feeds it if the node says so. */
+  /**
+   * Runs the machine's hardware watchdog, which keeps counting during a pause. A running daemon feeds it if the node
+   * allows that.
+   */
   #watch(machine: Machine, boots: number, fedAt: number): void {
     if (machine.power !== 'on' || machine.boots !== boots) return;
     const { events, isWatchdogQuiet } = this.#parts;
     const feeds = !machine.isPaused && isWatchdogQuiet(machine.id);
     if (!feeds && events.now - fedAt >= WATCHDOG_MS) {
-      this.reset(machine.id, 'its watchdog was not fed');
+      this.reset(machine.id, 'watchdog timeout');
       return;
     }
     events.after(WATCH_EVERY_MS, () => this.#watch(machine, boots, feeds ? events.now : fedAt));

@@ -1,17 +1,20 @@
-/** How machines are numbered and named. */
+/** Machine numbers and names. */
 
 import { bundleId, firstGuest, firstRemote, firstReplica, furtherRemotes } from '../../plan/machine-numbers.ts';
 
-/** Machines from this number on are copies: 42 of machine 2, with its name, disk and key, and an address of its own. */
+/**
+ * Copies are numbered from here: machine 42 is a copy of machine 2, with the same name, disk and key but its own
+ * address.
+ */
 export const firstCopy = 40;
 
-/** Guest nodes as well. */
+/** Includes guest nodes. */
 export const isRemoteMachine = (machine: number): boolean =>
   (machine > firstRemote && machine < firstCopy) || machine > firstReplica;
 
 const isReplica = (machine: number): boolean => machine > firstReplica && machine <= furtherRemotes;
 
-/** It runs as a service of a member, and has power as long as that runs. */
+/** A guest machine runs as a service on a member, and has power while that service runs. */
 export const isGuestMachine = (machine: number): boolean =>
   (machine > firstGuest && machine < firstCopy) || isReplica(machine);
 

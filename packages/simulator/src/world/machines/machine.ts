@@ -1,9 +1,9 @@
 /**
  * A machine: power, clocks, a disk, and the processes that its daemon started.
  *
- * What outlives what: the daemon's death leaves processes and services; the loss of power leaves only the disk. While
- * the machine is paused (a frozen virtual machine, a starved host) nothing on it happens, and what was due happens on
- * waking. Its monotonic clock runs up to 200 ppm fast or slow; its wall clock can be set wrong.
+ * Processes and services survive a daemon crash; only the disk survives a power loss. While the machine is paused (a
+ * frozen virtual machine, a starved host), nothing runs on it, and whatever became due runs when it resumes. Its
+ * monotonic clock drifts by up to 200 ppm, and its wall clock can be wrong.
  */
 import type { ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import { epoch } from '@systole/kernel';
@@ -13,14 +13,14 @@ import type { Disk } from './disk.ts';
 /** 2026-01-01, so that histories have plausible dates. */
 export const WALL_ORIGIN = 1_767_225_600_000;
 
-/** Further ahead than any run: a node that has stopped asks to be woken then. */
+/** Later than the end of any run. A stopped node sets its timer beyond this. */
 const NEVER_MS = 1e12;
 
 export type Power = 'on' | 'off' | 'booting';
 
-/** A process as the program in it sees it. */
+/** A process, as seen by the program that runs in it. */
 export interface RunningProcess {
-  /** Does it after so long, if the process still runs and the machine is awake then. */
+  /** Calls `run` after the delay, provided that the process is still running; a pause defers the call. */
   readonly later: (delayMs: number, run: () => void) => void;
   readonly isOver: () => boolean;
   readonly exit: (code: number, stdout: string, stderr: string) => void;
@@ -28,15 +28,15 @@ export interface RunningProcess {
 
 export interface Program {
   readonly ignoresTerm: boolean;
-  /** It was ended from outside, half done. */
+  /** Called when the process is killed before it has finished. */
   readonly interrupt: () => void;
-  /** While this is true no signal ends it. */
+  /** While this returns true, no signal can kill the process. */
   readonly isStuck?: (() => boolean) | undefined;
-  /** Goes on until it exits or is ended. */
+  /** Runs until the program exits or is killed. */
   readonly run: (process: RunningProcess) => void;
 }
 
-/** Begins what a machine's daemon has asked for. */
+/** Creates the program that a machine's daemon has asked to start. */
 export type Programs = (machine: Machine, effect: StartProcess) => Program;
 
 interface Process {
@@ -46,13 +46,13 @@ interface Process {
   readonly ignoresTerm: boolean;
   readonly isStuck: () => boolean;
   readonly report: (news: ProcessEnded | ProcessGone) => void;
-  /** `reported`: the daemon that killed it knows that it is stuck. */
+  /** `reported`: the daemon that sent the signal has been notified that the process is stuck. */
   killed: 'no' | 'waiting' | 'reported';
   over: boolean;
   readonly result: (outcome: ProcessEnded['outcome'], stdout: string, stderr: string) => ProcessEnded;
 }
 
-/** As on a real host: so long after SIGKILL a process is reported as stuck, and so often it is looked for afterwards. */
+/** As in production: how long after SIGKILL a process is reported as stuck, and how often it is polled afterwards. */
 const STUCK_AFTER_MS = 500;
 const STUCK_POLL_MS = 200;
 
@@ -74,13 +74,13 @@ export class Machine {
   readonly #whenAwake: (() => void)[] = [];
   #bootedAt = 0;
   #pausedUntil = 0;
-  /** The length of all pauses up to `#pausedUntil`. */
+  /** The total duration of all pauses up to `#pausedUntil`. */
   #pausedMs = 0;
-  /** Parts per million by which the monotonic clock is fast. */
+  /** Drift of the monotonic clock in parts per million; positive if it runs fast. */
   #ppm = 0;
   #wallStep = 0;
   power: Power = 'off';
-  /** Counts boots; part of what a daemon compares to know that it has rebooted. */
+  /** The number of boots. A daemon compares it to detect a reboot. */
   boots = 0;
 
   constructor({ id, name, events, disk, programs }: MachineParts) {
@@ -91,9 +91,11 @@ export class Machine {
     this.#programs = programs;
   }
 
-  // --- clocks -----------------------------------------------------------------------------------------------------
+  // --- clocks ---
 
-  /** Milliseconds since its last boot by its own clock; 1000 at boot, so that zero is never now. */
+  /**
+   * Milliseconds since the last boot by the machine's own clock. It starts at 1000, so that zero is always in the past.
+   */
   monotonic(): number {
     const since = this.#events.now - this.#bootedAt;
     return 1000 + since + Math.floor((since * this.#ppm) / 1_000_000);
@@ -103,7 +105,7 @@ export class Machine {
     return WALL_ORIGIN + this.#events.now + this.#wallStep;
   }
 
-  /** The first true time at which the monotonic clock shows at least `at`; infinite for what is years away. */
+  /** The earliest true time at which the monotonic clock shows at least `at`; infinite if that is years away. */
   trueTime(at: number): number {
     if (at > NEVER_MS) return Infinity;
     const since = at - 1000;
@@ -117,23 +119,23 @@ export class Machine {
     this.#wallStep += byMs;
   }
 
-  /** The operator sets it right. */
+  /** Corrects the wall clock, as an operator would. */
   setWallClock(): void {
     this.#wallStep = 0;
   }
 
-  /** Takes effect at the next boot, so that no clock jumps. */
+  /** The drift from the next boot on. Changing it earlier would make the clock jump. */
   nextPpm = 0;
 
-  /** Versions of the wire protocol that its program speaks from the next start of the daemon on; absent: as shipped. */
+  /** The wire protocol versions that the daemon supports from its next start; undefined for the production versions. */
   protocol: { readonly min: number; readonly max: number } | undefined;
 
-  /** The machine is starved: each turn of its daemon comes up to so many milliseconds late. */
+  /** CPU starvation: each turn of the daemon is delayed by up to this many milliseconds. */
   lagMs = 0;
   /** How long a submission takes from the daemon's main thread to its messaging thread. */
   submitDelayMs = 0;
 
-  // --- power and pauses -------------------------------------------------------------------------------------------
+  // --- power and pauses ---
 
   boot(): void {
     this.power = 'on';
@@ -169,7 +171,7 @@ export class Machine {
     return Math.max(0, this.#pausedUntil - this.#events.now);
   }
 
-  /** True time without the pauses. */
+  /** True time, excluding pauses. */
   #runningMs(): number {
     return this.#events.now - this.#pausedMs + this.#pauseLeftMs();
   }
@@ -180,20 +182,20 @@ export class Machine {
     for (const run of this.#whenAwake.splice(0)) run();
   }
 
-  /** Runs it now, or in order when the machine wakes up. */
+  /** Calls `run` now or, if the machine is paused, in order when it resumes. */
   whenAwake(run: () => void): void {
     if (this.isPaused) this.#whenAwake.push(run);
     else run();
   }
 
-  // --- processes --------------------------------------------------------------------------------------------------
+  // --- processes ---
 
-  /** Ids of processes that are still running, also those of earlier daemons. */
+  /** The ids of all running processes, including those started by earlier daemons. */
   get processes(): readonly string[] {
     return [...this.#processes.keys()];
   }
 
-  /** Starts what the daemon asked for. `ended` is called unless the machine loses its power first. */
+  /** Starts a process. `report` is called when it exits, unless the machine loses power first. */
   start(effect: StartProcess, report: (news: ProcessEnded | ProcessGone) => void): void {
     const startedAt = this.#events.now;
     const startedWall = epoch(this.wall());
@@ -239,7 +241,7 @@ export class Machine {
   kill(id: string, signal: 'SIGTERM' | 'SIGKILL'): void {
     const process = this.#processes.get(id);
     if (process === undefined || (signal === 'SIGTERM' && process.ignoresTerm)) return;
-    // Only a restarted daemon kills what was reported as stuck before, and it needs its own report.
+    // Only a restarted daemon kills a process that was already reported as stuck, and it needs its own report.
     if (process.killed === 'reported') process.killed = 'no';
     this.#later(process, 1, () => this.#end(process, { type: 'signalled', signal }));
   }
@@ -253,7 +255,7 @@ export class Machine {
   #end(process: Process, outcome: ProcessEnded['outcome']): void {
     if (process.over || process.killed !== 'no') return;
     process.killed = 'waiting';
-    const ended = (): ProcessEnded => process.result(outcome, '', 'ended from outside');
+    const ended = (): ProcessEnded => process.result(outcome, '', 'killed');
     const poll = (): void => {
       if (process.isStuck()) {
         this.#later(process, STUCK_POLL_MS, poll);

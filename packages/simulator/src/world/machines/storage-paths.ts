@@ -1,6 +1,6 @@
 /**
- * The ways from the machines to a witness, or to a disk through which they are fenced, each with troubles of its own. What is
- * on its way when they begin may arrive long after its sender has given it up, or has died.
+ * The paths from the machines to a witness or a fencing disk. Each path can fail independently. A request that is in
+ * flight when a fault begins can arrive long after its sender has timed out or died.
  */
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between, share } from '../../determinism/random-choices.ts';
@@ -12,9 +12,12 @@ const SLOW_MAX_MS = 3000;
 export interface StoragePathOptions {
   readonly seed: number;
   readonly events: EventQueue;
-  /** A step there or back takes up to so long. */
+  /** The maximum one-way latency without faults. */
   readonly usualMaxMs: number;
-  /** A machine that has booted and logs in again makes the other end drop what was under way before, as block devices do. */
+  /**
+   * If true, the device drops a machine's outstanding requests when the machine logs in again after a reboot, as block
+   * devices do.
+   */
   readonly hasSessions: boolean;
 }
 
@@ -54,7 +57,7 @@ export class StoragePaths {
     return [...this.#faults].some((fault) => fault.kind === kind && (fault.from?.includes(machine) ?? true));
   }
 
-  /** One step, there or back. */
+  /** Delivers a request or a response after the path's latency. */
   pass(machine: Machine, arrive: () => void): void {
     const { seed, events, usualMaxMs } = this.#options;
     const underway: Underway = { machine, boots: machine.boots, step: (this.#steps += 1), arrive };
@@ -69,7 +72,7 @@ export class StoragePaths {
     else if (!this.#isLost(underway)) underway.arrive();
   }
 
-  /** Of what a machine had asked when it lost its power, half is done all the same. */
+  /** Half of the requests that were in flight when a machine lost power are still executed. */
   #isLost({ machine, boots, step }: Underway): boolean {
     if (machine.boots !== boots) return this.#options.hasSessions;
     return machine.power !== 'on' && share(this.#options.seed, 'witnessLost', step) < 0.5;

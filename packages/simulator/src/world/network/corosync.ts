@@ -1,4 +1,4 @@
-/** Corosync on all machines in place of datagrams: each daemon is a member of its process group. */
+/** Corosync as the transport instead of datagrams: each daemon is a member of one process group. */
 import {
   type CarrierInput,
   type EngineInput,
@@ -11,15 +11,18 @@ import { instant } from '@systole/kernel';
 import { draw } from '../../determinism/random-choices.ts';
 import { type GroupWorld, ProcessGroups, type RingTiming } from './process-groups.ts';
 
-/** As quick as operators make it, and the engine's timing for it; with Corosync's defaults all takes three times as long. */
+/**
+ * A fast but realistic Corosync tuning, and the matching engine timing. With Corosync's defaults everything takes three
+ * times as long.
+ */
 const ringTiming: RingTiming = { tokenMs: 1000, consensusMs: 1200, dropsOneOf: 200 };
 export const timingOverCorosync: Timing = { heartbeatMs: 200, suspectMs: 2800, suspectMaxMs: 5600 };
 
 interface Daemon {
   readonly machine: number;
-  /** Like no other's. */
+  /** Unique among all daemons. */
   readonly number: number;
-  /** What a machine does when it does not stand still. */
+  /** Defers a call while the machine is paused. */
   readonly whenAwake: (run: () => void) => void;
   readonly give: (input: EngineInput) => void;
 }

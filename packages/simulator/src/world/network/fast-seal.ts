@@ -1,7 +1,7 @@
 /**
- * A seal that costs nothing: its tag says who sealed with which counter, and nothing about the bytes between. The network
- * spoils the tag of each datagram that it corrupts, so corruption, wrong keys and wrong sessions are refused exactly as
- * the real seal refuses them; one seed in twenty uses the real one.
+ * A cheap replacement for the cryptographic seal. Its tag covers the sender and the counter but not the payload. The
+ * network also damages the tag of every datagram that it corrupts, so corruption, wrong keys and wrong sessions are
+ * rejected exactly as by the real seal. One seed in twenty uses the real seal.
  */
 import { headerBytes, type Seal, tagBytes } from '@systole/messaging';
 
@@ -28,7 +28,7 @@ export const fastSeal: Seal = {
   },
 };
 
-/** What the network does to a datagram whose bits it flips, whichever they are. */
+/** Damages the tag. The network calls this for every datagram in which it flips a bit. */
 export function spoilTag(datagram: Uint8Array): void {
   const at = datagram.length - tagBytes;
   if (at >= 0) datagram[at] = (datagram[at] ?? 0) ^ 0xff;

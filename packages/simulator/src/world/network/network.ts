@@ -1,7 +1,8 @@
 /**
- * The virtual network: datagrams from one machine to others over several links, with everything that goes wrong on the
- * way: loss, duplication, delay with spikes, cuts in one direction, clogging (held and released in a drawn order),
- * deafness to multicast, a smaller path, flipped bits, and recorded datagrams replayed by a stranger.
+ * The virtual network, which carries datagrams between machines over several links.
+ *
+ * Its faults are loss, duplication, latency spikes, one-way cuts, clogging (datagrams are held, then released in random
+ * order), loss of multicast, a reduced MTU, flipped bits, and replay of recorded datagrams by a third party.
  */
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between, draw, share } from '../../determinism/random-choices.ts';
@@ -17,7 +18,7 @@ export interface Datagram {
 
 export const calm: NetworkConditions = { loss: 0, duplication: 0, spikes: 0, spikeMs: 0, corruption: 0 };
 
-/** Where a machine is reached on a link, and which machine is reached there. */
+/** Converts between a machine's number and its address on a link. */
 export const hostOf = (machine: number, link: number): Address => {
   const address = addresses[link]?.[machine];
   if (address === undefined) throw new RangeError(`no machine ${machine} on link ${link}`);
@@ -25,7 +26,7 @@ export const hostOf = (machine: number, link: number): Address => {
 };
 export const numberOf = ({ host }: Address): number => numbers.get(host) ?? Number.NaN;
 
-/** The arbiter's place beside the machines. */
+/** The arbiter's number in the address space of the machines. */
 export const arbiterAddress = 63;
 
 interface Address {
@@ -38,7 +39,7 @@ const LINKS = 8;
 const NODES = 64;
 const RECORDED_MAX = 64;
 
-/** By link and machine: asked for with every datagram. */
+/** Indexed by link and machine. Precomputed, because every datagram needs an address. */
 const addresses: readonly (readonly Address[])[] = Array.from({ length: LINKS }, (_, link) =>
   Array.from({ length: NODES }, (__, machine) => ({ host: `10.${link}.0.${machine}`, port: PORT })),
 );
@@ -49,7 +50,7 @@ export class Network {
   readonly #events: EventQueue;
   #nodes: readonly number[];
   readonly #arrive: (to: number, datagram: Datagram) => void;
-  /** Until when each path (from, to, link) carries nothing. */
+  /** Until when each path (from, to, link) is cut. */
   readonly #cut = new Map<number, number>();
   readonly #clogged = new Map<number, { readonly until: number; readonly held: (() => void)[] }>();
   readonly #noMulticast = new Map<number, number>();
@@ -57,7 +58,7 @@ export class Network {
   readonly #recorded: { readonly to: number; readonly datagram: Datagram }[] = [];
   #weather: NetworkConditions = calm;
   #mtu = Infinity;
-  /** Datagrams sent, and of those delivered. */
+  /** The numbers of datagrams sent and delivered. */
   sent = 0;
   delivered = 0;
 
@@ -73,7 +74,7 @@ export class Network {
     this.#arrive = arrive;
   }
 
-  /** One more machine is in the network. */
+  /** Adds a machine to the network. */
   connect(node: number): void {
     if (!this.#nodes.includes(node)) this.#nodes = [...this.#nodes, node];
   }
@@ -86,19 +87,19 @@ export class Network {
     if (to !== from) this.#send(to, { from, link, via: 'unicast', bytes });
   }
 
-  // --- faults -----------------------------------------------------------------------------------------------------
+  // --- faults ---
 
   weather(weather: NetworkConditions): void {
     this.#weather = weather;
   }
 
-  /** Nothing passes from any of `from` to any of `to`, on one link or on all, for so long. */
+  /** Drops everything from any of `from` to any of `to` for `durationMs`, on one link or on all. */
   cut(from: readonly number[], to: readonly number[], durationMs: number, link?: number): void {
     const until = this.#events.now + durationMs;
     for (const path of this.#paths(from, to, link)) this.#cut.set(path, Math.max(until, this.#cut.get(path) ?? 0));
   }
 
-  /** Holds what is sent, then releases it at once in a drawn order. */
+  /** Holds all datagrams for `durationMs`, then releases them together in random order. */
   clog(from: readonly number[], to: readonly number[], durationMs: number): void {
     const until = this.#events.now + durationMs;
     const held: (() => void)[] = [];
@@ -114,19 +115,19 @@ export class Network {
     this.#noMulticast.set(node, this.#events.now + durationMs);
   }
 
-  /** Datagrams above so many bytes vanish. */
+  /** Drops datagrams larger than `mtu` bytes. */
   limit(mtu: number): void {
     this.#mtu = mtu;
   }
 
-  /** A stranger sends again what was recorded. */
+  /** Replays the recorded datagrams, as a third party might. */
   replay(): void {
     for (const { to, datagram } of this.#recorded) {
       this.#events.after(between(0, 20, this.#seed, 'replay', to, this.#events.now), () => this.#arrive(to, datagram));
     }
   }
 
-  /** Everything works again. */
+  /** Removes all network faults. */
   heal(): void {
     this.#cut.clear();
     this.#clogged.clear();
@@ -135,7 +136,7 @@ export class Network {
     this.#mtu = Infinity;
   }
 
-  /** Whether datagrams pass from one to the other on some link, weather apart. */
+  /** Whether some link from one machine to the other is not cut. Random loss is ignored. */
   isOpen(from: number, to: number, links: number): boolean {
     for (let link = 0; link < links; link += 1) {
       if ((this.#cut.get(pathOf(from, to, link)) ?? 0) <= this.#events.now) return true;
@@ -143,7 +144,7 @@ export class Network {
     return false;
   }
 
-  // --- inside -----------------------------------------------------------------------------------------------------
+  // --- internals ---
 
   #send(to: number, datagram: Datagram): void {
     const { from, link, bytes, via } = datagram;
@@ -157,7 +158,7 @@ export class Network {
     const { loss, duplication, spikes, spikeMs, corruption } = this.#weather;
     if (loss > 0 && share(this.#seed, 'loss', path, count) < loss) return;
     const chance = draw(this.#seed, 'delay', path, count);
-    // A switched LAN, seen in whole milliseconds: mostly the next one, now and then two or three later.
+    // A switched LAN at millisecond resolution: usually 1 ms, occasionally 2 or 3.
     let delay = chance % 16 === 0 ? 3 : chance % 4 === 0 ? 2 : 1;
     if (spikes > 0 && share(this.#seed, 'spike', path, count) < spikes)
       delay += between(1, spikeMs, this.#seed, 'spikeMs', path, count);

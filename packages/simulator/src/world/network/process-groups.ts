@@ -1,31 +1,31 @@
 /**
- * Corosync on every machine, as its clients see it: rings, and one process group over them (`libcpg`).
+ * A model of Corosync as its clients see it: rings, and one process group on top of them (`libcpg`).
  *
- * Machines that all hear each other are one ring, in which everybody's messages have one order. If a path breaks or a machine
- * stands still, the token is lost and nothing passes in the whole ring. Found within `tokenMs`, it goes on as if nothing had been;
- * else there are other rings after `consensusMs` more. Those of a ring who go on together have then had the same of it; what others
- * had said last may be in that or not. What was given to Corosync and had no place yet goes out in the next ring (extended
- * virtual synchrony).
+ * Machines that can all reach each other form a ring, in which messages are totally ordered. If a path breaks or a
+ * machine pauses, the token is lost and the whole ring stalls. If the token is recovered within `tokenMs`, the ring
+ * continues; otherwise new rings form after a further `consensusMs`. Machines that move to a new ring together have
+ * received the same messages from the old ring, which may or may not include the last messages of the other machines.
+ * Messages that were submitted but not yet ordered are sent in the next ring (extended virtual synchrony).
  *
- * As in Corosync, a message is dropped now and then without a word, where `dropsOneOf` is given.
+ * If `dropsOneOf` is set, a message is occasionally dropped without an error, as in Corosync.
  */
 import type { GroupMember, GroupNews } from '@systole/messaging';
 
 export interface GroupWorld {
   readonly now: () => number;
   readonly after: (ms: number, run: () => void) => void;
-  /** Whether datagrams pass from one machine to the other. */
+  /** Whether datagrams from one machine reach the other. */
   readonly isOpen: (from: number, to: number) => boolean;
-  /** The machine has power and does not stand still. */
+  /** Whether the machine has power and is not paused. */
   readonly isAwake: (machine: number) => boolean;
-  /** 0 … below − 1. */
+  /** Returns a random integer from 0 to `below` − 1. */
   readonly chance: (below: number) => number;
 }
 
 export interface RingTiming {
   readonly tokenMs: number;
   readonly consensusMs: number;
-  /** One message of so many is lost on its way into Corosync. */
+  /** On average, one in this many messages is lost on submission. */
   readonly dropsOneOf?: number;
 }
 
@@ -35,19 +35,19 @@ type Entry =
 
 interface Client {
   readonly member: GroupMember;
-  readonly hear: (news: GroupNews) => void;
+  readonly notify: (news: GroupNews) => void;
 }
 
-/** One machine's Corosync. */
+/** The Corosync process of one machine. */
 interface Executive {
   readonly machine: number;
-  /** Given, and without a place in the order. */
+  /** Entries that are submitted but not yet ordered. */
   waiting: Entry[];
-  /** Entries of its ring that it has told its clients. */
-  told: number;
-  /** When the last of them may be told at the earliest: nothing overtakes. */
-  toldAt: number;
-  /** Who is in the group, as far as it has told. */
+  /** How many entries of the ring have been delivered to the clients. */
+  delivered: number;
+  /** The time of the last scheduled delivery. Later entries must not overtake it. */
+  deliveredAt: number;
+  /** The group membership as delivered to the clients. */
   members: readonly GroupMember[];
   clients: Client[];
 }
@@ -55,21 +55,21 @@ interface Executive {
 interface Ring {
   readonly machines: readonly number[];
   readonly entries: Entry[];
-  /** Since when nothing passes. */
-  stoodSince: number | undefined;
-  /** A machine in it knows nothing of it any more: it has to form anew. */
+  /** When the ring stalled. */
+  stalledSince: number | undefined;
+  /** A member has lost its state, so the ring must re-form. */
   isBroken: boolean;
-  /** So many entries are forgotten; places stay what they are. */
-  forgotten: number;
+  /** The number of discarded entries. The remaining entries keep their indexes. */
+  discarded: number;
 }
 
-const lookMs = 20;
-/** Rings that hear each other become one after so long. */
+const pollIntervalMs = 20;
+/** Rings that can reach each other merge after this delay. */
 const mergeMs = 60;
-/** Entries of a ring that all have been told are forgotten, so many at once. */
+/** Entries that were delivered everywhere are discarded in batches of this size. */
 const keptMax = 512;
 
-/** In the place of what is forgotten. */
+/** The placeholder for a discarded entry. */
 const hole: Entry = { type: 'ends', from: { machine: 0, process: 0 } };
 
 const isSame = (one: GroupMember, other: GroupMember): boolean =>
@@ -87,21 +87,21 @@ export class ProcessGroups {
     this.#world = world;
     this.#timing = timing;
     for (const machine of machines) this.#boots(machine);
-    world.after(lookMs, () => this.#look());
+    world.after(pollIntervalMs, () => this.#poll());
   }
 
   #boots(machine: number): void {
-    const executive = { machine, waiting: [], told: 0, toldAt: 0, members: [], clients: [] };
+    const executive = { machine, waiting: [], delivered: 0, deliveredAt: 0, members: [], clients: [] };
     this.#executives.set(machine, executive);
-    this.#rings.push({ machines: [machine], entries: [], stoodSince: undefined, isBroken: false, forgotten: 0 });
+    this.#rings.push({ machines: [machine], entries: [], stalledSince: undefined, isBroken: false, discarded: 0 });
   }
 
-  // --- what a process asks of the Corosync of its machine -------------------------------------------------------------
+  // --- client calls ---
 
-  join(member: GroupMember, hear: (news: GroupNews) => void): void {
+  join(member: GroupMember, notify: (news: GroupNews) => void): void {
     const executive = this.#of(member.machine);
-    executive.clients.push({ member, hear });
-    hear({ type: 'joined', self: member });
+    executive.clients.push({ member, notify });
+    notify({ type: 'joined', self: member });
     this.#enter(executive, { type: 'comes', from: member });
   }
 
@@ -111,7 +111,7 @@ export class ProcessGroups {
     this.#enter(this.#of(from.machine), { type: 'message', from, bytes });
   }
 
-  /** The process has ended: Corosync sees that its connection is closed. */
+  /** The process has exited, and Corosync sees its connection close. */
   ended(member: GroupMember): void {
     const executive = this.#of(member.machine);
     if (!executive.clients.some((client) => isSame(client.member, member))) return;
@@ -119,17 +119,17 @@ export class ProcessGroups {
     this.#enter(executive, { type: 'ends', from: member });
   }
 
-  /** The machine has lost its power, or its Corosync has crashed: what was in its memory is gone. */
+  /** The machine has lost power or its Corosync has crashed, which discards all state in memory. */
   lostMemory(machine: number): void {
     const executive = this.#of(machine);
     const { clients } = executive;
     const ring = this.#ringOf(machine);
-    Object.assign(executive, { waiting: [], members: [], clients: [], told: ring.entries.length });
-    for (const { hear } of clients) hear({ type: 'ended' });
+    Object.assign(executive, { waiting: [], members: [], clients: [], delivered: ring.entries.length });
+    for (const { notify } of clients) notify({ type: 'ended' });
     ring.isBroken = true;
   }
 
-  // --- a ring that turns ----------------------------------------------------------------------------------------------
+  // --- normal operation of a ring ---
 
   #of(machine: number): Executive {
     if (!this.#executives.has(machine)) this.#boots(machine);
@@ -150,41 +150,41 @@ export class ProcessGroups {
     });
   }
 
-  /** The token goes round: who has something gives it a place, and all are told. */
+  /** One token rotation: orders the waiting entries of every machine, and schedules their delivery. */
   #turn(ring: Ring): void {
-    if (ring.stoodSince !== undefined || !this.#isWhole(ring)) return;
+    if (ring.stalledSince !== undefined || !this.#isWhole(ring)) return;
     for (const machine of ring.machines) ring.entries.push(...this.#of(machine).waiting.splice(0));
-    for (const machine of ring.machines) this.#tellSoon(ring, this.#of(machine));
+    for (const machine of ring.machines) this.#scheduleDelivery(ring, this.#of(machine));
   }
 
-  /** Each machine is told in the same order, in its own time. */
-  #tellSoon(ring: Ring, executive: Executive): void {
+  /** Every machine receives the entries in the same order, but with its own delay. */
+  #scheduleDelivery(ring: Ring, executive: Executive): void {
     const { now, after, chance } = this.#world;
     const count = ring.entries.length;
-    if (executive.told >= count) return;
-    executive.toldAt = Math.max(executive.toldAt, now() + (chance(8) === 0 ? 3 : 1));
-    after(executive.toldAt - now(), () => {
-      const isThere = this.#rings.includes(ring) && this.#world.isAwake(executive.machine);
-      // Of what was said last before a path broke some have heard, and others not.
-      if (!isThere || (!this.#isWhole(ring) && chance(2) === 0)) return;
-      this.#tell(executive, ring.entries.slice(executive.told, count));
-      executive.told = Math.max(executive.told, count);
-      this.#forget(ring);
+    if (executive.delivered >= count) return;
+    executive.deliveredAt = Math.max(executive.deliveredAt, now() + (chance(8) === 0 ? 3 : 1));
+    after(executive.deliveredAt - now(), () => {
+      const isActive = this.#rings.includes(ring) && this.#world.isAwake(executive.machine);
+      // The last messages before a path broke reach some machines and not others.
+      if (!isActive || (!this.#isWhole(ring) && chance(2) === 0)) return;
+      this.#deliver(executive, ring.entries.slice(executive.delivered, count));
+      executive.delivered = Math.max(executive.delivered, count);
+      this.#discardDelivered(ring);
     });
   }
 
-  #forget(ring: Ring): void {
-    const all = Math.min(...ring.machines.map((machine) => this.#of(machine).told));
-    if (all - ring.forgotten < keptMax) return;
-    for (let place = ring.forgotten; place < all; place++) ring.entries[place] = hole;
-    ring.forgotten = all;
+  #discardDelivered(ring: Ring): void {
+    const all = Math.min(...ring.machines.map((machine) => this.#of(machine).delivered));
+    if (all - ring.discarded < keptMax) return;
+    for (let place = ring.discarded; place < all; place++) ring.entries[place] = hole;
+    ring.discarded = all;
   }
 
-  #tell(executive: Executive, entries: readonly Entry[]): void {
+  #deliver(executive: Executive, entries: readonly Entry[]): void {
     for (const entry of entries) {
       if (entry.type === 'message') {
-        for (const { hear } of executive.clients)
-          hear({ type: 'message', from: entry.from, bytes: entry.bytes.slice() });
+        for (const { notify } of executive.clients)
+          notify({ type: 'message', from: entry.from, bytes: entry.bytes.slice() });
       } else {
         const others = executive.members.filter((member) => !isSame(member, entry.from));
         this.#membersAre(executive, entry.type === 'comes' ? [...others, entry.from] : others);
@@ -195,10 +195,10 @@ export class ProcessGroups {
   #membersAre(executive: Executive, members: readonly GroupMember[]): void {
     const left = executive.members.filter((member) => !members.some((other) => isSame(other, member)));
     executive.members = members;
-    for (const { hear } of executive.clients) hear({ type: 'members', members, left });
+    for (const { notify } of executive.clients) notify({ type: 'members', members, left });
   }
 
-  // --- rings that break and merge -------------------------------------------------------------------------------------
+  // --- ring failure and merging ---
 
   #isConnected(a: number, b: number): boolean {
     const { isOpen, isAwake } = this.#world;
@@ -209,20 +209,20 @@ export class ProcessGroups {
     return !isBroken && machines.every((a, index) => machines.slice(index).every((b) => this.#isConnected(a, b)));
   }
 
-  #look(): void {
+  #poll(): void {
     const { now, after } = this.#world;
     const { tokenMs, consensusMs } = this.#timing;
     for (const ring of this.#rings) {
       if (this.#isWhole(ring)) {
-        ring.stoodSince = undefined; // if the token was lost, it is found
+        ring.stalledSince = undefined; // a lost token has been recovered
         this.#turn(ring);
       } else {
-        ring.stoodSince ??= now();
-        if (now() - ring.stoodSince >= tokenMs + consensusMs) this.#reform(ring.machines);
+        ring.stalledSince ??= now();
+        if (now() - ring.stalledSince >= tokenMs + consensusMs) this.#reform(ring.machines);
       }
     }
     this.#merge();
-    after(lookMs, () => this.#look());
+    after(pollIntervalMs, () => this.#poll());
   }
 
   #merge(): void {
@@ -241,7 +241,7 @@ export class ProcessGroups {
     }
   }
 
-  /** These machines, all of their rings, are other rings from now on. */
+  /** Forms new rings from these machines, which must include all members of their current rings. */
   #reform(machines: readonly number[]): void {
     const before = this.#rings.filter((ring) => ring.machines.some((machine) => machines.includes(machine)));
     const groups: number[][] = [];
@@ -264,33 +264,36 @@ export class ProcessGroups {
     for (const ring of this.#rings) this.#turn(ring);
   }
 
-  /** Those who go on together have the same of the old ring: all that one of them had, and what they said themselves. */
+  /**
+   * Completes the old ring for machines that stay together: each receives every entry that any of them received or
+   * sent.
+   */
   #finish(old: Ring, together: readonly number[]): void {
-    const told = Math.max(0, ...together.map((machine) => this.#of(machine).told));
+    const delivered = Math.max(0, ...together.map((machine) => this.#of(machine).delivered));
     const lost = new Set<number>();
-    const rest = old.entries.slice(told).filter(({ from }) => {
+    const rest = old.entries.slice(delivered).filter(({ from }) => {
       if (together.includes(from.machine)) return true;
       if (this.#world.chance(2) === 0) lost.add(from.machine);
       return !lost.has(from.machine);
     });
     for (const machine of together) {
       const executive = this.#of(machine);
-      this.#tell(executive, [...old.entries.slice(executive.told, told), ...rest]);
+      this.#deliver(executive, [...old.entries.slice(executive.delivered, delivered), ...rest]);
     }
   }
 
   #form(machines: readonly number[]): Ring {
     const here = machines.map((machine) => this.#of(machine));
-    // Of each machine its own processes count, as it has told of them.
+    // Each machine contributes its own processes, according to the membership that it last delivered.
     const members = here.flatMap((executive) =>
       executive.members.filter(({ machine }) => machine === executive.machine),
     );
     for (const executive of here) {
-      Object.assign(executive, { told: 0, toldAt: this.#world.now() });
+      Object.assign(executive, { delivered: 0, deliveredAt: this.#world.now() });
       const staying = executive.members.filter((member) => members.some((other) => isSame(member, other)));
       if (staying.length < executive.members.length) this.#membersAre(executive, staying);
       if (staying.length < members.length) this.#membersAre(executive, members);
     }
-    return { machines, entries: [], stoodSince: undefined, isBroken: false, forgotten: 0 };
+    return { machines, entries: [], stalledSince: undefined, isBroken: false, discarded: 0 };
   }
 }

@@ -1,14 +1,17 @@
 /**
- * Links between members and remote nodes: ordered and without loss, as TCP is. A path that is cut holds them up, and the end
- * of a link is told if the path allows it; whoever has lost its power says nothing.
+ * Connections between members and remote nodes, ordered and lossless like TCP. A cut path delays data. A close is
+ * reported to the other end once the path allows it, and a machine without power sends nothing.
  */
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between } from '../../determinism/random-choices.ts';
 
 export interface StreamEnd {
   readonly machine: number;
-  /** False: its program has gone, and its machine says so; undefined: there is nobody to say anything. */
-  readonly isThere: () => boolean | undefined;
+  /**
+   * False if the process has exited and its machine rejects connections; undefined if the machine does not respond at
+   * all.
+   */
+  readonly isAlive: () => boolean | undefined;
   readonly received: (text: string) => void;
   readonly closed: (reason: string) => void;
 }
@@ -22,14 +25,14 @@ interface Direction {
 
 export interface Stream {
   readonly send: (from: number, message: object) => void;
-  /** By one end; the other hears of it. */
+  /** Closes one end, and notifies the other. */
   readonly close: (by: number, reason: string) => void;
 }
 
-/** A path that is cut is tried again after so long. */
-const AGAIN_MS = 200;
-/** A connection that nobody answers is given up. */
-const DIAL_MS = 3000;
+/** The retry interval on a cut path. */
+const RETRY_MS = 200;
+/** The connection timeout. */
+const CONNECT_TIMEOUT_MS = 3000;
 
 export class Streams {
   readonly #seed: number;
@@ -43,19 +46,19 @@ export class Streams {
     this.#isOpen = isOpen;
   }
 
-  /** `opened` comes with the stream, or the caller's `closed` with a reason. */
+  /** Calls `opened` with the stream, or the caller's `closed` with the reason for the failure. */
   dial(caller: StreamEnd, callee: () => StreamEnd, to: number, opened: (stream: Stream) => void): void {
     const startedAt = this.#events.now;
     const attempt = (): void => {
-      if (caller.isThere() !== true) return;
-      if (this.#events.now - startedAt >= DIAL_MS) {
+      if (caller.isAlive() !== true) return;
+      if (this.#events.now - startedAt >= CONNECT_TIMEOUT_MS) {
         caller.closed('ETIMEDOUT');
         return;
       }
       const end = this.#isOpen(caller.machine, to) && this.#isOpen(to, caller.machine) ? callee() : undefined;
-      const isThere = end?.isThere();
-      if (end === undefined || isThere === undefined) this.#events.after(AGAIN_MS, attempt);
-      else if (!isThere) caller.closed('ECONNREFUSED');
+      const isAlive = end?.isAlive();
+      if (end === undefined || isAlive === undefined) this.#events.after(RETRY_MS, attempt);
+      else if (!isAlive) caller.closed('ECONNREFUSED');
       else opened(this.#streamOf(caller, end));
     };
     this.#events.after(1, attempt);
@@ -66,21 +69,21 @@ export class Streams {
     const direction = (from: StreamEnd, to: StreamEnd): Direction => ({ from, to, queue: [], isUnderWay: false });
     const ways = [direction(a, b), direction(b, a)];
     const end = (to: StreamEnd, from: StreamEnd, reason: string): void => {
-      const tell = (): void => {
-        if (to.isThere() !== true) return;
+      const notify = (): void => {
+        if (to.isAlive() !== true) return;
         if (this.#isOpen(from.machine, to.machine)) to.closed(reason);
-        else this.#events.after(AGAIN_MS, tell);
+        else this.#events.after(RETRY_MS, notify);
       };
-      this.#events.after(1, tell);
+      this.#events.after(1, notify);
     };
-    const pass = (way: Direction): void => {
+    const transmit = (way: Direction): void => {
       if (isOver) return;
-      const isThere = way.to.isThere();
-      if (!this.#isOpen(way.from.machine, way.to.machine) || isThere === undefined) {
-        this.#events.after(AGAIN_MS, () => pass(way));
+      const isAlive = way.to.isAlive();
+      if (!this.#isOpen(way.from.machine, way.to.machine) || isAlive === undefined) {
+        this.#events.after(RETRY_MS, () => transmit(way));
         return;
       }
-      if (!isThere) {
+      if (!isAlive) {
         isOver = true;
         end(way.from, way.to, 'ECONNRESET');
         return;
@@ -88,7 +91,7 @@ export class Streams {
       const [first, ...rest] = way.queue;
       way.queue = rest;
       way.isUnderWay = rest.length > 0;
-      if (way.isUnderWay) this.#next(way, pass);
+      if (way.isUnderWay) this.#next(way, transmit);
       if (first !== undefined) way.to.received(first);
     };
     return {
@@ -98,11 +101,11 @@ export class Streams {
         way.queue = [...way.queue, JSON.stringify(message)];
         if (way.isUnderWay) return;
         way.isUnderWay = true;
-        this.#next(way, pass);
+        this.#next(way, transmit);
       },
       close: (by, reason) => {
         if (isOver) return;
-        // What was sent before it arrives first.
+        // Data that was sent before the close is delivered first.
         const way = ways.find((one) => one.from.machine === by);
         const finish = (): void => {
           if (isOver) return;
@@ -118,8 +121,8 @@ export class Streams {
     };
   }
 
-  #next(way: Direction, pass: (way: Direction) => void): void {
+  #next(way: Direction, transmit: (way: Direction) => void): void {
     this.#count += 1;
-    this.#events.after(between(1, 2, this.#seed, 'stream', this.#count), () => pass(way));
+    this.#events.after(between(1, 2, this.#seed, 'stream', this.#count), () => transmit(way));
   }
 }

@@ -1,4 +1,7 @@
-/** The arbiter is configured by name. Each run of a daemon resolves it with the cache that ships, and saves its address. */
+/**
+ * The arbiter is configured by host name. Each run of a daemon resolves it with the production name cache, and saves
+ * the address.
+ */
 import { type AddressTable, NameCache } from '@systole/node';
 import type { Machine } from '../machines/machine.ts';
 
@@ -8,7 +11,7 @@ export interface NameServer {
   isDown: boolean;
 }
 
-/** Returns a function that says whether the daemon has an address for the arbiter at present. */
+/** Returns a function that reports whether the daemon currently has an address for the arbiter. */
 export function arbiterResolver(machine: Machine, server: NameServer): () => boolean {
   const cache = new NameCache(machine.disk.read('addresses') as AddressTable | undefined);
   cache.watch([NAME]);

@@ -1,6 +1,6 @@
 /**
- * The arbiter on a third site: its real core, with a clock, a disk and a network path of its own. It can be down, lose
- * its path to some of the nodes, and start again with what it had written. A grant is on disk before it is told.
+ * The arbiter on a third site: the production core with its own clock, disk and network path. It can be down, be
+ * unreachable from some nodes, and restart from its saved state. A grant is written to disk before it is sent.
  */
 import { type NodeId, seededRandom } from '@systole/kernel';
 import { ArbiterChannel, arbiterId, arbiterKey, type ClusterKey, type Seal } from '@systole/messaging';
@@ -10,7 +10,7 @@ import { clusterKeys, clusterName } from '../../configuration/node-configuration
 import { between, draw } from '../../determinism/random-choices.ts';
 import { arbiterAddress, type Network } from '../network/network.ts';
 
-/** A flush of its disk takes up to so long. */
+/** The maximum duration of a disk flush. */
 const SAVE_MAX_MS = 20;
 
 export interface ArbiterParts {
@@ -20,12 +20,12 @@ export interface ArbiterParts {
   readonly seal: Seal;
 }
 
-/** One run of it. */
+/** One run of the arbiter process. */
 interface Session {
   readonly server: ArbiterServer;
   readonly channel: ArbiterChannel;
   readonly machines: Map<NodeId, number>;
-  /** Effects that wait for a record to be on disk. */
+  /** Effects that are held until a record is on disk. */
   held: ArbiterEffect[] | undefined;
   wakeAt: number;
 }
@@ -36,7 +36,7 @@ export class Arbiter {
   #saved: GrantRecord | undefined;
   #session: Session | undefined;
   #starts = 0;
-  /** Its key file: the first is sealed with. */
+  /** The arbiter's key file. It seals with the first key. */
   #keys: readonly ClusterKey[] = clusterKeys.map((key) => arbiterKey(key, clusterName));
 
   constructor(parts: ArbiterParts) {
@@ -73,7 +73,7 @@ export class Arbiter {
     return this.#keys[0]?.id;
   }
 
-  /** A person puts what is derived from the cluster's key first into its key file, and restarts it. */
+  /** Puts the key derived from the cluster key first in the key file and restarts the arbiter, as an operator would. */
   putKey(key: ClusterKey): void {
     const others = this.#keys.filter(({ id }) => id !== key.id).map((other) => ({ ...other, primary: false }));
     this.#keys = [{ ...arbiterKey(key, clusterName), primary: true }, ...others];
@@ -82,7 +82,7 @@ export class Arbiter {
     this.start();
   }
 
-  /** What is not on disk yet is lost. */
+  /** Stops the arbiter. Unsaved state is lost. */
   stop(): void {
     this.#session = undefined;
   }
@@ -95,11 +95,11 @@ export class Arbiter {
     const report = opened?.ok === true ? decodeReport(opened.body) : undefined;
     if (session === undefined || opened?.ok !== true || report?.node !== opened.from) return;
     session.machines.set(opened.from, from);
-    this.#carryOut(session, session.server.step({ type: 'report', report }, this.#now()));
+    this.#execute(session, session.server.step({ type: 'report', report }, this.#now()));
     this.#arm(session);
   }
 
-  #carryOut(session: Session, effects: readonly ArbiterEffect[]): void {
+  #execute(session: Session, effects: readonly ArbiterEffect[]): void {
     const { events, network, seed } = this.#parts;
     for (const effect of effects) {
       if (session.held !== undefined) {
@@ -113,7 +113,7 @@ export class Arbiter {
           this.#saved = effect.record;
           const held = session.held ?? [];
           session.held = undefined;
-          this.#carryOut(session, held);
+          this.#execute(session, held);
         });
         continue;
       }
@@ -130,7 +130,7 @@ export class Arbiter {
     events.after(Math.max(1, Math.ceil((at - this.#now()) / (1 + this.#ppm / 1_000_000))), () => {
       if (this.#session !== session || session.wakeAt !== at) return;
       session.wakeAt = Infinity;
-      this.#carryOut(session, session.server.step({ type: 'tick' }, this.#now()));
+      this.#execute(session, session.server.step({ type: 'tick' }, this.#now()));
       this.#arm(session);
     });
   }

@@ -1,4 +1,4 @@
-/** Connects a member with the quorum device, on the simulated network. Each run of a daemon has its own. */
+/** Connects a member to the quorum device over the simulated network. Each run of a daemon has its own connection. */
 import {
   ArbiterConnection,
   type ArbiterConnectionEffect,
@@ -9,11 +9,11 @@ import {
 import type { Instant } from '@systole/kernel';
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
 
-/** Each answers with what the node must hear. */
+/** Methods that return inputs expect the caller to deliver them to the node. */
 export interface DeviceConnection {
-  /** At the end of a turn; `status` where something may have changed. */
+  /** Called at the end of a turn. `status` is given if it may have changed. */
   turn(status: EngineStatus | undefined, now: Instant): readonly NodeInput[];
-  /** A datagram of the device's; only an arbiter sends any. */
+  /** Handles a datagram from the device. Only an arbiter sends datagrams. */
   received?(datagram: Uint8Array, now: Instant): readonly NodeInput[];
   useKeys(keys: readonly ClusterKey[]): void;
   wakeAt(): number;
@@ -31,19 +31,19 @@ export class SimulatedArbiterConnection implements DeviceConnection {
 
   turn(status: EngineStatus | undefined, now: Instant): readonly NodeInput[] {
     const effects = (status && this.#connection.look(status, now)) ?? [];
-    return this.#told([...effects, ...this.#connection.tick(now)]);
+    return this.#toInputs([...effects, ...this.#connection.tick(now)]);
   }
 
   received(datagram: Uint8Array, now: Instant): readonly NodeInput[] {
-    return this.#told(this.#connection.received(0, datagram, now));
+    return this.#toInputs(this.#connection.received(0, datagram, now));
   }
 
   useKeys(keys: readonly ClusterKey[]): void {
     this.#connection.useKeys(keys);
   }
 
-  /** What the node must hear of the arbiter's key, once. */
-  #keyNews(): readonly NodeInput[] {
+  /** Reports each change in whether the arbiter's key is out of date, once. */
+  #keyUpdates(): readonly NodeInput[] {
     const { areBehind } = this.#connection;
     if (areBehind === this.#areBehind) return [];
     this.#areBehind = areBehind;
@@ -54,13 +54,13 @@ export class SimulatedArbiterConnection implements DeviceConnection {
     return this.#connection.wakeAt() ?? Infinity;
   }
 
-  #told(effects: readonly ArbiterConnectionEffect[]): readonly NodeInput[] {
-    const told: NodeInput[] = [];
+  #toInputs(effects: readonly ArbiterConnectionEffect[]): readonly NodeInput[] {
+    const toInputs: NodeInput[] = [];
     for (const effect of effects) {
       if (effect.type === 'datagram') this.#send(effect.datagram);
-      else told.push(effect);
+      else toInputs.push(effect);
     }
-    return [...told, ...this.#keyNews()];
+    return [...toInputs, ...this.#keyUpdates()];
   }
 }
 
@@ -78,22 +78,22 @@ export class SimulatedWitnessConnection<Request extends object, Answer> implemen
 
   turn(status: EngineStatus | undefined, now: Instant): readonly NodeInput[] {
     const effects = (status && this.#connection.look(status, now)) ?? [];
-    return this.#told([...effects, ...this.#connection.tick(now)]);
+    return this.#toInputs([...effects, ...this.#connection.tick(now)]);
   }
 
   answered(answer: Answer, now: Instant): readonly NodeInput[] {
-    return this.#told(this.#connection.answered(answer, now));
+    return this.#toInputs(this.#connection.answered(answer, now));
   }
 
   useKeys(): void {
-    // a witness knows none
+    // a witness uses no keys
   }
 
   wakeAt(): number {
     return this.#connection.wakeAt() ?? Infinity;
   }
 
-  #told(effects: readonly WitnessConnectionEffect<Request>[]): readonly NodeInput[] {
+  #toInputs(effects: readonly WitnessConnectionEffect<Request>[]): readonly NodeInput[] {
     return effects.flatMap((effect) => {
       if (effect.type === 'ask') this.#ask(effect.request);
       return effect.type === 'deviceVerdict' ? [effect] : [];

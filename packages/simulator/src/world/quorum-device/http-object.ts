@@ -1,4 +1,7 @@
-/** An object on a server that compares and swaps: a witness. Who asks gives up after a while; what it asked may be done later. */
+/**
+ * A witness that is an object on an HTTP server with compare-and-swap. A client times out after a while, but its
+ * request can still be executed later.
+ */
 import type { HttpAnswer, HttpRequest } from '@systole/node';
 import type { Newest } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
@@ -6,8 +9,8 @@ import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
 
 const STEP_MAX_MS = 30;
-/** As the host has it. */
-const PATIENCE_MS = 5000;
+/** The request timeout; the same as in production. */
+const REQUEST_TIMEOUT_MS = 5000;
 
 export class HttpObject {
   readonly paths: StoragePaths;
@@ -32,7 +35,7 @@ export class HttpObject {
       isOver = true;
       answered(given);
     };
-    this.#events.after(PATIENCE_MS, () => answer({ type: 'failed', problem: 'the server does not answer' }));
+    this.#events.after(REQUEST_TIMEOUT_MS, () => answer({ type: 'failed', problem: 'the server is not responding' }));
     if (paths.has('fails', machine.id)) {
       paths.pass(machine, () => answer({ type: 'failed', problem: 'connection refused' }));
       return;

@@ -1,4 +1,4 @@
-/** What gives a vote beside the nodes, where something does: an arbiter, a shared disk, or an object behind HTTP. */
+/** The optional quorum device, which adds a vote: an arbiter, a shared disk or an HTTP object. */
 import type { DiskAnswer, DiskRequest, HttpAnswer, HttpRequest, NodeInput, NodeStart } from '@systole/node';
 import { type Instant, nodeIdOf } from '@systole/kernel';
 import type { Seal } from '@systole/messaging';
@@ -13,22 +13,22 @@ import { WitnessDisk } from './witness-disk.ts';
 import { type DeviceConnection, SimulatedArbiterConnection, SimulatedWitnessConnection } from './device-connection.ts';
 import type { StoragePaths } from '../machines/storage-paths.ts';
 
-/** A daemon that is to be connected with the device. */
+/** A daemon that connects to the device. */
 export interface Client {
   readonly machine: Machine;
   readonly start: Omit<NodeStart, 'now'>;
   readonly incarnation: number;
-  /** What a witness answers is heard when the machine is awake, by this daemon only. */
-  readonly hear: (tell: (now: Instant) => readonly NodeInput[]) => void;
+  /** Delivers a witness's response to this run of the daemon only, once its machine is not paused. */
+  readonly hear: (toInputs: (now: Instant) => readonly NodeInput[]) => void;
 }
 
 export interface QuorumDevice {
   readonly arbiter?: Arbiter;
   /** Resolves the arbiter's name. */
   readonly nameServer?: NameServer;
-  /** To the witness. */
+  /** The paths to the witness. */
   readonly paths?: StoragePaths;
-  /** The view that its note asks its next claimants to remember. */
+  /** The view recorded on the device, which later claimants must know. */
   readonly notedView: () => number;
   readonly connect: (client: Client) => DeviceConnection;
 }

@@ -1,6 +1,6 @@
 /**
- * A disk that all machines reach and on which the witness of their quorum stands: a slot for each node. A write reaches it
- * in two parts, so that a node that reads meanwhile finds half of it, and a machine that dies meanwhile leaves half of it there.
+ * A shared disk that serves as the quorum witness, with one slot per node. A write arrives in two parts, so a
+ * concurrent reader can see a torn write, and a machine that dies in between leaves one behind.
  */
 import type { DiskAnswer, DiskRequest } from '@systole/node';
 import { nodeIdOf } from '@systole/kernel';
@@ -10,7 +10,7 @@ import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
 
 const STEP_MAX_MS = 4;
-/** What stands behind it comes with the second part. */
+/** The size of the first part of a write, in bytes. */
 const FIRST_PART = 512;
 
 export class WitnessDisk {

@@ -1,10 +1,10 @@
-/** What a started agent will do: it ends after `durationMs` with `code`, or never by itself. */
+/** The behavior of a started agent: it exits with `code` after `durationMs`, or hangs if that is undefined. */
 export interface AgentProcess {
   readonly durationMs: number | undefined;
   readonly ignoresTerm: boolean;
-  /** While this is true no signal ends it. */
+  /** While this returns true, no signal can kill the process. */
   readonly isStuck?: () => boolean;
   readonly end: () => { readonly code: number; readonly reason: string };
-  /** It was ended from outside, half done. */
+  /** Called when the process is killed before it has finished. */
   readonly interrupt: () => void;
 }

@@ -1,13 +1,14 @@
 /**
- * The agents of the simulated world: what a started process does to the services of its machine, how long it takes, and
- * how it goes wrong when the plan says so.
+ * Simulated resource agents: their effect on the services of a machine, their duration, and the failures that the fault
+ * plan injects.
  */
+import { resourceIdOf } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
 import type { SimulatedAgent } from '../../plan/operator-command.ts';
 import type { Hypervisors } from './hypervisors.ts';
 import { between, share } from '../../determinism/random-choices.ts';
-import { type Definition, type Parameters, resourceOf, type Service, type Services } from './services.ts';
+import { type Definition, type Parameters, type Service, type Services } from './services.ts';
 import type { AgentFault } from '../../plan/fault.ts';
 import type { AgentProcess } from './agent-process.ts';
 
@@ -16,7 +17,7 @@ interface Run {
   readonly definition: Definition;
   readonly resource: string;
   readonly operation: string;
-  /** How many runs there were before, of this operation of this instance on this machine. */
+  /** The sequence number of this run for this operation, instance and machine. */
   readonly count: number;
 }
 
@@ -28,7 +29,7 @@ export class Agents {
   readonly #counts = new Map<string, number>();
   #isHealed = false;
 
-  /** Without hypervisors nothing migrates. */
+  /** Live migration requires `hypervisors`. */
   constructor(seed: number, services: Services, hypervisors?: Hypervisors) {
     this.#hypervisors = hypervisors;
     this.#seed = seed;
@@ -48,27 +49,33 @@ export class Agents {
     this.#isHealed = true;
   }
 
-  /** A mistyped value. Its correction may be lost with a fault, so it is a good one when the faults have ended. */
+  /**
+   * Whether the agent rejects a mistyped value. A fault can lose the operator's correction, so the value is accepted
+   * once the fault phase is over.
+   */
   #refuses({ parameters }: Definition): boolean {
     return !this.#isHealed && Number(parameters.value) < 0;
   }
 
-  /** Begins a run. What begins to start counts as running from here on. `target`: of a migration. */
+  /**
+   * Begins an agent run. A service counts as running from the beginning of its start. `target` is the target of a
+   * migration.
+   */
   begin(machine: number, definition: Definition, operation: string, target?: string): AgentProcess {
     const { instance } = definition;
     const key = `${machine} ${instance} ${operation}`;
     const count = (this.#counts.get(key) ?? 0) + 1;
     this.#counts.set(key, count);
-    const run: Run = { machine, definition, resource: resourceOf(instance), operation, count };
+    const run: Run = { machine, definition, resource: resourceIdOf(instance), operation, count };
     const fault = this.#faultOf(run);
-    const usual = this.#durationOf(run);
+    const normalMs = this.#durationOf(run);
     const migration = this.#migration(run, target, fault);
     const process = migration ?? this.#processOf(run, fault);
     if (fault?.kind === 'unkillable')
       return { ...process, durationMs: undefined, ignoresTerm: true, isStuck: () => this.#faults.has(fault) };
     if (fault?.kind === 'hangs')
       return { ...process, durationMs: undefined, ignoresTerm: share(this.#seed, 'term', key, count) < 0.3 };
-    const durationMs = migration?.durationMs ?? fault?.ms ?? usual;
+    const durationMs = migration?.durationMs ?? fault?.ms ?? normalMs;
     return { ...process, durationMs: fault?.kind === 'slow' ? durationMs * 20 : durationMs, ignoresTerm: false };
   }
 
@@ -115,7 +122,7 @@ export class Agents {
       case 'start': {
         const wasRunning = here() !== undefined;
         if (!wasRunning) set('starting', 'start begins');
-        const giveUp = (why: string): void => {
+        const abortStart = (why: string): void => {
           const service = here();
           if (service?.state !== 'starting') return;
           if (halfDone()) {
@@ -126,13 +133,13 @@ export class Agents {
         return {
           end: () => {
             if (fails) {
-              giveUp('start failed');
-              return result(exitCode.generic, 'the plan says so');
+              abortStart('start failed');
+              return result(exitCode.generic, 'injected failure');
             }
             if (here()?.state === 'starting') set('started', 'started');
             return result(exitCode.ok);
           },
-          interrupt: () => giveUp('start interrupted'),
+          interrupt: () => abortStart('start interrupted'),
         };
       }
       case 'stop': {
@@ -140,12 +147,12 @@ export class Agents {
         if (before !== undefined && before.state !== 'stopping') set('stopping', 'stop begins');
         return {
           end: () => {
-            if (fails) return result(exitCode.generic, 'the plan says so');
-            if (fault?.kind === 'misconfigured') return result(exitCode.configured, 'the plan says so');
+            if (fails) return result(exitCode.generic, 'injected failure');
+            if (fault?.kind === 'misconfigured') return result(exitCode.configured, 'injected failure');
             set('stopped', 'stopped');
             return result(exitCode.ok);
           },
-          interrupt: nothing, // it still counts as running
+          interrupt: nothing, // the service still counts as running
         };
       }
       case 'promote':
@@ -155,7 +162,7 @@ export class Agents {
             if (here() === undefined) return result(exitCode.notRunning);
             if (fails) {
               set(halfDone() ? 'promoted' : 'started', 'promote failed');
-              return result(exitCode.generic, 'the plan says so');
+              return result(exitCode.generic, 'injected failure');
             }
             set('promoted', 'promoted');
             return result(exitCode.ok);
@@ -169,7 +176,7 @@ export class Agents {
         return {
           end: () => {
             if (here() === undefined) return result(exitCode.notRunning);
-            if (fails) return result(exitCode.generic, 'the plan says so');
+            if (fails) return result(exitCode.generic, 'injected failure');
             set('started', 'demoted');
             return result(exitCode.ok);
           },
@@ -182,7 +189,10 @@ export class Agents {
             const service = here();
             if (service === undefined) return result(exitCode.notRunning);
             if (fails || fault?.kind === 'lies' || service.isFailed)
-              return result(service.state === 'promoted' ? exitCode.failedPromoted : exitCode.generic, 'it is broken');
+              return result(
+                service.state === 'promoted' ? exitCode.failedPromoted : exitCode.generic,
+                'the service has failed',
+              );
             return result(
               service.state === 'promoted' || service.state === 'demoting' ? exitCode.promoted : exitCode.ok,
             );
@@ -194,7 +204,7 @@ export class Agents {
           end: () => {
             const service = here();
             if (service === undefined) return result(exitCode.notRunning);
-            if (fails) return result(exitCode.generic, 'the plan says so');
+            if (fails) return result(exitCode.generic, 'injected failure');
             const { level } = definition.parameters;
             const { level: _before, ...others } = service.parameters;
             service.parameters = { ...others, ...(level === undefined ? {} : { level }) };
@@ -207,20 +217,23 @@ export class Agents {
       case 'meta-data':
         return { end: () => result(exitCode.ok), interrupt: nothing };
       default:
-        return { end: () => result(exitCode.unimplemented, `no operation ${operation}`), interrupt: nothing };
+        return { end: () => result(exitCode.unimplemented, `unknown operation ${operation}`), interrupt: nothing };
     }
   }
 }
 
 const result = (code: number, reason = ''): { readonly code: number; readonly reason: string } => ({ code, reason });
 
-/** Its stop asks for the address too, as that of a file system does; others take a service without one for stopped. */
+/**
+ * This agent also needs the address to stop, like a file system agent. The others treat a service without an address as
+ * stopped.
+ */
 const strictAgent = 'sim:mount' satisfies SimulatedAgent;
 
 const needsAddress = ({ agent }: Definition, operation: string): boolean =>
   agent === strictAgent || operation === 'start' || operation === 'monitor';
 
-/** Of which service an agent is told, by the environment that it is given. */
+/** Reads the service definition from an agent's environment. */
 export function definitionIn(environment: Readonly<Record<string, string>>): Definition {
   const read = (name: keyof Parameters): Parameters => {
     const value = environment[`OCF_RESKEY_${name}`];
@@ -230,12 +243,15 @@ export function definitionIn(environment: Readonly<Record<string, string>>): Def
   return {
     instance: environment['OCF_RESOURCE_INSTANCE'] ?? '',
     agent: `${environment['OCF_RESOURCE_PROVIDER']}:${environment['OCF_RESOURCE_TYPE']}`,
-    // What a container is, its image says.
+    // A container is identified by its image.
     parameters: image === undefined ? { ...read('address'), ...read('value'), ...read('level') } : { address: image },
   };
 }
 
-/** What an agent is started to do, and for which service; undefined: for none, or it is only asked for its description. */
+/**
+ * The operation and service that a process is started for; undefined if it is not a resource agent or only prints
+ * metadata.
+ */
 export function operationIn({
   argv: [, operation],
   environment,
@@ -244,7 +260,7 @@ export function operationIn({
   return operation === undefined || operation === 'meta-data' ? undefined : { operation, ...definitionIn(environment) };
 }
 
-/** What the simulated OCF agents say of themselves. */
+/** The metadata of the simulated OCF agents. */
 export const agentDescription = `<resource-agent name="service"><version>1.1</version>
 <parameters>
 <parameter name="address" required="1" unique="1"><content type="string"/></parameter>

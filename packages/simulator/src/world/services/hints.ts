@@ -1,4 +1,7 @@
-/** When a kernel says that something of a service has ended: at once; or late, not at all, and where nothing has ended. */
+/**
+ * Kernel hints that a service's process has exited. Prompt hints arrive immediately; unreliable hints can be late, lost
+ * or false.
+ */
 import { between, share } from '../../determinism/random-choices.ts';
 import type { HintKind } from '../../plan/settings.ts';
 
@@ -17,7 +20,7 @@ export class Hints {
     this.#kind = kind;
   }
 
-  /** So long after the end of a service; undefined: never. */
+  /** The delay from the exit of a service to the hint; undefined if no hint arrives. */
   afterEndMs(machine: number): number | undefined {
     this.#count += 1;
     const about = ['hint', machine, this.#count] as const;
@@ -26,7 +29,7 @@ export class Hints {
     return share(this.#seed, 'lost', ...about) < LOST_SHARE ? undefined : between(0, LATE_MAX_MS, this.#seed, ...about);
   }
 
-  /** So long after a daemon has begun to watch a service, though that goes on; undefined: never. */
+  /** The delay from when a daemon starts watching a service to a false hint; undefined if there is none. */
   falseAfterMs(machine: number): number | undefined {
     this.#count += 1;
     const about = ['false hint', machine, this.#count] as const;

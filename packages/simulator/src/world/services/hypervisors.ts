@@ -1,7 +1,7 @@
 /**
- * Live migration of virtual machines: the hypervisors copy one while it runs, and hand it over at an instant, some time before
- * the agent that asked for it has ended. Until then the copy at the target is paused, and is none. A hypervisor whose agent was
- * killed has either handed over by then, or gives up.
+ * Live migration of virtual machines. The hypervisors copy a running machine and switch over at one instant, some time
+ * before the agent exits. Until then the copy on the target is paused and does not count as running. If the agent is
+ * killed, the switchover has either happened or is aborted.
  */
 import { exitCode } from '@systole/ra';
 import type { AgentProcess } from './agent-process.ts';
@@ -9,21 +9,21 @@ import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between, pick, share } from '../../determinism/random-choices.ts';
 import type { Definition, Services } from './services.ts';
 
-/** How long copying takes. */
+/** Possible copy durations. */
 const copiesMs = [200, 800, 3000, 10_000, 20_000] as const;
 
-/** Why a service ends where it was: it goes on at the target. */
+/** The prefix of the stop reason of a service that continues on the migration target. */
 export const migratedTo = 'migrated to';
 
 export interface HypervisorParts {
   readonly seed: number;
   readonly events: EventQueue;
   readonly services: Services;
-  /** Undefined for a name that no machine has. */
+  /** Returns undefined for an unknown name. */
   readonly machineOf: (name: string) => number | undefined;
-  /** It has power, and does not stand still. */
+  /** Whether the machine has power and is not paused. */
   readonly isAwake: (machine: number) => boolean;
-  /** How often it has booted. */
+  /** The machine's boot count. */
   readonly bootsOf: (machine: number) => number;
 }
 
@@ -31,12 +31,12 @@ export interface HypervisorParts {
 export interface MigrationRun {
   readonly machine: number;
   readonly definition: Definition;
-  /** The other machine's name, as the agent is told. */
+  /** The name of the other machine, as passed to the agent. */
   readonly target: string | undefined;
   readonly fails: boolean;
-  /** How many there were before. */
+  /** The sequence number of this run. */
   readonly count: number;
-  /** How long copying takes, if the plan says so. */
+  /** The copy duration, if the fault plan specifies one. */
   readonly copyMs?: number | undefined;
 }
 
@@ -54,13 +54,14 @@ export class Hypervisors {
     const running = services.on(machine, definition);
     const wasRunning = running?.state === 'started';
     const boots = to === undefined ? 0 : bootsOf(to);
-    let state: 'copying' | 'moved' | 'given up' = wasRunning && to !== undefined ? 'copying' : 'given up';
-    const handOver = (): void => {
+    let state: 'copying' | 'moved' | 'aborted' = wasRunning && to !== undefined ? 'copying' : 'aborted';
+    const switchOver = (): void => {
       if (state !== 'copying') return;
-      // It was stopped meanwhile, or one of the machines is gone or stands still; a copy does not survive a boot of its target.
-      const isThere = running?.state === 'started' && services.on(machine, definition) === running;
-      if (to === undefined || !isThere || !isAwake(machine) || !isAwake(to) || bootsOf(to) !== boots) {
-        state = 'given up';
+      // Abort if the service was stopped meanwhile, if either machine is down or paused, or if the target has rebooted
+      // and lost the copy.
+      const isStillRunning = running?.state === 'started' && services.on(machine, definition) === running;
+      if (to === undefined || !isStillRunning || !isAwake(machine) || !isAwake(to) || bootsOf(to) !== boots) {
+        state = 'aborted';
         return;
       }
       state = 'moved';
@@ -72,17 +73,17 @@ export class Hypervisors {
     };
     const copyMs = plannedMs ?? pick(copiesMs, seed, 'copy', ...names) + between(0, 200, seed, 'copyMore', ...names);
     const isCutShort = fails && share(seed, 'copyFails', ...names) < 0.5;
-    if (!isCutShort) events.after(copyMs, handOver);
+    if (!isCutShort) events.after(copyMs, switchOver);
     return {
       durationMs: copyMs + between(1, 800, seed, 'lingers', ...names),
       ignoresTerm: false,
       end: () =>
         state === 'moved' && !fails
           ? { code: exitCode.ok, reason: '' }
-          : { code: exitCode.generic, reason: wasRunning ? 'it could not be migrated' : 'it does not run here' },
+          : { code: exitCode.generic, reason: wasRunning ? 'migration failed' : 'not running on this node' },
       interrupt: () => {
-        if (share(seed, 'copyKilled', ...names) < 0.5) handOver();
-        if (state === 'copying') state = 'given up';
+        if (share(seed, 'copyKilled', ...names) < 0.5) switchOver();
+        if (state === 'copying') state = 'aborted';
       },
     };
   }
@@ -95,7 +96,7 @@ export class Hypervisors {
       end: () =>
         !fails && services.on(machine, definition) !== undefined
           ? { code: exitCode.ok, reason: '' }
-          : { code: exitCode.generic, reason: 'it has not arrived' },
+          : { code: exitCode.generic, reason: 'the migrated machine has not arrived' },
       interrupt: () => undefined,
     };
   }

@@ -1,17 +1,17 @@
 /**
- * What agents of promotable services tell the cluster, as `crm_attribute --promotion` does for them: how good the instance on
- * this node would be as the promoted one. Nothing is promoted before they do.
+ * The promotion scores that agents of promotable clones set, as with `crm_attribute --promotion`. No instance is
+ * promoted until it has a score.
  */
+import { resourceIdOf } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
 import { definitionIn } from './agents.ts';
-import { resourceOf } from './services.ts';
 
-/** Who is promoted would rather stay so. */
+/** The promoted instance gets the higher score, so that it stays promoted. */
 const scoreOf: Readonly<Record<number, string>> = { [exitCode.ok]: '5', [exitCode.promoted]: '10' };
 
-/** What the agent asks of the node before it ends; undefined where it has nothing to say. */
+/** The request that the agent sends to the node before it exits; undefined if it sets no score. */
 export function promotionScore(
   node: string,
   { argv, environment }: StartProcess,
@@ -25,5 +25,5 @@ export function promotionScore(
   if (score === undefined || (operation !== 'start' && operation !== 'stop' && operation !== 'monitor'))
     return undefined;
   const { instance } = definitionIn(environment);
-  return { type: 'setAttributes', node, values: { [`master-${resourceOf(instance)}`]: score } };
+  return { type: 'setAttributes', node, values: { [`master-${resourceIdOf(instance)}`]: score } };
 }

@@ -1,19 +1,20 @@
 /**
- * The true state of every service on every machine: what really runs, whatever the cluster believes.
+ * The true state of every service on every machine, regardless of what the cluster believes.
  *
- * A service is what its agent would find: one for each agent, instance and address on a machine, as an IP address, a mount or
- * a pid file is. Another address under the same name is another service, which runs beside the first.
+ * A service is identified as its agent would identify it: by agent, instance and address on a machine, like an IP
+ * address, a mount or a PID file. The same name with another address is a second service that runs alongside the first.
  *
- * Nothing here stops a service from being started on two machines at once: that it can happen is the point, and law S1
- * is what notices it. A service counts as running from the moment its start begins until its stop has ended.
+ * Nothing here prevents a service from running on two machines concurrently; law S1 detects that. A service counts as
+ * running from the beginning of its start to the end of its stop.
  */
+import { resourceIdOf } from '@systole/cib';
 import type { ParameterName } from '../../plan/operator-command.ts';
 
 export type ServiceState = 'starting' | 'started' | 'promoting' | 'promoted' | 'demoting' | 'stopping';
 
-/** What an agent is told of the service that it is to look after. */
+/** The description of a service that an agent receives. */
 export interface Definition {
-  /** `web:1` for an instance that has a number of its own. */
+  /** The resource id, or for example `web:1` for a numbered clone instance. */
   readonly instance: string;
   /** `PROVIDER:TYPE`. */
   readonly agent: string;
@@ -22,27 +23,27 @@ export interface Definition {
 
 export type Parameters = { readonly [name in ParameterName]?: string };
 
-/** Undefined where the agent cannot know which one is meant. */
+/** Undefined if the address is missing, so that the agent cannot identify the service. */
 const identityOf = ({ instance, agent, parameters: { address } }: Definition): string | undefined =>
   address === undefined ? undefined : `${instance} ${agent} ${address}`;
 
 export const isSameService = (a: Definition, b: Definition): boolean => identityOf(a) === identityOf(b);
 
 export interface Service extends Definition {
-  /** As its agent was last told, at its start or by a reload. */
+  /** The parameters from the last start or reload. */
   parameters: Parameters;
   state: ServiceState;
-  /** It runs, but its monitor says that it is broken. */
+  /** The service is running, but its monitor reports a failure. */
   isFailed: boolean;
 }
 
-/** Something that changed in the world; laws look at it at once. */
+/** A state change of a service. Laws check it immediately. */
 export interface ServiceEvent {
   readonly machine: number;
-  /** The primitive's id, without the number of an instance. */
+  /** The primitive's id, without an instance number. */
   readonly resource: string;
   readonly instance: string;
-  /** No other service on the machine has it. */
+  /** Unique among the services on the machine. */
   readonly identity: string;
   readonly before: ServiceState | 'stopped';
   readonly after: ServiceState | 'stopped';
@@ -50,15 +51,15 @@ export interface ServiceEvent {
 }
 
 export class Services {
-  /** By identity. */
+  /** Each machine's services, by identity. */
   readonly #machines = new Map<number, Map<string, Service>>();
-  readonly #tell: (event: ServiceEvent) => void;
+  readonly #onChange: (event: ServiceEvent) => void;
 
-  constructor(tell: (event: ServiceEvent) => void) {
-    this.#tell = tell;
+  constructor(onChange: (event: ServiceEvent) => void) {
+    this.#onChange = onChange;
   }
 
-  /** Undefined while stopped. */
+  /** Returns undefined if the service is stopped. */
   on(machine: number, definition: Definition): Service | undefined {
     const identity = identityOf(definition);
     return identity === undefined ? undefined : this.#machines.get(machine)?.get(identity);
@@ -76,40 +77,37 @@ export class Services {
     if (after === 'stopped') here.delete(identity);
     else if (service === undefined) here.set(identity, { instance, agent, parameters, state: after, isFailed: false });
     else service.state = after;
-    this.#tell({ machine, resource: resourceOf(instance), instance, identity, before, after, why });
+    this.#onChange({ machine, resource: resourceIdOf(instance), instance, identity, before, after, why });
   }
 
-  /** The machine lost its power: nothing runs there any more. */
+  /** Stops all services of a machine that has lost power. */
   powerOff(machine: number): void {
     for (const service of this.running(machine)) this.set(machine, service, 'stopped', 'power off');
   }
 
-  /** A resource's services in any state but stopped, by machine in ascending order. */
+  /** A resource's services that are not stopped, in ascending order of machine. */
   where(resource: string): readonly { readonly machine: number; readonly service: Service }[] {
     const found: { machine: number; service: Service }[] = [];
     for (const [machine, here] of this.#machines) {
       for (const service of here.values()) {
-        if (resourceOf(service.instance) === resource) found.push({ machine, service });
+        if (resourceIdOf(service.instance) === resource) found.push({ machine, service });
       }
     }
     return found.toSorted((a, b) => a.machine - b.machine);
   }
 
-  /** What runs on a machine, in a fixed order. */
+  /** The services that run on a machine, in a deterministic order. */
   running(machine: number): readonly Service[] {
     return [...(this.#machines.get(machine) ?? [])].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each);
   }
 }
 
-/** `web:1` is an instance of `web`. */
-export const resourceOf = (instance: string): string => instance.replace(/:\d+$/, '');
-
 const otherName = '-renamed';
-/** The name that a resource gets when it is renamed, and the one that it had before. */
+/** Converts between a resource's original id and its id after a rename. */
 export const renamed = (id: string): string => `${id}${otherName}`;
 export const firstNameOf = (id: string): string => (id.endsWith(otherName) ? id.slice(0, -otherName.length) : id);
 
-/** As a person would name it. */
+/** Describes a service for messages. */
 export function described({ instance, agent, parameters }: Definition): string {
   const given = Object.entries(parameters).map(([name, value]) => `${name} ${value}`);
   return `${instance} (${[agent, ...given].join(', ')})`;

@@ -1,21 +1,23 @@
 /**
- * S14: who has come back and is well is not shot for having been away.
+ * S14: a node that has rejoined and is healthy is not fenced for its earlier absence.
  *
- * A node that was fenced as a member, for a stop that had failed there, is not well when it comes back as it was. And a fence
- * agent whose daemon is dead is out of reach until the next one runs.
+ * There are two exceptions. A node that was to be fenced while a member, because of a failed stop, is not healthy if it
+ * rejoins unchanged. And a fence agent whose daemon has died cannot be cancelled until the next daemon starts.
  */
 import type { Cib } from '@systole/cib';
 import type { Law } from './law.ts';
 
-/** An agent that is called off acts no more so soon after the news. */
+/** A fence agent must be cancelled within this time after the node is known to have rejoined. */
 const newsMs = 5;
-/** What a person ordered may take so long. */
-const personMs = 120_000;
+/** Manual fencing can take this long to complete. */
+const manualRequestMs = 120_000;
 
-export function sparesWhoIsBack(): Law {
-  /** Since when a machine's CIB counts a node as a full member, by both names. */
+export function sparesReturnedNodes(): Law {
+  /** Since when each machine's CIB has listed a node as a full member, keyed by machine and node name. */
   const memberSince = new Map<string, { readonly at: number; readonly incarnation: string }>();
-  /** The last order that the cluster gave for a node, and the incarnation in which that was a full member then. */
+  /**
+   * The cluster's last fencing request for each node, and the node's incarnation if it was a full member at that time.
+   */
   const orders = new Map<string, { readonly at: number; readonly whileMember: string | undefined }>();
   const askedAt = new Map<string, number>();
   const running = new Set<number>();
@@ -30,7 +32,7 @@ export function sparesWhoIsBack(): Law {
   };
   return {
     id: 'S14',
-    statement: 'a node that is a full member again is not fenced for having been away',
+    statement: 'a node that has rejoined as a full member is not fenced for its earlier absence',
     see: (event, world) => {
       if (event.type === 'cib') note(event.machine, event.cib, world.now);
       if (event.type === 'daemonStarted') {
@@ -51,12 +53,12 @@ export function sparesWhoIsBack(): Law {
       const target = world.nameOf(event.machine);
       const member = memberSince.get(`${event.fencedBy}/${target}`);
       if (member === undefined || hasBroken.has(`${target}/${member.incarnation}`)) return undefined;
-      const isByHand = world.now - (askedAt.get(target) ?? -Infinity) < personMs;
+      const isByHand = world.now - (askedAt.get(target) ?? -Infinity) < manualRequestMs;
       const order = orders.get(target);
       const isUnwell = order !== undefined && (order.at >= member.at || order.whileMember === member.incarnation);
       if (isByHand || isUnwell || !running.has(event.fencedBy) || member.at + newsMs > world.now) return undefined;
       const forMs = world.now - member.at;
-      return `${world.nameOf(event.fencedBy)} has ${target} shot, which has been a member again for ${forMs} ms`;
+      return `${world.nameOf(event.fencedBy)} fenced ${target}, which had rejoined ${forMs} ms earlier`;
     },
   };
 }

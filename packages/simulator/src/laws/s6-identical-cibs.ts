@@ -1,17 +1,17 @@
-/** S6, its other half: members of a view that have the same version of the CIB have the same CIB, byte for byte. */
+/** S6, second part: members of a view that have the same CIB version have byte-identical CIBs. */
 import { formatVersion } from '@systole/cib';
 import { Digester } from './digest.ts';
 import type { Law } from './law.ts';
 import { LastReports, tagText } from './last-reports.ts';
 
-/** Versions remembered: as many as all members are behind the first to have one. */
+/** Number of versions remembered. It must cover how far any member can lag behind the first. */
 const KNOWN_MAX = 200;
 
-export function same(): Law {
+export function cibsAreIdentical(): Law {
   const lastReports = new LastReports();
   const known = new Map<string, { readonly print: number; readonly who: number }>();
   const digesters = new Map<number, Digester>();
-  /** A change may come in several steps under one version: which step of which version each daemon is at. */
+  /** A change can arrive in several steps under one version. This tracks each daemon's version and step. */
   const steps = new Map<number, { readonly version: string; readonly step: number }>();
   return {
     id: 'S6',

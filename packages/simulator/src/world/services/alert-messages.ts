@@ -1,9 +1,9 @@
-/** Messages to people, which daemons send by a program. */
+/** Alert messages, which a daemon sends by running a program. */
 import type { AlertMessage } from '@systole/alerts/message-text';
 import type { StartProcess } from '@systole/kernel';
 
-export const isMessage = ({ id }: StartProcess): boolean => id.startsWith('alert-message/');
+export const isAlertMessage = ({ id }: StartProcess): boolean => id.startsWith('alert-message/');
 
-/** What a message tells of, by the ids of the events. */
+/** The ids of the events that an alert message reports. */
 export const eventsIn = ({ stdin }: StartProcess): readonly string[] =>
   (JSON.parse(stdin.slice(stdin.indexOf('\n\n'))) as AlertMessage).events.map(({ id }) => id);

@@ -1,6 +1,6 @@
 /**
- * The vote of a quorum device passes between parts of the cluster that have no member in common, and each acknowledges changes.
- * One node is on one side, all others on the other.
+ * The vote of a quorum device passes between disjoint partitions, each of which acknowledges changes. The nodes are
+ * divided into `one` side and the `others`.
  */
 import { between, pick } from '../determinism/random-choices.ts';
 import type { Fault } from './fault.ts';
@@ -13,13 +13,15 @@ interface Sides {
   readonly others: readonly number[];
 }
 
-/** Until the faults end. */
+/** Long enough to last until the fault phase ends. */
 const LONG_MS = 60_000;
 
 const powerCut = (ms: number, nodes: readonly number[], forMs: number): readonly Timed[] =>
   nodes.map((node) => [ms, { kind: 'power', node, forMs }]);
 
-/** Some have missed changes, and are back with slow disks for a moment before the power of all fails. They are the first to boot. */
+/**
+ * One side misses changes, then rejoins briefly with slow disks before all machines lose power. That side boots first.
+ */
 function backTooBriefly(seed: number, { one, others }: Sides): readonly Timed[] {
   const backAt = between(3000, 6000, seed, 'passedBack');
   const cutAt = backAt + between(100, 900, seed, 'passedCut');
@@ -32,7 +34,10 @@ function backTooBriefly(seed: number, { one, others }: Sides): readonly Timed[] 
   ];
 }
 
-/** Some count their views up and have the vote for a moment; then the others have it, who know nothing of these numbers. */
+/**
+ * One side advances its view numbers and briefly holds the vote. Then the other side gets the vote, knowing nothing of
+ * those numbers.
+ */
 function oneAfterTheOther(seed: number, { one, others }: Sides): readonly Timed[] {
   const cutAt = between(1500, 4000, seed, 'passedCut');
   return [
@@ -43,8 +48,11 @@ function oneAfterTheOther(seed: number, { one, others }: Sides): readonly Timed[
   ];
 }
 
-/** Some go on, of whom one alone reaches the arbiter, and only until it has the vote; then the others come instead. */
-function heardOfSecondHand(seed: number, { one, others }: Sides): readonly Timed[] {
+/**
+ * One side continues, but only one of its nodes can reach the arbiter, and only until it has the vote. Then the other
+ * side takes over.
+ */
+function learnedIndirectly(seed: number, { one, others }: Sides): readonly Timed[] {
   const cutAt = 4500;
   return [
     ...one.map((node): Timed => [0, { kind: 'crash', node, forMs: cutAt }]),
@@ -59,8 +67,8 @@ export function votePassedOn(seed: number, settings: ClusterSettings, index: num
   const { nodes, quorum } = settings;
   const first = between(0, nodes - 1, seed, 'passedFirst');
   const all = Array.from({ length: nodes }, (_, each) => ((first + each) % nodes) + 1);
-  // Only a half has the vote, unless the last node may have it.
+  // A partition needs half of the nodes to get the vote, unless the last surviving node may have it.
   const count = quorum === 'arbiter' ? nodes / 2 : 1;
-  const ways = [backTooBriefly, oneAfterTheOther, ...(hasArbiter(settings) && nodes > 2 ? [heardOfSecondHand] : [])];
+  const ways = [backTooBriefly, oneAfterTheOther, ...(hasArbiter(settings) && nodes > 2 ? [learnedIndirectly] : [])];
   return pick(ways, seed, 'passedHow')(seed, { one: all.slice(0, count), others: all.slice(count) });
 }

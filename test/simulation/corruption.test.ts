@@ -1,4 +1,4 @@
-/** What has rotted on nodes' disks, or is gone from them, while their daemons were away. */
+/** Records that were corrupted or lost on disk while the daemon was down. */
 import { type Fault, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -10,7 +10,7 @@ const cases = [
   ['membership', true, 'lost'],
 ] as const;
 
-test.for(cases)('a record with rot in it is noticed: %s, in both files: %s', ([record, isTotal, said]) => {
+test.for(cases)('a corrupted record is detected: %s, in both files: %s', ([record, isTotal, said]) => {
   const { violation, transcript } = run(
     plan([
       [3, { kind: 'crash', node: 2, forMs: 3000 }],
@@ -23,7 +23,7 @@ test.for(cases)('a record with rot in it is noticed: %s, in both files: %s', ([r
   expect(transcript.lines(0, Infinity).some((line) => line.includes(`record ${record} is ${said}`))).toBe(true);
 });
 
-/** All lose power while node 2 is away; those that come back first have lost what they had. */
+/** All nodes lose power while node 2 is down. Those that boot first have lost their records. */
 const powerCut = (...losses: readonly Fault[]) =>
   plan([
     [2, { kind: 'power', node: 2, forMs: 4000 }],
@@ -35,7 +35,7 @@ const powerCut = (...losses: readonly Fault[]) =>
   ]);
 
 test.for(['cib', 'membership', 'all'] as const)(
-  'two nodes that boot first, one of which has lost its %s, wait for the third, which alone has the last change',
+  'two nodes that boot first, one of which has lost its %s, wait for the only node with the latest change',
   (record) => {
     const { violation, transcript } = run(powerCut({ kind: 'diskLoss', node: 1, record, loss: 'gone' }), shipped);
 
@@ -44,7 +44,7 @@ test.for(['cib', 'membership', 'all'] as const)(
   },
 );
 
-test.for(['gone', 'cut'] as const)('two nodes that have lost all, %s, found no new cluster', (loss) => {
+test.for(['gone', 'cut'] as const)('two nodes that have lost all records (%s) do not form a new cluster', (loss) => {
   const losses = [1, 2].map((node) => ({ kind: 'diskLoss', node, record: 'all', loss }) as const);
   const { violation, transcript } = run(powerCut(...losses), shipped);
 
@@ -52,7 +52,7 @@ test.for(['gone', 'cut'] as const)('two nodes that have lost all, %s, found no n
   expect(transcript.lines(0, Infinity).join('\n')).toContain('n1 and n2 have lost acknowledged data');
 });
 
-test('an old record that is brought back in one file is not believed', () => {
+test('an old record that reappears in one file is ignored', () => {
   const { violation } = run(powerCut({ kind: 'diskLoss', node: 1, record: 'all', loss: 'old' }), shipped);
 
   expect(violation).toBeUndefined();

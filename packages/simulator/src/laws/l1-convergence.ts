@@ -1,6 +1,7 @@
 /**
- * Liveness: some time after the faults have stopped there is one quorate view of all machines, one DC, one CIB, nothing
- * left to do, and what really runs is what the CIB says (L1); told to leave, all are gone in order some time later (L2).
+ * The liveness laws. L1: some time after the faults stop, there is one quorate view of all machines, one DC, one CIB
+ * and nothing left to do, and the running services match the CIB. L2: when all nodes are then shut down, they all stop
+ * gracefully in time.
  */
 import {
   type Cib,
@@ -22,25 +23,25 @@ import { described, isSameService, type Parameters } from '../world/services/ser
 import { isGuestMachine } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import type { World } from '../world/world.ts';
-import { Untold } from './s17-alerts.ts';
+import { UnsentAlerts } from './s17-alerts.ts';
 import { LastReports, tagText } from './last-reports.ts';
 
-/** What the policy engine says of a CIB changes with time alone only where a rule or a time-out runs out. */
-const ASK_AGAIN_MS = 5000;
+/** How often an unchanged CIB is re-evaluated. Its transition changes only when a date rule or a timeout expires. */
+const RECHECK_MS = 5000;
 
 export class Settlement {
   readonly #lastReports = new LastReports();
-  readonly #untold = new Untold();
+  readonly #unsentAlerts = new UnsentAlerts();
   readonly #digesters = new Map<number, Digester>();
-  /** Nothing was left to do for this CIB then. */
+  /** The last CIB, and the time, for which nothing was left to do. */
   #calm: { readonly cib: Cib; readonly at: number } | undefined;
 
   see(event: WorldEvent, now: number): void {
     this.#lastReports.see(event, now);
-    this.#untold.see(event);
+    this.#unsentAlerts.see(event);
   }
 
-  /** What is not as it must be in the end; undefined when all is. */
+  /** Describes the first way in which the cluster has not converged; undefined if it has. */
   missing(world: World, leftToDo: (cib: Cib) => readonly string[]): string | undefined {
     const machines = world.machines;
     const down = [...machines, ...outside(world)].filter(({ id }) => !world.isRunning(id));
@@ -50,15 +51,15 @@ export class Settlement {
     if (first?.view === undefined) return 'no view';
     const { view } = first;
     for (const lastReport of reports) {
-      const who = world.nameOf(lastReport.machine);
+      const nodeName = world.nameOf(lastReport.machine);
       if (lastReport.view === undefined || tagText(lastReport.view) !== tagText(view))
-        return `${who} is in view ${lastReport.view?.number}, another in ${view.number}`;
-      if (!lastReport.isActive) return `view ${view.number} is not active at ${who}`;
+        return `${nodeName} is in view ${lastReport.view?.number}, another in ${view.number}`;
+      if (!lastReport.isActive) return `view ${view.number} is not active at ${nodeName}`;
       if (lastReport.members.length !== machines.length)
         return `view ${view.number} has ${lastReport.members.length} of ${machines.length} members`;
-      if (lastReport.quorum !== 'held') return `quorum is ${lastReport.quorum} at ${who}`;
-      if (lastReport.integrated === undefined) return `${who} has no agreed CIB`;
-      if (lastReport.integrated.dc !== first.integrated?.dc) return `${who} has another DC`;
+      if (lastReport.quorum !== 'held') return `quorum is ${lastReport.quorum} at ${nodeName}`;
+      if (lastReport.integrated === undefined) return `${nodeName} has no agreed CIB`;
+      if (lastReport.integrated.dc !== first.integrated?.dc) return `${nodeName} has a different DC`;
     }
     const cib = world.cibOf(first.machine);
     if (cib === undefined) return 'no CIB';
@@ -66,25 +67,24 @@ export class Settlement {
       if (this.#digest(machine, world.cibOf(machine)) === this.#digest(first.machine, cib)) continue;
       return `the CIBs of ${world.nameOf(first.machine)} and ${world.nameOf(machine)} differ`;
     }
-    if (commandsToEndMaintenance(cib).length > 0) return 'a maintenance has not been ended'; // what runs may be left behind during it
+    if (commandsToEndMaintenance(cib).length > 0) return 'maintenance has not been ended'; // services may be left behind during maintenance
     if (awaitsCleanup(cib)) return 'a resource that is blocked instead of fenced has not been cleaned up';
     const fencing = machines.find(({ processes }) => processes.some((id) => id.startsWith('stonith/')));
-    if (fencing !== undefined) return `a fence agent is at work on ${fencing.name}`; // perhaps an operator's order
+    if (fencing !== undefined) return `a fence agent is still running on ${fencing.name}`; // possibly at an operator's request
     const rings = machines.map(({ disk }) => disk.read('keys') as KeyRing | undefined);
-    if (rings.some((ring) => ring?.rotation !== undefined))
-      return 'a change of the cluster key has not come to its end';
+    if (rings.some((ring) => ring?.rotation !== undefined)) return 'a cluster key rotation has not finished';
     if (new Set(rings.map(keysOf)).size > 1) return 'the nodes have different cluster keys';
     const links = machines.map((machine) => linksOf(machine, world.settings.links).toSorted(byNumber).join(' '));
     if (new Set(links).size > 1) return `the nodes have different links: ${links.join(', ')}`;
-    if (this.#calm?.cib !== cib || world.now - this.#calm.at >= ASK_AGAIN_MS) {
-      const left = leftToDo(asTheDcAsks(cib, first.integrated?.dc, world.settings.watchdog === true));
+    if (this.#calm?.cib !== cib || world.now - this.#calm.at >= RECHECK_MS) {
+      const left = leftToDo(asSchedulerInput(cib, first.integrated?.dc, world.settings.watchdog === true));
       if (left.length > 0) return `left to do: ${left.slice(0, 8).join(', ')}`;
       this.#calm = { cib, at: world.now };
     }
     const { unsharedLocks } = world;
     if (unsharedLocks !== undefined) return unsharedLocks;
-    const untold = this.#untold.first;
-    if (untold !== undefined) return `nobody is told of ${untold}`;
+    const unsentAlerts = this.#unsentAlerts.first;
+    if (unsentAlerts !== undefined) return `no alert was sent for ${unsentAlerts}`;
     return this.#untrue(cib, world);
   }
 
@@ -94,12 +94,12 @@ export class Settlement {
     return cib && digester.digest(cib);
   }
 
-  /** What is still there after all have been told to leave. */
+  /** Describes anything that is still running after all nodes were shut down. */
   leftBehind(world: World): string | undefined {
     const daemons = world.machines.filter(({ id }) => world.isRunning(id));
-    if (daemons.length > 0) return `there is a daemon on ${daemons.map(({ name }) => name).join(', ')}`;
+    if (daemons.length > 0) return `a daemon is still running on ${daemons.map(({ name }) => name).join(', ')}`;
     const off = world.machines.filter(({ id }) => !world.isPowered(id));
-    if (off.length > 0) return `${off.map(({ name }) => name).join(', ')} did not leave but lost power`;
+    if (off.length > 0) return `${off.map(({ name }) => name).join(', ')} lost power instead of shutting down`;
     for (const { id, name } of [...world.machines, ...world.remotes]) {
       const [first] = world.services.running(id);
       if (first !== undefined) return `${described(first)} still runs on ${name}`;
@@ -107,34 +107,36 @@ export class Settlement {
     return undefined;
   }
 
-  /** Where the CIB is wrong about the world. */
+  /** Describes the first mismatch between the CIB and the real state. */
   #untrue(cib: Cib, world: World): string | undefined {
     for (const { id, name } of [...world.machines, ...outside(world)]) {
       const state = cib.status.nodes.find((node) => node.name === name);
       const isConnected = state?.inCluster === 'true';
-      // No member connects to a guest whose machine has failed to stop, and members in standby connect to nothing.
+      // No member connects to a guest whose virtual machine has failed to stop, and members in standby open no
+      // connections.
       const mayBeDisconnected =
         isStuck(cib, state?.other?.[machineName]) || (state?.isRemote === true && isAllStandby(cib));
       if (!isConnected && !mayBeDisconnected) return `${name} is not connected`;
       const believed = activeOn(state);
       const running = world.services.running(id);
       for (const service of running) {
-        if (!believed.has(service.instance)) return `${described(service)} runs on ${name}, and the CIB does not know`;
+        if (!believed.has(service.instance))
+          return `${described(service)} runs on ${name}, but the CIB does not record that`;
         if (!isConnected || believed.get(service.instance) === 'stuck') continue;
         const configured = definitionOf(cib, service.instance);
-        if (configured === undefined) return `${described(service)} runs on ${name}, and is not configured`;
+        if (configured === undefined) return `${described(service)} runs on ${name}, but is not configured`;
         if (!isSameService(service, configured) || !isEqualRecord(service.parameters, configured.parameters))
-          return `${described(service)} runs on ${name}, and configured is ${described(configured)}`;
+          return `${described(service)} runs on ${name}, but the configuration has ${described(configured)}`;
       }
       for (const [instance, belief] of believed)
         if (isConnected && belief === 'running' && !running.some((service) => service.instance === instance))
-          return `${instance} does not run on ${name}, and the CIB says so`;
+          return `${instance} is not running on ${name}, but the CIB records it as running`;
     }
     return undefined;
   }
 }
 
-/** Remote nodes, and guests that run: an operator may have stopped the others. */
+/** Remote nodes and running guests. An operator may have stopped the other guests. */
 const outside = (world: World): readonly Machine[] =>
   world.remotes.filter(({ id }) => !isGuestMachine(id) || world.isPowered(id));
 
@@ -145,7 +147,10 @@ const isAllStandby = ({ configuration }: Cib): boolean =>
       attributes.some(({ pairs }) => pairs.some(({ name, value }) => name === 'standby' && value === 'on')),
   );
 
-/** The operator cleans these up some time after the faults; until then their nodes cannot shut down. */
+/**
+ * Whether a resource is blocked instead of its node being fenced. The operator cleans it up after the faults; until
+ * then its node cannot shut down.
+ */
 function awaitsCleanup(cib: Cib): boolean {
   const failures = fencingFailures(cib);
   return failures.some(
@@ -163,8 +168,8 @@ const keysOf = (ring: KeyRing | undefined): string =>
 
 const isEqualRecord = (a: Parameters, b: Parameters): boolean => a.value === b.value && a.level === b.level;
 
-/** The CIB with what the DC adds to it before it asks the policy engine. */
-function asTheDcAsks(cib: Cib, dc: string | undefined, hasWatchdog: boolean): Cib {
+/** The CIB as the DC passes it to the policy engine. */
+function asSchedulerInput(cib: Cib, dc: string | undefined, hasWatchdog: boolean): Cib {
   const dcId = cib.configuration.nodes.find(({ name }) => name === dc)?.id;
   const facts = hasWatchdog
     ? [{ id: 'facts', pairs: [{ id: 'facts-have-watchdog', name: 'have-watchdog', value: 'true' }] }]
@@ -177,8 +182,8 @@ function asTheDcAsks(cib: Cib, dc: string | undefined, hasWatchdog: boolean): Ci
 }
 
 /**
- * Resources whose newest finished operation in the history leaves them running, or stuck: where their stop has failed and
- * nothing fences, they wait for a person, whether they run or not. Fence devices are no services.
+ * The resources that are running according to their latest completed operation. One whose stop has failed without
+ * fencing is `stuck`: it waits for an operator, whether or not it runs. Fence devices and connections are not services.
  */
 function activeOn(state: NodeState | undefined): ReadonlyMap<string, 'running' | 'stuck'> {
   const active = new Map<string, 'running' | 'stuck'>();
@@ -189,7 +194,7 @@ function activeOn(state: NodeState | undefined): ReadonlyMap<string, 'running' |
     const { operation, exitCode, status } = newest;
     const runs =
       operation === 'stop' ? exitCode !== 0 : operation === 'monitor' ? exitCode !== 7 : status === 0 && exitCode === 0;
-    // A restarted daemon that finds it running keeps its last failure, which holds until somebody cleans up.
+    // A restarted daemon that finds the resource running keeps its last failure until an operator cleans it up.
     const hasFailedToStop = operations.some(
       (one) => one.operation === 'stop' && one.exitCode !== 0 && one.status !== -1,
     );

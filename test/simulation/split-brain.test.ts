@@ -1,4 +1,4 @@
-/** Two nodes that lose sight of each other, with the settings that `verify` advises: one survives, and that with what matters. */
+/** A two-node split brain with the settings that `verify` recommends: one node survives, and it is the intended one. */
 import { type ClusterSettings, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -18,11 +18,11 @@ function powerOffs(settings: Partial<ClusterSettings>, seed: number): readonly s
   return transcript.lines(0, 60_000).flatMap((line) => /(n\d) +power off: fenced/.exec(line)?.[1] ?? []);
 }
 
-test.for([1, 2])('a delay for one node has the other fenced, seed %i', (seed) => {
+test.for([1, 2])('a fencing delay for one node makes it survive, seed %i', (seed) => {
   expect(powerOffs({ fenceDelay: 'first' }, seed)).toEqual(['n2']);
 });
 
-test.for([1, 2])('priorities and a delay for them keep what matters, wherever it runs, seed %i', (seed) => {
+test.for([1, 2])('priority-fencing-delay protects the important service on either node, seed %i', (seed) => {
   for (const important of [1, 2]) {
     const resources = [web('important', important), web('other', 3 - important)];
     expect(powerOffs({ fenceDelay: 'priority', resources }, seed)).toEqual([important === 1 ? 'n2' : 'n1']);

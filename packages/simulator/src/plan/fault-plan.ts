@@ -1,5 +1,6 @@
 /**
- * What will go wrong in a run, as data: all that the run consumes. A plan can be printed, edited, shortened and run again.
+ * A fault plan: the settings and timed faults of a run, which are its only input. A plan can be printed, edited, shrunk
+ * and run again.
  */
 import type { Fault } from './fault.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -10,10 +11,10 @@ export interface PlanEntry {
   readonly fault: Fault;
 }
 
-export interface Plan {
+export interface FaultPlan {
   readonly seed: number;
   readonly settings: ClusterSettings;
-  /** How long faults happen; then everything heals and the cluster must settle. */
+  /** Length of the fault phase. Afterwards everything is repaired and the cluster must converge. */
   readonly faultsMs: number;
   readonly entries: readonly PlanEntry[];
 }

@@ -1,11 +1,13 @@
 /**
- * S6: what a client was told is safe is in the CIB of every later quorate view, as long as one disk remembers it.
+ * S6: an acknowledged change is in the CIB of every later quorate view, as long as at least one disk still has it.
  *
- * With `two_node`, a change that one node acknowledged alone may be lost if the other has held quorum alone too: a split brain.
- *
- * A change that the disks of all who had it have lost need not be kept. Nor, with a quorum device, any once an operator has
- * said `quorum proceed`: that lets a node go on without the newest. Nor once a machine goes on with a device's vote whose copy has
- * been quorate in its place, and only in views of which the device has not heard (`docs/design/decisions/0015-acknowledged-alone.md`).
+ * The law does not cover:
+ * - a change that one node of a `two_node` cluster acknowledged alone, if the other also held quorum alone (split
+ *   brain);
+ * - a change that has been lost from every disk that had it;
+ * - with a quorum device, any change after `quorum proceed`, which lets a node continue without the newest CIB;
+ * - with a quorum device, any change after a machine continues on the device's vote although its clone has been quorate
+ *   in its place, in views that the device never recorded (`docs/design/decisions/0015-acknowledged-alone.md`).
  */
 import type { Cib } from '@systole/cib';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
@@ -17,26 +19,32 @@ interface Acknowledged {
   readonly marker: string;
   readonly view: number;
   readonly at: number;
-  /** The view had one member. */
+  /** The view had only one member. */
   readonly isAlone: boolean;
 }
 
-/** So many acknowledged changes are looked for: the newest. */
-const KEPT = 20;
-/** The load leaves 40 markers in the CIB, in order of arrival. One that so many newer ones follow may have been pushed out. */
+/** Number of most recent acknowledged changes that are checked. */
+const TRACKED_MAX = 20;
+/**
+ * The background client keeps the latest 40 markers in the CIB. A marker followed by this many newer ones may have been
+ * evicted.
+ */
 const PUSHED_OUT = 30;
 
 const numberOf = (marker: string): number => Number(marker.slice(1));
 
-export function kept(settings: ClusterSettings): Law {
+export function changesAreDurable(settings: ClusterSettings): Law {
   const lastReports = new LastReports();
   const cibs = new Map<number, Cib>();
   const checked = new Map<number, number>();
   let acknowledged: readonly Acknowledged[] = [];
-  /** The last event was about to take something from a disk. */
-  let mustLook = false;
+  /** The previous event was about to destroy data on a disk. */
+  let mustCheckDisks = false;
   let isWaived = false;
-  /** Machines whose copies have been quorate, and from which view on; until they have met all others, or the device knows. */
+  /**
+   * Machines whose copies have been quorate, with the first such view. An entry is removed once the machine has met all
+   * other nodes or the device has recorded that view.
+   */
   const replaced = new Map<number, number>();
   /** With `two_node`: the machines that have held quorum alone since both last agreed on a CIB. */
   const wereAlone = new Map<number, number>();
@@ -55,15 +63,15 @@ export function kept(settings: ClusterSettings): Law {
         for (const [machine, view] of replaced) if (world.notedView() >= view) replaced.delete(machine);
       }
       if (event.type === 'daemonEnded') cibs.delete(event.daemon);
-      if (mustLook) acknowledged = acknowledged.filter(({ marker }) => world.isOnDisk(`"${marker}"`));
-      // A copy of a machine that is switched off for good takes its disk along.
-      mustLook =
+      if (mustCheckDisks) acknowledged = acknowledged.filter(({ marker }) => world.isOnDisk(`"${marker}"`));
+      // A machine's copy that is permanently powered off takes its disk with it.
+      mustCheckDisks =
         (event.type === 'fault' && event.fault.kind === 'diskLoss') ||
         (event.type === 'daemonEnded' && isCopy(event.machine));
       if (event.type === 'acknowledged' && event.marker !== undefined) {
         const report = lastReports.all.find(({ machine }) => machine === event.machine);
         const [view, isAlone] = [report?.view?.number ?? 0, report?.members.length === 1];
-        acknowledged = [...acknowledged.slice(1 - KEPT), { marker: event.marker, view, at: world.now, isAlone }];
+        acknowledged = [...acknowledged.slice(1 - TRACKED_MAX), { marker: event.marker, view, at: world.now, isAlone }];
         return undefined;
       }
       if (lastReport?.integrated === undefined || lastReport.quorum !== 'held') return undefined;
@@ -81,7 +89,7 @@ export function kept(settings: ClusterSettings): Law {
       checked.set(daemon, integrated.number);
       const present = cib.configuration.tags.map(({ id }) => id).filter((id) => /^m\d+$/.test(id));
       for (const { marker, view, at } of acknowledged) {
-        // Views that a device has made quorate one after the other need not have growing numbers.
+        // Consecutive views that are quorate through a device do not necessarily have increasing numbers.
         const isLater = view < integrated.number || (hasDevice(settings) && at < lastReport.activeAt);
         if (!isLater || present.includes(marker)) continue;
         const newer = present.filter((each) => numberOf(each) > numberOf(marker)).length;

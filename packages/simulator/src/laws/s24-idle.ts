@@ -1,0 +1,68 @@
+/**
+ * S24: a DC becomes idle only when nothing is left to do. The periodic recheck runs every 15 s in the simulator and
+ * would hide a missed trigger, which with the default interval would delay recovery by 15 minutes.
+ */
+import type { Cib } from '@systole/cib';
+import { type Epoch, epoch } from '@systole/kernel';
+import { schedule, type TransitionAction } from '@systole/pe';
+import type { Law } from './law.ts';
+
+interface IdleState {
+  /** When the policy engine last ran, by the daemon's wall clock. */
+  askedAt: Epoch;
+  /** The last transition completed all its actions. */
+  wasComplete: boolean;
+  /** The DC was idle until its periodic recheck. */
+  isRechecking: boolean;
+  /** The actions that the recheck found and that were already due when the DC became idle. */
+  left: readonly string[];
+}
+
+/**
+ * Old records may be cleared a second time after newer ones arrive. Nothing waits for that, so it does not count as
+ * work.
+ */
+const isWork = ({ kind, operation }: TransitionAction): boolean =>
+  kind !== 'pseudo' && operation !== 'clear_failcount' && operation !== 'delete';
+
+/**
+ * Other work waits for a pending migration. While the source cannot report its result, every recheck stops the resource
+ * on the target.
+ */
+const hasMigrationUnderWay = ({ status }: Cib): boolean =>
+  status.nodes.some(({ history }) =>
+    history.some(({ operations }) => operations.some((one) => one.operation === 'migrate_to' && one.status === -1)),
+  );
+
+export function idleOnlyWhenDone(): Law {
+  const states = new Map<number, IdleState>();
+  return {
+    id: 'S24',
+    statement: 'the periodic recheck finds no work that was already due when the DC became idle',
+    see: (event, world) => {
+      if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
+      const { effect } = event.seen;
+      const state = states.get(event.daemon) ?? { askedAt: epoch(0), wasComplete: true, isRechecking: false, left: [] };
+      states.set(event.daemon, state);
+      if (effect.type === 'schedule') {
+        const isSuspect = state.isRechecking && state.wasComplete && !hasMigrationUnderWay(effect.cib);
+        const actions = isSuspect ? schedule(effect.cib, { now: state.askedAt }).transition.actions : [];
+        state.left = actions.filter(isWork).map(({ key, node }) => `${key} on ${node}`);
+        state.askedAt = effect.at;
+        state.isRechecking = false;
+      }
+      if (effect.type !== 'report') return undefined;
+      if (
+        effect.event === 'controller.state' &&
+        effect.fields['from'] === 'dc.idle' &&
+        effect.fields['on'] === 'recheck'
+      )
+        state.isRechecking = true;
+      if (effect.event === 'transition.ended') state.wasComplete = effect.fields['outcome'] === 'complete';
+      const isLate = effect.event === 'transition.started' && state.left.length > 0 && effect.fields['actions'] !== 0;
+      return isLate
+        ? `${world.nameOf(event.machine)} became idle with work left: ${state.left.slice(0, 8).join(', ')}`
+        : undefined;
+    },
+  };
+}
