@@ -57,6 +57,8 @@ export interface StartProcess {
   readonly isUnprivileged?: true;
   /** The resource whose secrets the host substitutes for `lrm://` placeholders in `stdin` and `environment`. */
   readonly secretsOf?: string;
+  /** A command that the host runs if the process exits with a non-zero code. Its output is appended to that of the process. */
+  readonly onFailure?: readonly string[];
 }
 
 /** Asks the host to signal a process's whole group. Unknown ids are ignored. */

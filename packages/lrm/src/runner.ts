@@ -6,6 +6,7 @@ import { isRemoteAgent, replicaMeta, secretParameters, withoutValues } from '@sy
 import type { AgentResult, ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
+  failureLogCommand,
   type AgentPlaces,
   checkAgentName,
   executionStatus,
@@ -232,6 +233,7 @@ export class Runner {
       killAfterMs,
       outputLimitBytes,
       mark: this.#context.markOf(state),
+      ...failureLogCommand(located, operation, places),
       // With on-fail=block an operator must intervene, so leave the hung processes for inspection.
       ...(metaOf(run, 'on_fail')?.toLowerCase() === 'block' ? { sparesChildren: true } : {}),
     });

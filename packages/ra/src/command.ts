@@ -141,3 +141,14 @@ export function describeCommand(
       return undefined;
   }
 }
+
+/** Init scripts rarely print why they failed to start or stop, so the service's own log is read afterwards. */
+export function failureLogCommand(
+  { kind, path }: LocatedAgent,
+  operation: string,
+  { systemdDriver }: AgentPlaces,
+): { readonly onFailure?: readonly string[] } {
+  if (kind !== 'lsb' || (operation !== 'start' && operation !== 'stop')) return {};
+  // All drivers are installed in one directory.
+  return { onFailure: [systemdDriver.replace(/[^/]*$/, 'init-script-log'), path.replace(/^.*\//, '')] };
+}

@@ -15,6 +15,7 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { epoch, type KillProcess, type ProcessEnded, type StartProcess } from '@systole/kernel';
 import { BoundedText } from './bounded-text.ts';
+import { FailureDetails } from './failure-details.ts';
 import type { KilledProcess } from './killed-processes.ts';
 import { type Launch, launchByFork, notStarted, type ProgramEnd } from './launch.ts';
 import { endProtection } from './oom-protection.ts';
@@ -52,6 +53,7 @@ export class ProcessRunner {
   gone: ((id: string) => void) | undefined;
   /** The program of each stuck run, by the run's id. */
   readonly #stuckRuns = new Map<string, string>();
+  #details: FailureDetails | undefined;
 
   /** `helpersFolder` has the Pacemaker-compatible programs that agents call. If given, it comes first on their PATH. */
   constructor(ended: (result: ProcessEnded) => void, helpersDirectory?: string, launch: Launch = launchByFork) {
@@ -78,7 +80,7 @@ export class ProcessRunner {
 
     const finish = (outcome: ProcessEnded['outcome'], stuckPids?: readonly number[]): void => {
       this.#running.delete(effect.id);
-      this.#ended({
+      const result: ProcessEnded = {
         type: 'processEnded',
         id: effect.id,
         outcome,
@@ -87,7 +89,13 @@ export class ProcessRunner {
         startedAt,
         durationMs: Math.round(performance.now() - begin),
         ...(stuckPids === undefined ? {} : { stuckPids }),
-      });
+      };
+      if (effect.onFailure === undefined || outcome.type !== 'exited' || outcome.code === 0) {
+        this.#ended(result);
+        return;
+      }
+      this.#details ??= new FailureDetails((onEnded) => new ProcessRunner(onEnded, undefined, this.#launch));
+      this.#details.add(result, effect, this.#ended);
     };
 
     let ended: (end: ProgramEnd) => void = () => undefined;
