@@ -9,33 +9,33 @@ import { root } from '../support/repository.ts';
 const binaries = join(root, 'node_modules', '.bin');
 
 export class LoneNode implements AsyncDisposable {
-  readonly folder: string;
+  readonly directory: string;
   readonly #daemon: Background;
   readonly #words: string[] = [];
 
-  private constructor(folder: string) {
-    this.folder = folder;
+  private constructor(directory: string) {
+    this.directory = directory;
     this.#daemon = start(
-      [join(binaries, 'systoled'), '--config', join(folder, 'systole.yaml')],
+      [join(binaries, 'systoled'), '--config', join(directory, 'systole.yaml')],
       (line) => this.#words.push(line),
-      { ...process.env, HA_RSCTMP: join(folder, 'agents') },
+      { ...process.env, HA_RSCTMP: join(directory, 'agents') },
     );
   }
 
   static async open(): Promise<LoneNode> {
-    const folder = mkdtempSync(join(tmpdir(), 'systole-terminal-'));
-    writeFileSync(join(folder, 'key'), `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
+    const directory = mkdtempSync(join(tmpdir(), 'systole-terminal-'));
+    writeFileSync(join(directory, 'key'), `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
     const file = {
       cluster: 'zürich',
       node: 'n1',
       nodes: ['n1'],
-      state: join(folder, 'state'),
-      run: join(folder, 'run'),
-      key: join(folder, 'key'),
+      state: join(directory, 'state'),
+      run: join(directory, 'run'),
+      key: join(directory, 'key'),
       links: [{ address: '127.0.0.1', multicast: '239.255.77.3', port: randomInt(20_000, 30_000) }],
     };
-    writeFileSync(join(folder, 'systole.yaml'), JSON.stringify(file));
-    const node = new LoneNode(folder);
+    writeFileSync(join(directory, 'systole.yaml'), JSON.stringify(file));
+    const node = new LoneNode(directory);
     try {
       await until(
         'the node is the DC',
@@ -57,11 +57,11 @@ export class LoneNode implements AsyncDisposable {
   /** The environment that connects a shell to this node, with a private home directory. */
   get environment(): Readonly<Record<string, string>> {
     return {
-      SYSTOLE_CONFIG: join(this.folder, 'systole.yaml'),
-      HOME: join(this.folder, 'home'),
-      XDG_CONFIG_HOME: join(this.folder, 'home', 'config'),
-      XDG_STATE_HOME: join(this.folder, 'home', 'state'),
-      XDG_CACHE_HOME: join(this.folder, 'home', 'cache'),
+      SYSTOLE_CONFIG: join(this.directory, 'systole.yaml'),
+      HOME: join(this.directory, 'home'),
+      XDG_CONFIG_HOME: join(this.directory, 'home', 'config'),
+      XDG_STATE_HOME: join(this.directory, 'home', 'state'),
+      XDG_CACHE_HOME: join(this.directory, 'home', 'cache'),
       LANG: 'C.UTF-8',
       PATH: `${binaries}:${process.env['PATH'] ?? ''}`,
     };
@@ -80,6 +80,6 @@ export class LoneNode implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#daemon.process.kill('SIGKILL');
     await this.#daemon.ended;
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }

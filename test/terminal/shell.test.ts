@@ -172,7 +172,7 @@ describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
   });
 
   test('edit opens the configuration in the editor, and prompts again after an error', async () => {
-    const editor = join(node.folder, 'editor');
+    const editor = join(node.directory, 'editor');
     writeFileSync(
       editor,
       `#!/bin/sh
@@ -194,7 +194,7 @@ fi
   });
 
   test('long output uses the pager, but only on a terminal', async () => {
-    const pager = join(node.folder, 'pager');
+    const pager = join(node.directory, 'pager');
     writeFileSync(pager, `#!/bin/sh\necho "paged $(wc -l)"\n`);
     chmodSync(pager, 0o755);
     await using terminal = await shell({ rows: 20, environment: { PAGER: pager } });
@@ -268,7 +268,7 @@ fi
     await terminal.sees(/Commit them\?/);
     await terminal.line('no');
     await terminal.ended();
-    const history = join(node.folder, 'home', 'state', 'systole', 'history');
+    const history = join(node.directory, 'home', 'state', 'systole', 'history');
     await until('the history is written', () => readFileSync(history, 'utf8').includes('harmless'));
     expect(readFileSync(history, 'utf8')).not.toContain('hunter2');
   });

@@ -9,7 +9,7 @@ export interface TerminalOptions {
 }
 
 /** Long enough for the shell to start on a busy host. */
-const SEES_MS = 60_000;
+const SCREEN_TIMEOUT_MS = 60_000;
 
 let count = 0;
 
@@ -66,7 +66,7 @@ export class Terminal implements AsyncDisposable {
           text = await this.text();
           return expected.test(text) ? text : undefined;
         },
-        SEES_MS,
+        SCREEN_TIMEOUT_MS,
         100,
       );
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * A configuration changes while things run: what was started before is gone afterwards, and what is configured stands once.
- * What is left on the machines counts, not what the cluster believes.
+ * Changes the configuration while resources run. Afterwards the old instances must be gone, and each configured one
+ * must run exactly once. The tests check the machines, not the cluster's status.
  */
 import { describe, expect, test } from 'vitest';
 import { StartedServices } from '../support/started-services.ts';
@@ -43,14 +43,14 @@ function running(resources: string): StartedServices {
   return cluster;
 }
 
-/** What stands once the cluster has come to rest with another configuration. */
+/** Applies a new configuration, and returns what is running once the cluster is idle. */
 function after(cluster: StartedServices, resources: string): readonly string[] {
   cluster.configure(resources);
   cluster.settle();
   return cluster.runningServices;
 }
 
-describe('of what runs only the new copy is left', () => {
+describe('only the new instance remains', () => {
   test('when a parameter changes', () => {
     expect(after(running(primitive('a', 'p=old')), primitive('a', 'p=new'))).toEqual(['n1 test:Process a p=new']);
   });
@@ -72,7 +72,7 @@ describe('of what runs only the new copy is left', () => {
     );
   });
 
-  test('when a clone’s instances were told apart and are alike now, or the other way round', () => {
+  test('when a clone changes from unique to anonymous, or back', () => {
     const z = primitive('z', 'p=z');
     const cluster = running(clone(z, unique));
     expect(cluster.runningServices).toHaveLength(6);
@@ -113,7 +113,7 @@ describe('of what runs only the new copy is left', () => {
     expect(cluster.calls).toContain('n3 migrate_from test:Process vm p=new');
   });
 
-  test('when it has another name, also where its agent knows it by its address', () => {
+  test('when it is renamed, even if its agent identifies it by address', () => {
     expect(after(running(primitive('a', 'p=1')), primitive('b', 'p=1'))).toEqual(['n1 test:Process b p=1']);
     const cluster = running(primitive('a', 'p=1', { agent: 'Address' }));
     expect(after(cluster, primitive('b', 'p=1', { agent: 'Address' }))).toEqual(['n1 p=1']);
@@ -127,7 +127,7 @@ describe('of what runs only the new copy is left', () => {
     expect(cluster.runningServices).toEqual(['n1 test:Other a p=new']);
   });
 
-  test('when all that was known of it was forgotten in between', () => {
+  test('when its history was cleared in between', () => {
     const cluster = running(primitive('a', 'p=old'));
     cluster.configure(primitive('a', 'p=new'));
     cluster.refresh();
@@ -136,8 +136,8 @@ describe('of what runs only the new copy is left', () => {
   });
 });
 
-describe('nothing is left of what is configured no more', () => {
-  test('with parameters or secrets that nobody knows any more', () => {
+describe('a deleted resource is stopped', () => {
+  test('even if its parameters or secrets are no longer configured', () => {
     const cluster = new StartedServices();
     cluster.secretOf = () => 'hidden';
     cluster.configure(primitive('a', 'p=lrm://') + primitive('b', 'p=2'));
@@ -147,7 +147,7 @@ describe('nothing is left of what is configured no more', () => {
     expect(after(cluster, '')).toEqual([]);
   });
 
-  test('of a group, which stops from its last member to its first', () => {
+  test('in reverse order if it is a group', () => {
     const members = ['a', 'b', 'c'].map((id) => primitive(id, `p=${id}`)).join('');
     const cluster = running(`<group id="g">${members}</group>`);
     expect(after(cluster, '')).toEqual([]);
@@ -155,7 +155,7 @@ describe('nothing is left of what is configured no more', () => {
     expect(stops.map((call) => call.at(-1))).toEqual(['c', 'b', 'a']);
   });
 
-  test('though it was forgotten before it was stopped', () => {
+  test('even if its history was cleared first', () => {
     const cluster = running(primitive('a', 'p=1'));
     cluster.configure('');
     cluster.refresh();
@@ -163,7 +163,7 @@ describe('nothing is left of what is configured no more', () => {
     expect(cluster.runningServices).toEqual([]);
   });
 
-  test('though its node’s daemon was away when it was deleted', () => {
+  test("even if its node's daemon was down when it was deleted", () => {
     const cluster = running(primitive('a', 'p=1'));
     cluster.configure(primitive('a', 'p=1'), '', { 'maintenance-mode': 'true' });
     cluster.leave('n1');
@@ -173,7 +173,7 @@ describe('nothing is left of what is configured no more', () => {
     expect(cluster.runningServices).toEqual([]);
   });
 
-  test('though its agent was gone for a while', () => {
+  test('even if its agent was temporarily missing', () => {
     const cluster = running(primitive('a', 'p=1'));
     cluster.missing.add('Process');
     cluster.configure('');
@@ -187,8 +187,8 @@ describe('nothing is left of what is configured no more', () => {
   });
 });
 
-describe('what is not managed', () => {
-  test('runs on as it is when it is configured otherwise, and once when it is managed again', () => {
+describe('an unmanaged resource', () => {
+  test('keeps running when reconfigured, and runs exactly once when managed again', () => {
     const cluster = running(primitive('a', 'p=old'));
     const changed = (isManaged: boolean): string =>
       primitive('a', 'p=new', { agent: 'Other', meta: { 'is-managed': isManaged } });
@@ -199,7 +199,7 @@ describe('what is not managed', () => {
     expect(after(cluster, changed(true))).toEqual(['n1 test:Other a p=new']);
   });
 
-  test('is not stopped for being a clone of another kind', () => {
+  test('is not stopped when its clone type changes', () => {
     const z = primitive('z', 'p=z');
     const cluster = running(clone(z, unique));
     const before = cluster.runningServices;
@@ -208,7 +208,7 @@ describe('what is not managed', () => {
   });
 });
 
-test('a reload keeps what runs, and makes the new value true for what follows', () => {
+test('a reload keeps the resource running, and later operations use the new value', () => {
   const cluster = running(primitive('a', 'p=1 q=1'));
   cluster.configure(primitive('a', 'p=1 q=2'));
   cluster.settle();

@@ -1,4 +1,4 @@
-/** `shutdown-lock` on a running cluster: what ran on a node that was shut down gracefully waits for that node. */
+/** `shutdown-lock` on a running cluster: the resources of a gracefully shut down node wait for it to return. */
 import { readClusterState, resourceRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { isUnguarded, nodeState } from '../../packages/crm/src/index.ts';
@@ -47,7 +47,7 @@ describe('a shutdown lock', () => {
     expect(cluster.run(1000).where('web')).toHaveLength(1);
   });
 
-  test('is released by switching the option off', () => {
+  test('is released by disabling the option', () => {
     const cluster = running('n3').shutDown('n3').run(3000);
     expect(cluster.configure('property shutdown-lock=false').where('web')).toHaveLength(1);
   });
@@ -74,7 +74,7 @@ describe('a shutdown lock', () => {
     expect(cluster.where('web')).toHaveLength(1);
   });
 
-  test('holds without fencing too', () => {
+  test('also works without fencing', () => {
     const cluster = running('n3', 'fencing-enabled=false').shutDown('n3').run(10_000);
     expect(cluster.where('web')).toEqual([]);
     expect(cluster.boot('n3').run(5000).where('web')).toEqual(['n3']);

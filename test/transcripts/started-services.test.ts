@@ -1,4 +1,4 @@
-/** Whatever operators change while things run, in whatever order, and however agents fail meanwhile. */
+/** Random configuration changes and agent failures while resources are running. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { StartedServices } from '../support/started-services.ts';
@@ -35,7 +35,7 @@ const configured: fc.Arbitrary<Configured> = fc
     isManaged: fc.constantFrom(true, true, true, false),
     prefers: node,
   })
-  // An agent that does not know instances by name cannot have two on a node.
+  // An agent that does not identify instances by name cannot run two on one node.
   .map((one) => (one.kind === 'unique' && one.agent === 'Address' ? { ...one, agent: 'Process' } : one));
 const move: fc.Arbitrary<Move> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('configure' as const), slot: fc.nat(1), as: configured }) },
@@ -66,7 +66,7 @@ class Run {
     prefers: 'n1',
   }));
   readonly names = ['a', 'b'];
-  /** Under all names that they have had. */
+  /** Includes former names. */
   readonly #slotOf = new Map(this.names.map((name, index) => [name, index]));
   #renamed = 0;
 
@@ -92,7 +92,7 @@ class Run {
 
   #xml(id: string, index: number, { kind, p, agent, isManaged }: Configured): string {
     if (kind === 'none') return '';
-    // No two resources have one value: two copies would be no fault of the cluster's.
+    // Values are unique per resource, so that any duplicate is the cluster's fault.
     const value = p === 'lrm://' ? p : `${index}${p}`;
     const primitive = `<primitive id="${id}" class="ocf" provider="test" type="${agent}">
 <instance_attributes id="${id}-p"><nvpair id="${id}-p-p" name="p" value="${value}"/></instance_attributes>
@@ -157,7 +157,7 @@ class Run {
     for (let count = 0; count < 6; count += 1) this.cluster.begin(1000);
   }
 
-  /** Faults are over, everything is managed, and an operator has looked at what failed. */
+  /** Ends all faults, manages all resources, and cleans up failures. */
   heal(): void {
     this.cluster.conduct = new Map();
     this.cluster.missing.clear();
@@ -190,7 +190,7 @@ class Run {
   }
 }
 
-test('never are there two copies of what must be one, and in the end what is configured stands', () => {
+test('never runs a resource twice, and converges to the configuration', () => {
   fc.assert(
     fc.property(fc.array(move, { minLength: 2, maxLength: 25 }), (moves) => {
       const run = new Run();

@@ -1,4 +1,4 @@
-/** The shell as it is built: in pieces, compiled beforehand, with libraries that are loaded when they are first used. */
+/** Tests the built shell: split into chunks, precompiled, and with lazily loaded libraries. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,9 +11,9 @@ import { shellBuilds } from '../start/build.ts';
 const directory = mkdtempSync(join(tmpdir(), 'systole-built-'));
 const built = join(directory, 'shell');
 const sources = join(import.meta.dirname, '../bin/systole.js');
-const phaseTimeoutMs = 120_000;
+const timeoutMs = 120_000;
 
-/** With a date for the calendar, and single quotes, which only the full parser reads. */
+/** The date loads the calendar library, and the single quotes force the full XML parser. */
 const cib = `<cib have-quorum='1' execution-date="1767225600"><configuration>
   <nodes><node id="1" uname="n1"/></nodes>
   <resources><primitive id="www" class="lsb" type="nginx"/></resources>
@@ -38,7 +38,7 @@ beforeAll(async () => {
   writeFileSync(join(directory, 'large.xml'), cib + ' '.repeat(200_000));
   writeFileSync(join(directory, 'cib.json'), '{"version": 1}');
   writeFileSync(join(directory, 'node.yaml'), 'run: nowhere\n');
-}, phaseTimeoutMs);
+}, timeoutMs);
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -51,18 +51,18 @@ test.each([
   [0, ['help', 'resource']],
   [2, ['no-such-word']],
   [7, ['--config', 'node.yaml', 'status']],
-])('it ends with %i and says what its sources say: %j', { timeout: phaseTimeoutMs }, (status, words) => {
+])('exits with %i and prints the same as when run from source: %j', { timeout: timeoutMs }, (status, words) => {
   expect(run([join(built, 'start.cjs')], words)).toEqual({ ...run([sources], words), status });
 });
 
-test('it does without what was compiled, and with a Node that does not take that', { timeout: phaseTimeoutMs }, () => {
+test('runs without the code cache, and with a Node that rejects it', { timeout: timeoutMs }, () => {
   const expected = run([join(built, 'start.cjs')], simulation);
   expect(run(['--no-opt', join(built, 'start.cjs')], simulation)).toEqual(expected);
   cpSync(built, join(directory, 'bare'), { recursive: true, filter: (path) => !path.endsWith('.compiled') });
   expect(run([join(directory, 'bare', 'start.cjs')], simulation)).toEqual(expected);
 });
 
-test('no module that is loaded at its first use is handed on as a whole', () => {
+test('no lazily loaded module is passed around as a namespace object', () => {
   const pieces = readdirSync(built).filter((name) => name.endsWith('.js'));
   const uses = pieces.flatMap((piece) => {
     const text = readFileSync(join(built, piece), 'utf8');

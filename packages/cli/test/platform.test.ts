@@ -29,7 +29,7 @@ test.for([
   [{ [`${dmi}/sys_vendor`]: 'VMware, Inc.' }, 'VMware', 15_000],
   [{ 'sys/hypervisor/type': 'xen\n' }, 'Xen', 15_000],
   [guestCpu, 'unknown hypervisor', 15_000],
-] as const)('a virtual machine is recognised: %o', ([files, name, graceMs]) => {
+] as const)('detects a virtual machine: %o', ([files, name, graceMs]) => {
   expect(detectPlatform(machine(files))).toEqual({ name, graceMs });
 });
 
@@ -37,7 +37,7 @@ test.for([
   { [`${dmi}/sys_vendor`]: 'Dell Inc.', 'proc/cpuinfo': 'flags\t\t: fpu vmx\n' },
   { [`${dmi}/sys_vendor`]: 'Amazon EC2', [`${dmi}/product_name`]: 'm5.metal' },
   { ...guestCpu, 'sys/hypervisor/type': 'xen', 'proc/xen/capabilities': 'control_d' },
-])('a physical machine is not taken for a virtual one: %o', (files) => {
+])('does not mistake a physical machine for a virtual one: %o', (files) => {
   expect(detectPlatform(machine(files))).toBeUndefined();
 });
 

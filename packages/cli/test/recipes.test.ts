@@ -17,7 +17,7 @@ const samples: Readonly<Record<string, string>> = {
   path: '/srv/x',
   name: 'word',
 };
-/** A value for every parameter, or for those only that must be given. */
+/** Values for all parameters, or only for the required ones. */
 const words = (recipe: Recipe, isFull: boolean): readonly string[] =>
   recipe.parameters
     .filter(({ fallback, isOptional }) => isFull || (fallback === undefined && isOptional !== true))
@@ -26,7 +26,7 @@ const named = (name: string): Recipe => recipes.find((recipe) => recipe.name ===
 
 describe('a recipe', () => {
   test.each(recipes.map((recipe) => [recipe.name, recipe] as const))(
-    '%s is text that the shell understands, with the least and with all of its parameters',
+    '%s produces valid statements with minimal and with full parameters',
     (_, recipe) => {
       for (const isFull of [false, true]) {
         const text = fill(recipe, readParameters(recipe, words(recipe, isFull)));
@@ -41,20 +41,20 @@ describe('a recipe', () => {
     },
   );
 
-  test('says all that is lacking or wrong at once, with the nearest right word', () => {
+  test('reports all missing and invalid parameters at once, with suggestions', () => {
     const read = () => readParameters(named('database'), ['ip=10.0.0', 'devise=/dev/x', 'directory=/srv']);
     expect(read).toThrow(
       'database has no parameter "devise"; did you mean "device"?\nmissing parameter device: the shared block device\nip must be an IP address, not "10.0.0"',
     );
   });
 
-  test('quotes what it is given', () => {
+  test('quotes its arguments', () => {
     const values = readParameters(named('fence-ipmi'), ['node=n1', 'bmc=b', 'user=u', 'password=a"b;c']);
     const [device] = configured(`node 1: n1\n${fill(named('fence-ipmi'), values)}`).resources;
     expect(device?.parameters[0]?.pairs.find(({ name }) => name === 'password')?.value).toBe('a"b;c');
   });
 
-  test('is completed by its name, under script and under template', () => {
+  test('completes by name under script and template', () => {
     for (const level of ['script', 'template']) {
       const { entry } = find(topOf(root), [level, 'run']);
       expect((entry as Command).arguments[0]?.kind).toEqual(recipes.map(({ name }) => name));
@@ -76,7 +76,7 @@ describe('verify', () => {
       ({ text }) => text,
     );
 
-  test('tells timeouts below what the agent advises, the default included', () => {
+  test("reports timeouts below the agent's recommendation, including the default timeout", () => {
     expect(texts('primitive a ocf:heartbeat:Dummy op stop timeout=5s interval=0')).toEqual([
       'a: the stop timeout is 5s, but ocf:heartbeat:Dummy recommends 20s',
       'a: the start timeout is 20s (the default), but ocf:heartbeat:Dummy recommends 1min',
@@ -84,7 +84,7 @@ describe('verify', () => {
     expect(texts('primitive a ocf:heartbeat:Dummy\nop_defaults timeout=2min')).toEqual([]);
   });
 
-  test('measures a monitor by the advice for its role', () => {
+  test('checks a monitor against the recommendation for its role', () => {
     const monitors =
       'op monitor role=Promoted interval=9s timeout=20s op monitor role=Unpromoted interval=10s timeout=20s';
     expect(texts(`primitive a ocf:heartbeat:Dummy ${monitors}\nop_defaults timeout=60s`)).toEqual([
@@ -92,7 +92,7 @@ describe('verify', () => {
     ]);
   });
 
-  test('looks at a template once, and has nothing to say of agents that are not here', () => {
+  test('checks a template once, and skips agents that are not installed', () => {
     expect(
       texts(
         'rsc_template t ocf:heartbeat:Dummy op stop timeout=30s interval=0 op start timeout=30s interval=0\nprimitive a @t',
@@ -102,13 +102,13 @@ describe('verify', () => {
   });
 });
 
-describe('a permission that nobody can understand', () => {
+describe('an unparsable permission', () => {
   const found = (kind: string) =>
     lint(configured(`role r ${kind} xpath:"//primitive[position()=1]"\nacl_target bob r`), 0).filter(
       ({ id }) => id === 'r',
     );
 
-  test('is an error where it denies, since it then denies everything, and a warning where it grants', () => {
+  test('is an error if it denies, because it then denies everything, and a warning if it grants', () => {
     expect(found('deny')).toMatchObject([{ level: 'error' }]);
     expect(found('write')).toMatchObject([{ level: 'warning' }]);
     expect(lint(configured('role r write meta:web:target-role'), 0).filter(({ id }) => id === 'r')).toEqual([]);
@@ -116,7 +116,7 @@ describe('a permission that nobody can understand', () => {
 });
 
 describe('net link show', () => {
-  test('tells by link which peers are lost on it', () => {
+  test('lists the unreachable peers of each link', () => {
     const link = (number: number, up: boolean) => ({ link: number, up, path: 'multicast', rttMs: 0.5, loss: 0 });
     const facts = {
       names: { 2: 'n2', 3: 'n3' },

@@ -1,9 +1,9 @@
-/** What the tests of the shell share. */
+/** Shared helpers for the shell's tests. */
 import type { Terminal } from '../src/shell/terminal.ts';
 
 export { configured } from '../../diagnostics/test/support.ts';
 
-/** Nobody is there, and says nothing. */
+/** A non-interactive terminal that discards all output. */
 export const quietTerminal: Terminal = {
   out: () => undefined,
   error: () => undefined,

@@ -5,7 +5,7 @@ import { cleanUp, manage, switchOn } from '../../language/src/edits/remedies.ts'
 import { fromConfiguration } from '../../language/src/items.ts';
 import { withoutSecrets } from '../../language/src/redaction.ts';
 
-test('a difference marks a changed password without showing it', () => {
+test('a diff marks a changed password without showing it', () => {
   const withPassword = (value: string) =>
     fromConfiguration({ ...emptyConfiguration, options: [{ id: 'o', pairs: [{ name: 'db_pass', value }] }] });
   const lines = diffItems(withPassword('a b'), withPassword('c')).trimEnd().split('\n');
@@ -15,11 +15,11 @@ test('a difference marks a changed password without showing it', () => {
   ]);
 });
 
-test('a password with a space is removed whole from a command', () => {
+test('a password that contains a space is fully redacted from a command', () => {
   expect(withoutSecrets('params passwd=two Zebra4 op monitor', ['two Zebra4'])).toBe('params passwd=****** op monitor');
 });
 
-test('commands offered for pasting quote names for the shell', () => {
+test('suggested commands quote names for the shell', () => {
   expect([manage('b$(id)'), switchOn('a;id'), cleanUp('web', 'a b')].map(({ command }) => command)).toEqual([
     `systole resource manage 'b$(id)'`,
     `systole node fence 'a;id' on`,

@@ -1,4 +1,4 @@
-/** Statuses for tests. */
+/** Status report fixtures. */
 import type { NodeRow, ResourceRow, StatusReport } from '@systole/api';
 
 export const node = (name: string, more: Partial<NodeRow> = {}): NodeRow => ({
@@ -19,7 +19,7 @@ export const resource = (id: string, more: Partial<ResourceRow> = {}): ResourceR
   ...more,
 });
 
-/** What the daemon of a healthy cluster answers, with `more` in place of its parts. */
+/** The status of a healthy cluster, with the overrides in `more`. */
 export const report = (more: Partial<StatusReport> = {}): StatusReport => ({
   format: 'systole-status/1',
   cluster: 'test',

@@ -1,4 +1,4 @@
-/** What the tests of the language share. */
+/** Shared helpers for tests that use the configuration language. */
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { LanguageProblem, LanguageProblems } from '../../language/src/problem.ts';
 import { Session, type SessionHost } from '../../language/src/session.ts';
@@ -13,14 +13,14 @@ export const filesOf = (files: Readonly<Record<string, string>>): SessionHost =>
   readFile: (path) => files[path] ?? noFiles.readFile(path),
 });
 
-/** The configuration that a script makes of `base`. */
+/** Applies a script to `base` and returns the result. */
 export function configured(script: string, base: Configuration = emptyConfiguration, host = noFiles): Configuration {
   const session = new Session(base, host);
   session.run(script, 'test.crm');
   return session.draft.finish();
 }
 
-/** What is wrong with a script, each as `line:column message`. */
+/** Returns a script's errors, each as `line:column message`. */
 export function problemsOf(script: string, base: Configuration = emptyConfiguration): readonly string[] {
   try {
     configured(script, base);

@@ -14,11 +14,11 @@ const load = (text: string, name: string) => {
   return session.draft.finish();
 };
 
-/** What stands inside a group or clone is shown before it, so loading may change the order of statements. */
+/** Members are printed before their group or clone, so loading may reorder statements. */
 const statements = (text: string): readonly string[] => text.split(/\n(?=\S)/u).toSorted();
 
 describe('the examples', () => {
-  test.for(files)('%s is a valid configuration, and survives being shown and loaded again', (name) => {
+  test.for(files)('%s is valid, and survives a print and load round trip', (name) => {
     const configuration = load(readFileSync(join(examples, name), 'utf8'), name);
     expect(checkConfiguration(configuration)).toMatchObject({ ok: true });
     const shown = printConfiguration(configuration);

@@ -17,7 +17,7 @@ const value = fc
 const pairs = fc.uniqueArray(fc.tuple(name, value), { selector: ([key]) => key, minLength: 1, maxLength: 4 });
 
 describe('quoting', () => {
-  test('any text is one word again', () => {
+  test('any quoted text parses back as one word', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         expect(readText(`word ${quote(text)}`).statements[0]?.words.map((word) => word.text)).toEqual(['word', text]);
@@ -27,7 +27,7 @@ describe('quoting', () => {
 });
 
 describe('printing', () => {
-  test('what is printed, loaded into an empty configuration, gives the same configuration', () => {
+  test('printing and loading gives the same configuration', () => {
     const primitive = fc.record({ params: pairs, meta: pairs, interval: fc.integer({ min: 1, max: 99 }) });
     fc.assert(
       fc.property(
@@ -52,8 +52,8 @@ describe('printing', () => {
   });
 });
 
-describe('going back', () => {
-  test('a draft is exactly what it was, whatever was done since', () => {
+describe('rollback', () => {
+  test('restores the draft exactly, after any edits', () => {
     const id = fc.constantFrom('a', 'b', 'c', 'g', 'h', 'l', 'x');
     const statement = fc.oneof(
       fc.tuple(id, id).map(([one, two]) => `group ${one} ${two}`),

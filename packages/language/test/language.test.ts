@@ -7,7 +7,7 @@ import { configured, filesOf, noFiles, problemsOf } from '../../diagnostics/test
 
 const abc = configured('primitive a Dummy\nprimitive b Dummy\nprimitive c Dummy');
 
-test('a copy of a session is edited apart from it', () => {
+test('a copy of a session is edited independently', () => {
   const session = new Session(configured('primitive a Dummy'), noFiles);
   session.run('primitive b Dummy', '');
   const copy = session.copy();
@@ -25,13 +25,13 @@ describe('an error', () => {
       '2:14 expected a score and a node, as in 100: alpha, or rule, found "alpha"',
     ],
     [
-      'the nearest right word',
+      'the closest match',
       'primitiv a Dummy\nprimitve b Dummy',
       '2:1 unknown command "primitve"; did you mean "primitive"?',
     ],
-    ['an ambiguous beginning', 'p a', '1:1 "p" is ambiguous: primitive, property'],
+    ['an ambiguous prefix', 'p a', '1:1 "p" is ambiguous: primitive, property'],
     [
-      'a name that does not exist, where it stands',
+      'the position of an unknown name',
       'primitive web Dummy\nlocation l wbe 10: n1',
       '2:12 l: there is no resource "wbe"; did you mean "web"?',
     ],
@@ -57,38 +57,34 @@ describe('an error', () => {
     ],
     ['an open bracket', 'primitive a Dummy\ncolocation c inf: a ( a', '2:21 "(" is never closed'],
     [
-      'a section that is nearly written so',
+      'a misspelled section',
       'primitive a Dummy parms x=1',
       '1:19 "parms" is neither NAME=VALUE nor a section; did you mean "params"?',
     ],
     [
-      'an interval that is none',
+      'an invalid interval',
       'primitive a Dummy\nmonitor a ten',
       '2:11 "ten" is not a duration; use a value such as 30s, 5min or 1h',
     ],
     [
-      'a fraction where a score is wanted',
+      'a fractional score',
       'primitive a Dummy\nlocation l a 1.5: n',
       '2:14 "1.5" is not a score; use an integer, inf or -inf',
     ],
-    [
-      'the group that is not there, not the command',
-      'primitive a Dummy\nmodgroup g add a',
-      '2:10 there is no group "g"',
-    ],
+    ['the missing group, not the command', 'primitive a Dummy\nmodgroup g add a', '2:10 there is no group "g"'],
     ['a template that does not exist', 'primitive a @vm', '1:13 a uses the template "vm", which does not exist'],
   ])('names %s', (_, script, message) => {
     expect(problemsOf(script)).toEqual([message]);
   });
 
-  test('of a file is told together with all others of that file', () => {
+  test('is reported together with all other errors in the file', () => {
     const session = new Session(abc, filesOf({ 'x.crm': 'group g\nlocation l a\nprimitive d Dummy' }));
     expect(() => session.run('load update x.crm', 'test.crm')).toThrow(
       expect.objectContaining({ problems: expect.objectContaining({ length: 2 }) as unknown }),
     );
   });
 
-  test('leaves the draft as it was', () => {
+  test('leaves the draft unchanged', () => {
     const session = new Session(abc, noFiles);
     const before = printItems(session.draft.items);
     expect(() => session.run('group g a b nosuch', '')).toThrow();
@@ -99,11 +95,11 @@ describe('an error', () => {
 });
 
 describe('a typed statement', () => {
-  test('of an existing id is refused, and says how to change it', () => {
+  test('is rejected if its ID exists, with a hint on how to change the item', () => {
     expect(problemsOf('primitive a Dummy', abc)).toEqual(['1:11 the primitive "a" already exists']);
   });
 
-  test('clones of primitives are interleaved unless they say otherwise, clones of groups are not', () => {
+  test('clones of primitives are interleaved by default, and clones of groups are not', () => {
     const text = printConfiguration(
       configured('clone x a\nclone y b meta interleave=false\ngroup g c\nclone z g', abc),
     );
@@ -123,7 +119,7 @@ describe('a typed statement', () => {
     expect(text).toBe('property cib-bootstrap-options: \\\n\ta=1 \\\n\tb=3 \\\n\tc=4\n');
   });
 
-  test('an option that is given twice has its last value, whether its set is new or not', () => {
+  test('the last value of a repeated option wins, in new and existing sets', () => {
     const text = 'property maintenance-mode=true batch-limit=3 maintenance-mode=false';
     const twice = (base?: Configuration) =>
       configured(text, base).options[0]?.pairs.map(({ name, value }) => `${name}=${value}`);
@@ -131,19 +127,19 @@ describe('a typed statement', () => {
     expect(twice(configured('property maintenance-mode=true'))).toEqual(['maintenance-mode=false', 'batch-limit=3']);
   });
 
-  test('options in a spelling that the cluster does not read get their present name', () => {
+  test('unsupported spellings of options are replaced with the current names', () => {
     expect(configured('property no_quorum_policy=freeze').options[0]?.pairs).toMatchObject([
       { name: 'no-quorum-policy' },
     ]);
   });
 
-  test('a monitor without an interval runs every 20 s, a second one a second later', () => {
+  test('monitors without an interval default to 20 s, then 21 s', () => {
     const text = printConfiguration(configured('primitive a Dummy op monitor role=Promoted op monitor timeout=5'));
     expect(text).toContain('op monitor interval=20s role=Promoted');
     expect(text).toMatch(/op monitor .*interval=21s/);
   });
 
-  test('a parameter may have its name as id, so that others can refer to it', () => {
+  test('a parameter may use its name as its ID, so that others can refer to it', () => {
     const { resources } = configured('primitive a Dummy params $state=1\nprimitive b Dummy params @state');
     expect(resources).toMatchObject([
       { parameters: [{ pairs: [{ id: 'state', name: 'state', value: '1' }] }] },
@@ -161,22 +157,22 @@ describe('a typed statement', () => {
       'date gt tomorrow',
       '2:33 "tomorrow" is not a valid date; use a value such as 2026-07-01 or 2026-07-01T18:00: the rule would never match',
     ],
-  ])('a rule that can never hold is refused: %s', (expression, problem) => {
+  ])('a rule that can never match is rejected: %s', (expression, problem) => {
     expect(problemsOf(`primitive a Dummy\nlocation l a rule -inf: ${expression}`)).toEqual([problem]);
     expect(problemsOf('primitive a Dummy\nlocation l a rule -inf: date spec weekdays=1,3,5 hours=22-6')).toEqual([]);
   });
 
-  test('a rule does not creep into a set that applied always', () => {
+  test('a rule is not added to an unconditional set', () => {
     expect(problemsOf('property a=1\nproperty cib-bootstrap-options: rule date gt 2030-01-01 b=2')).toEqual([
       '2:10 cib-bootstrap-options already exists; adding a rule would make all of its values conditional',
     ]);
   });
 
-  test('lines copied from a guide may begin with the name of the program', () => {
+  test('lines copied from a guide may begin with the program name', () => {
     expect(printConfiguration(configured('sudo crm configure primitive a Dummy'))).toBe('primitive a Dummy\n');
   });
 
-  test('a group takes over the constraints of its members, and says so', () => {
+  test("a group takes over its members' constraints, and reports that", () => {
     const session = new Session(abc, noFiles);
     session.run('location l a 100: n1\ncolocation c1 inf: a b\ngroup g a b', '');
     expect(printItems(session.draft.items)).toContain('location l g 100: n1');
@@ -201,7 +197,7 @@ describe('deleting', () => {
     expect(text).toContain('tag t c');
   });
 
-  test('a group that a location names in a set leaves its members there', () => {
+  test("a group in a location's resource set replaces it with its members", () => {
     const placed = configured('location l { a b } inf: n1\ngroup g a b\ndelete g', abc);
     expect(printConfiguration(placed)).toContain('location l { a b } inf: n1');
   });
@@ -210,7 +206,7 @@ describe('deleting', () => {
     expect(printConfiguration(configured('delete b\ndelete a', base))).not.toContain('group');
   });
 
-  test('what remains of a set of resources stays a set while it is not two in a row', () => {
+  test('from a resource set keeps the set unless exactly two sequential resources remain', () => {
     expect(printConfiguration(configured('delete a2', base))).toContain('colocation s inf: ( b2 c2 )');
     expect(printConfiguration(configured('delete b2', base))).toContain('colocation s inf: a2 c2');
   });
@@ -221,7 +217,7 @@ describe('deleting', () => {
     ]);
   });
 
-  test('a role that a user has is refused, with the user', () => {
+  test('a role that is assigned to a user is refused, naming the user', () => {
     expect(problemsOf('role r read cib\nacl_target u r\ndelete r')).toEqual([
       '2:14 u has the role "r", which does not exist',
     ]);
@@ -229,7 +225,7 @@ describe('deleting', () => {
 });
 
 describe('renaming', () => {
-  test('is followed by everything that names the resource', () => {
+  test('updates all references to the resource', () => {
     const base = configured(
       'primitive f stonith:fence_x\ngroup g a b\norder o Mandatory: c g\ntag t a g\nfencing_topology n1: f\nrole r write ref:a',
       abc,
@@ -244,7 +240,7 @@ describe('renaming', () => {
 });
 
 describe('loading', () => {
-  test('update replaces what has the same id and keeps the ids inside', () => {
+  test('update replaces items with the same ID and keeps their nested IDs', () => {
     const base = configured('primitive a Dummy params x=1 y=2 op monitor interval=10s');
     const after = configured(
       'load update f',
@@ -260,49 +256,49 @@ describe('loading', () => {
     );
   });
 
-  test('replace keeps nothing but the nodes', () => {
+  test('replace keeps only the nodes', () => {
     const base = configured('node n1 attributes rack=1', abc);
     expect(printConfiguration(configured('load replace f', base, filesOf({ f: 'primitive x Dummy' })))).toBe(
       'node n1 \\\n\tattributes rack=1\nprimitive x Dummy\n',
     );
   });
 
-  test('push removes what the file lacks', () => {
+  test('push removes items that are not in the file', () => {
     const base = configured('property a=1 b=2\ngroup g a b', abc);
     expect(printConfiguration(configured('load push f', base, filesOf({ f: 'primitive c Dummy\nproperty a=1' })))).toBe(
       'primitive c Dummy\nproperty cib-bootstrap-options: \\\n\ta=1\n',
     );
   });
 
-  test('a file may name things before it defines them, and defines each once', () => {
+  test('a file may use forward references, but not duplicate definitions', () => {
     const load = (f: string): unknown => configured('load update f', abc, filesOf({ f }));
     expect(() => load('location l g 5: n1\ngroup g a b')).not.toThrow();
     expect(() => load('primitive x Dummy\nprimitive x Dummy')).toThrow('"x" is already defined on line 1');
   });
 });
 
-describe('what the language has no words for', () => {
+describe('configuration that the language cannot express', () => {
   const xml = `xml '<rsc_location id="l" rsc="a"><rule id="r" score="5" boolean-op="or"><rule id="r1"><expression id="e1" attribute="x" operation="eq" value="1"/></rule><expression id="e2" attribute="y" operation="defined"/></rule></rsc_location>'`;
 
-  test('is printed as an xml statement that reads back as the same', () => {
+  test('is printed as an xml statement that round-trips', () => {
     const configuration = configured(xml, abc);
     const text = printConfiguration(configuration);
     expect(text).toContain('xml <rsc_location id="l" rsc="a"');
     expect(configured('load replace f', abc, filesOf({ f: text }))).toEqual(configuration);
   });
 
-  test('is refused if the XML says what nothing understands', () => {
+  test('is rejected if the XML has unknown content', () => {
     expect(problemsOf(`xml '<primitive id="x" class="ocf" type="y" colour="red"/>'`)).toEqual([
       '1:5 <primitive id="x">: attribute colour="red" is not known here',
     ]);
   });
 });
 
-describe('what is shown reads back', () => {
+describe('printed text round-trips', () => {
   const again = (configuration: Configuration): Configuration =>
     configured('load replace shown', emptyConfiguration, filesOf({ shown: printConfiguration(configuration) }));
 
-  test('comments of several lines', () => {
+  test('multi-line comments', () => {
     const read = importCib(
       '<configuration><!-- one\n  two --><resources><primitive id="a" class="ocf" provider="x" type="y"><!-- it\'s\n three --></primitive></resources></configuration>',
     );
@@ -312,13 +308,13 @@ describe('what is shown reads back', () => {
     expect(again(configuration).resources).toHaveLength(1);
   });
 
-  test('sets of properties stay apart, whatever their order', () => {
+  test('property sets stay separate in any order', () => {
     const configuration = configured('property cib-bootstrap-options: a=1\nproperty other: b=2');
     const turned = { ...configuration, options: configuration.options.toReversed() };
     expect(again(turned).options).toEqual(turned.options);
   });
 
-  test('fencing levels for all nodes, in words', () => {
+  test('fencing levels for all nodes, without XML', () => {
     const configuration = configured(
       'node n1\nnode n2\nprimitive s stonith:fence_x\nprimitive t stonith:fence_x\nfencing_topology s t',
     );
@@ -336,7 +332,7 @@ describe('what is shown reads back', () => {
     expect(again(configuration)).toEqual(configuration);
   });
 
-  test('ids that somebody chose are in what is saved, also of mappings of a bundle', () => {
+  test('explicit IDs are saved, including those of bundle mappings', () => {
     const configuration = configured(
       'bundle b docker image=i network port-mapping id=web port=80\nprimitive p Dummy op monitor interval=5 $id=look op start timeout=9',
     );
@@ -357,7 +353,7 @@ describe('references', () => {
   });
 });
 
-describe('a line of a guide', () => {
+describe('a line copied from a guide', () => {
   test.each([
     'crm configure primitive x Dummy',
     'sudo crm configure primitive x Dummy',
@@ -369,17 +365,17 @@ describe('a line of a guide', () => {
     'tux > sudo crm configure primitive x Dummy',
     '$ sudo crm configure primitive x Dummy',
     'root@n1:~# crm\ncrm(live)configure# primitive x Dummy\ncrm(live)configure#',
-  ])('is taken with its prompt: %s', (line) => {
+  ])('is accepted with its prompt: %s', (line) => {
     expect(printConfiguration(configured(line))).toBe('primitive x Dummy\n');
   });
 
-  test('goes on within a word where nothing stands around the line break', () => {
+  test('continues within a word if there is no space around the line break', () => {
     expect(printConfiguration(configured('primitive x Dummy params state=/run/\\\nx\\\n  y=1'))).toContain(
       'state="/run/x" y=1',
     );
   });
 
-  test('may name a plugin of cluster-glue', () => {
+  test('may name a cluster-glue plugin', () => {
     expect(printConfiguration(configured('primitive s stonith:external/sbd'))).toBe(
       'primitive s stonith:external/sbd\n',
     );

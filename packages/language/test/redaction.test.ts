@@ -3,7 +3,7 @@ import { secretsIn, withoutSecrets } from '../src/redaction.ts';
 import { configured } from '../../diagnostics/test/support.ts';
 
 describe('a report', () => {
-  test('has no secrets, in whatever form they are written', () => {
+  test('contains no secrets in any notation', () => {
     const text = [
       '<nvpair id="x" name="password" value="hunter2"/>',
       '<nvpair value="hunter2" id="x" name="snmp_community"/>',
@@ -21,7 +21,7 @@ describe('a report', () => {
   });
 });
 
-test('a value that the configuration calls a secret is taken out wherever it stands', () => {
+test('has every occurrence of a configured secret value redacted', () => {
   const configuration = configured('primitive x Dummy params passwd="hun ter2" user=root token=lrm://');
   expect(secretsIn(configuration)).toEqual(['hun ter2']);
   expect(withoutSecrets('login with hun ter2 failed; user=root', secretsIn(configuration))).toBe(
@@ -29,7 +29,7 @@ test('a value that the configuration calls a secret is taken out wherever it sta
   );
 });
 
-test('the address of a webhook is a secret: who knows it may write there', () => {
+test('treats a webhook URL as a secret', () => {
   const configuration = configured(
     'alert chat systole:webhook to https://chat.example.com/hooks/abc\nalert a /bin/a to me',
   );

@@ -10,7 +10,7 @@ import { printConfiguration, Session } from '../src/session.ts';
 
 const suiteDirectory = join(import.meta.dirname, '../../../../shared/cli-suite');
 
-/** Where we differ from the reference on purpose. */
+/** Deliberate differences from the reference. */
 const explained = new Map([
   ['cases/rename-in-set:to-xml', 'a rename is followed by tags; the reference leaves them naming nothing'],
 ]);
@@ -61,7 +61,7 @@ function run(kind: string, { input = '', base = '', xml = '', dir }: Given): Ans
   }
 }
 
-describe.skipIf(!existsSync(suiteDirectory))('the suite of crm text (needs ../shared)', async () => {
+describe.skipIf(!existsSync(suiteDirectory))('the crm syntax suite (needs ../shared)', async () => {
   if (!existsSync(suiteDirectory)) return;
   const scorer = (await import(pathToFileURL(join(suiteDirectory, 'score.mjs')).href)) as Scorer;
   const checks = scorer.loadSuite(suiteDirectory).flatMap((one) => {
@@ -70,7 +70,7 @@ describe.skipIf(!existsSync(suiteDirectory))('the suite of crm text (needs ../sh
   });
 
   test.each(['to-xml', 'error', 'show', 'roundtrip'])(
-    '%s: every case, but for those that are explained',
+    '%s: all cases except the known differences',
     { timeout: 60_000 },
     async (kind) => {
       const failed: string[] = [];

@@ -5,8 +5,8 @@ import { configured } from '../../diagnostics/test/support.ts';
 
 const upgraded = (script: string) => fromConfiguration(configured(script)).map(upgradeItem);
 
-describe('old names of options', () => {
-  test('become those of today, and values stay', () => {
+describe('deprecated option names', () => {
+  test('are replaced with the current names, keeping their values', () => {
     const [item] = upgraded('property stonith-enabled=false batch-limit=3');
     expect(item?.changes).toEqual(['cib-bootstrap-options: stonith-enabled is renamed to fencing-enabled']);
     expect(item?.item).toMatchObject({
@@ -14,12 +14,12 @@ describe('old names of options', () => {
     });
   });
 
-  test('go where the name of today is there as well: that one counts already', () => {
+  test('are dropped if the current name is also set', () => {
     const [item] = upgraded('property stonith-enabled=false fencing-enabled=true');
     expect(item?.item).toMatchObject({ value: { pairs: [{ name: 'fencing-enabled', value: 'true' }] } });
   });
 
-  test('are found in clones and in wanted roles', () => {
+  test('are found in clones and target roles', () => {
     const items = upgraded(
       'primitive p ocf:systole:stateful meta target-role=Master\nclone c p meta promotable=true master-max=2',
     );
@@ -28,7 +28,7 @@ describe('old names of options', () => {
     );
   });
 
-  test('that are none are left alone', () => {
+  test('do not affect other options', () => {
     const items = upgraded('primitive p ocf:systole:dummy params stonith-enabled=1');
     expect(items.flatMap(({ changes }) => changes)).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** Configurations of the kinds that vendors' guides have, with their prompts, line breaks and quotes. */
+/** Configurations in the style of vendor guides, with their prompts, line breaks and quoting. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { emptyConfiguration } from '@systole/cib';
@@ -8,11 +8,11 @@ import { configured, noFiles } from '../../diagnostics/test/support.ts';
 
 const directory = join(import.meta.dirname, 'vendors');
 
-/** Which resource stands before which is not in the text: groups and clones come behind what they hold. */
+/** The text does not preserve resource order: groups and clones are printed after their members. */
 const statements = (text: string): readonly string[] => text.split(/\n(?!\t)/).toSorted();
 
 describe("a vendor's configuration", () => {
-  test.each(readdirSync(directory))('is accepted as it is typed, and survives being shown: %s', (file) => {
+  test.each(readdirSync(directory))('is accepted as typed, and survives a round trip: %s', (file) => {
     const given = configured(readFileSync(join(directory, file), 'utf8'));
     const shown = printConfiguration(given);
     const session = new Session(emptyConfiguration, noFiles);

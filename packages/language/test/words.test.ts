@@ -9,22 +9,22 @@ describe('statements and words', () => {
     expect(words('a b \\\n\tc\\\n d\ne')).toEqual([['a', 'b', 'c', 'd'], ['e']]);
   });
 
-  test('quotes hold blanks together, wherever in a word they stand', () => {
+  test('quotes preserve spaces anywhere in a word', () => {
     expect(words(`a="b c" 'd e'f "g\\"h" i\\ j`)).toEqual([['a=b c', 'd ef', 'g"h', 'i j']]);
   });
 
-  test('nothing is special in single quotes, and a backslash protects only quotes and itself in double quotes', () => {
+  test('single quotes are literal, and in double quotes a backslash escapes only quotes and itself', () => {
     expect(words(String.raw`'a\b$c' "d\e\\f"`)).toEqual([[String.raw`a\b$c`, String.raw`d\e\f`]]);
   });
 
-  test('a line that begins with # is a comment of the statement behind it; elsewhere # is a letter', () => {
+  test('a line that begins with # is a comment on the next statement; within a word # is literal', () => {
     const text = readText('# one\n  # two\na #uname b#c\n# last');
     expect(text.statements.map(({ comments }) => comments)).toEqual([['one', 'two']]);
     expect(text.statements[0]?.words.map((word) => word.text)).toEqual(['a', '#uname', 'b#c']);
     expect(text.comments).toEqual(['last']);
   });
 
-  test('every word knows its line and column, also behind a quoted line break', () => {
+  test('every word has its line and column, also after a quoted line break', () => {
     const [first, second] = readText('a "b\nc" d\ne').statements;
     expect(first?.words.map(({ line, column }) => [line, column])).toEqual([
       [1, 1],
@@ -34,17 +34,17 @@ describe('statements and words', () => {
     expect(second?.words[0]).toMatchObject({ line: 3, column: 1 });
   });
 
-  test('after xml the rest is one word as it stands', () => {
+  test('the rest of an xml statement is one literal word', () => {
     expect(words('xml <a b="c d"> \\\n  <e/> \\\n</a>\nnext')).toEqual([['xml', '<a b="c d">   <e/> </a>'], ['next']]);
   });
 
-  test('a quote that is never closed is told where it begins', () => {
+  test('an unclosed quote is reported at its start', () => {
     expect(() => readText('a\nb "c\nd')).toThrow(
       expect.objectContaining({ place: expect.objectContaining({ line: 2, column: 3 }) as unknown }),
     );
   });
 
-  test('a statement is unfinished while a quote is open or a backslash stands at its end', () => {
+  test('a statement is incomplete if it has an open quote or ends with a backslash', () => {
     expect([isUnfinished('a "b'), isUnfinished('a \\'), isUnfinished('a "b"')]).toEqual([true, true, false]);
   });
 });

@@ -28,8 +28,8 @@ const saved: Cib = (() => {
   return result.value.cib;
 })();
 
-describe('the status that another manager has left', () => {
-  test('gives scores, failures and tickets, and nothing about its membership', () => {
+describe("the previous cluster manager's status", () => {
+  test('provides scores, failures and tickets, but no membership state', () => {
     const { attributes, tickets } = adoptionOf(saved);
     expect(Object.fromEntries(attributes)).toEqual({
       n1: { 'master-db': '100', 'fail-count-db#monitor_10000': '1', '#node-unfenced': '1700000000' },
@@ -38,12 +38,12 @@ describe('the status that another manager has left', () => {
     expect(tickets).toEqual([{ id: 'site', isGranted: true, lastGranted: '1700000000', other: { owner: '2' } }]);
   });
 
-  test('keeps a primary where it is only with its scores and tickets', () => {
+  test('keeps a primary in place only if its scores and tickets are imported', () => {
     const { configuration } = saved;
     const adoption = adoptionOf(saved);
     const kept = asFound(saved, configuration, adoption);
     expect(disturbances(saved, kept, present())).toEqual([]);
-    const isDemoted = [expect.stringMatching(/^demote db:0 from n1/u)];
+    const isDemoted = [expect.objectContaining({ kind: 'demote', resource: 'db' })];
     expect(
       disturbances(kept, asFound(saved, configuration, { ...adoption, attributes: new Map() }), present()),
     ).toEqual(isDemoted);
@@ -52,7 +52,7 @@ describe('the status that another manager has left', () => {
     );
   });
 
-  test('says what must be found, whichever instance of a clone it is', () => {
+  test('lists the expected resources regardless of clone instance numbers', () => {
     const before = runningIn(saved, 1_800_000_000_000);
     expect(before).toEqual([
       { resource: 'db', node: 'n1', role: 'Promoted' },
@@ -65,7 +65,7 @@ describe('the status that another manager has left', () => {
   });
 });
 
-test('maintenance is said where it was said, else in the first set without a rule, else in one of its own', () => {
+test('maintenance-mode is set where it already is, else in the first set without a rule, else in a new set', () => {
   const { configuration } = saved;
   const valuesOf = (options: typeof configuration.options): readonly (string | undefined)[] =>
     options.flatMap(({ pairs }) => pairs.flatMap((one) => (one.name === 'maintenance-mode' ? [one.value] : [])));

@@ -8,7 +8,7 @@ import { compareActions, type PlannedAction, actionsOfGraph } from '../src/plann
 import { planOf, questionsFor } from '../src/questions.ts';
 
 const now = 1_800_000_000_000;
-const digest = 'f2317cad3d54cec5d7d7aa7d0bf35cf8'; // of no parameters
+const digest = 'f2317cad3d54cec5d7d7aa7d0bf35cf8'; // digest of an empty parameter list
 
 const record = (rsc: string, type: string, operation: string, code: number, status: number): string =>
   `<lrm_resource id="${rsc}" class="ocf" provider="heartbeat" type="${type}"><lrm_rsc_op id="${rsc}_last_0" operation_key="${rsc}_${operation}_0" operation="${operation}" interval="0" call-id="5" rc-code="${code}" op-status="${status}" op-digest="${digest}" transition-key="1:1:0:a" transition-magic="${status}:${code};1:1:0:a"/></lrm_resource>`;
@@ -32,12 +32,12 @@ const atRest = cibOf(web, state('1', 'n1', record('web', 'apache', 'start', 0, 0
 
 const action = (operation: string, subject: string, node: string): PlannedAction => ({ operation, subject, node });
 
-describe('what a CIB tells about a takeover', () => {
-  test('is nothing for a cluster at rest', () => {
+describe('the takeover check of a CIB', () => {
+  test('finds nothing in an idle cluster', () => {
     expect(checkCib(atRest, now)).toEqual([]);
   });
 
-  test('names what would be lost, with what to do', () => {
+  test('reports what would be lost, with advice', () => {
     const remote = '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>';
     const pending = state('1', 'n1', record('web', 'apache', 'start', 193, -1));
     const found = checkCib(cibOf(web + remote, pending + state('2', 'n2')), now);
@@ -48,7 +48,7 @@ describe('what a CIB tells about a takeover', () => {
     expect(found.every(({ cure }) => cure !== '')).toBe(true);
   });
 
-  test('names a bundle whose containers run with the executor of Pacemaker, until it is stopped', () => {
+  test("reports a bundle whose containers run Pacemaker's executor, until it is stopped", () => {
     const bundle = `<bundle id="site"><podman image="x"/><network control-port="3122"/>${web}</bundle>`;
     const after = (operation: string) =>
       checkCib(
@@ -59,7 +59,7 @@ describe('what a CIB tells about a takeover', () => {
     expect(after('stop')).toEqual([]);
   });
 
-  test('is in the way while a ticket of booth is about to expire', () => {
+  test('blocks while a booth ticket is about to expire', () => {
     const heads = (leftS: number): readonly string[] => {
       const ticket = `<tickets><ticket_state id="T" granted="true" owner="1" expires="${now / 1000 + leftS}"/></tickets>`;
       return checkCib(cibOf(web, ticket), now).map(({ head }) => head);
@@ -67,7 +67,7 @@ describe('what a CIB tells about a takeover', () => {
     expect([heads(60), heads(500)]).toEqual([['lost', 'known'], ['known']]);
   });
 
-  test('names what will be different, and what is good to know, once', () => {
+  test('reports each difference and note once', () => {
     const attributes =
       '<nvpair id="a" name="pingd" value="100"/><nvpair id="b" name="fail-count-web#monitor_10000" value="2"/>';
     const rule = (id: string): string =>
@@ -96,7 +96,7 @@ describe('two policy engines', () => {
     <synapse id="2"><action_set><crm_event id="4" operation="stonith" on_node="n1"><attributes CRM_meta_stonith_action="reboot"/></crm_event></action_set><inputs/></synapse>
     </transition_graph>`;
 
-  test('are compared by what they do, not by monitors or by what an action waits for', () => {
+  test('are compared by their actions, ignoring monitors and ordering', () => {
     expect(actionsOfGraph(graph)).toEqual({
       ok: true,
       value: [action('fence', 'n1', 'n1'), action('start', 'web', 'n2')],
@@ -105,7 +105,7 @@ describe('two policy engines', () => {
     expect(actionsOfGraph('').ok).toBe(false);
   });
 
-  test('are asked about the cluster as it is, with each node lost, and with each in standby', () => {
+  test('are compared on the current state, the loss of each node, and each node in standby', () => {
     const plans = questionsFor(atRest).map((question) => planOf(atRest, question, now, 'UTC').actions);
     expect(plans).toEqual([
       [],
@@ -116,7 +116,7 @@ describe('two policy engines', () => {
     ]);
   });
 
-  test('a difference is told once, with our reason', () => {
+  test("report a difference once, with Systole's reason", () => {
     const answers = questionsFor(atRest).map((question) => ({
       question,
       there: [],
@@ -135,7 +135,7 @@ describe('two policy engines', () => {
     expect(compareActions([action('stop', 'a', 'n1')], [action('stop', 'a', 'n1')])).toEqual([]);
   });
 
-  test('what both would do at once shows a cluster that is not at rest', () => {
+  test('reveal that the cluster is not idle if both would act immediately', () => {
     const here = { actions: [action('start', 'web', 'n1')], why: () => undefined };
     const question = { type: 'now' } as const;
     expect(restless({ question, there: here.actions, here })).toMatchObject([{ head: 'lost' }]);
@@ -143,7 +143,7 @@ describe('two policy engines', () => {
   });
 });
 
-test('the lease of another shell is in the way until it has expired, and is not carried over', () => {
+test("another shell's lease blocks until it expires, and is not imported", () => {
   const cib = cibOf(web, state('2', 'n2', '', `<nvpair id="l" name="systole-takeover-a" value="${now}"/>`));
   expect(otherLeaseHolder(cib, 'systole-takeover-b', now)).toBe('n2');
   expect(otherLeaseHolder(cib, 'systole-takeover-a', now)).toBeUndefined();
@@ -151,7 +151,7 @@ test('the lease of another shell is in the way until it has expired, and is not 
   expect(adoptionOf(cib).attributes.size).toBe(0);
 });
 
-test('the promotion score of a machine that has rebooted is left behind', () => {
+test('the promotion score of a rebooted node is not imported', () => {
   const states = ['1', '2'].map((id) => state(id, `n${id}`, '', `<nvpair id="m${id}" name="master-db" value="9"/>`));
   expect([...adoptionOf(withoutAttributes(cibOf(web, states.join('')), ['n1'])).attributes.keys()]).toEqual(['n2']);
 });

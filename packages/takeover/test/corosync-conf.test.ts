@@ -18,7 +18,7 @@ function translated(text: string): Translated {
 
 const node = (id: number, more: string): string => `node {\n nodeid: ${id}\n ${more}\n}\n`;
 
-test('two rings, names, votes and priorities of links come over, on another port', () => {
+test('translates two rings, names, votes and link priorities, using another port', () => {
   const { settings, notes } = translated(`
     # Made by hand
     totem {
@@ -58,7 +58,7 @@ test('two rings, names, votes and priorities of links come over, on another port
   expect(notes).toEqual([expect.stringContaining('systole-arbiter')]);
 });
 
-test('two nodes stay two nodes', () => {
+test('keeps two-node mode', () => {
   const text = `nodelist {\n${node(1, 'name: a\n ring0_addr: 10.0.0.1')}${node(2, 'name: b\n ring0_addr: 10.0.0.2')}}\nquorum {\n two_node: 1\n}`;
   expect(translated(text)).toMatchObject({ settings: { node: 'b', quorum: { two_node: true } }, notes: [] });
 });
@@ -67,7 +67,7 @@ test.for([
   ['totem {\n version 2\n}', 'line 2: expected a value or a section, found "version 2"'],
   ['totem {\n version: 2', 'the section "totem" is never closed'],
   ['}', 'line 1: expected a value or a section, found "}"'],
-] as const)('%j is no corosync.conf', ([text, problem]) => {
+] as const)('%j is not a valid corosync.conf', ([text, problem]) => {
   expect(parseCorosyncConf(text)).toEqual({ ok: false, error: problem });
 });
 

@@ -23,14 +23,14 @@ const fencedBy = (agent: string) =>
     'cib.xml',
   ).cib.configuration;
 
-test('fence_sbd is relied on only where each node reads its disks and has a watchdog', () => {
+test('fence_sbd is trusted only if every node reads its disks and has a watchdog', () => {
   const world = worldOf(machine(true, true), machine(true, false), machine(false, true), undefined);
   expect(unreadDisksProblem(world, fencedBy('fence_sbd'))).toContain('disk would report n2, n3, n4 as fenced');
   expect(unreadDisksProblem(world, fencedBy('fence_disk'))).toBeUndefined();
   expect(unreadDisksProblem(worldOf(machine(true, true)), fencedBy('fence_sbd'))).toBeUndefined();
 });
 
-test('the way back needs the watchdog free wherever sbd ran', () => {
+test('a rollback needs the watchdog to be free on every node that ran sbd', () => {
   const free = [machine(false, false), machine(true, false, [])];
   expect(takenWatchdogProblem(worldOf(...free))).toBeUndefined();
   expect(takenWatchdogProblem(worldOf(...free, machine(true, false)))).toContain('systoled holds on n3.');
@@ -41,7 +41,7 @@ test.for([
   ['#SBD_WATCHDOG_DEV=/dev/watchdog1', 'watchdog1', false],
   ['SBD_WATCHDOG_DEV="/dev/watchdog1"', 'watchdog1', true],
   ['SBD_WATCHDOG_DEV=/dev/watchdog1', 'watchdog0', false],
-] as const)('with the settings %j and nowayout on %s, sbd must run on: %s', ([settings, name, must]) => {
+] as const)('with settings %j and nowayout on %s, sbd must keep running: %s', ([settings, name, must]) => {
   const files = new Map([
     ['/etc/default/sbd', settings],
     [`/sys/class/watchdog/${name}/nowayout`, '1\n'],

@@ -1,4 +1,4 @@
-/** A switch of managers on virtual machines, on which each act fails once, or whose node is lost. */
+/** Tests a switch on simulated machines, where each action in turn fails or loses its node. */
 import type { TakeoverAct, TakeoverFacts } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { drive, type Port, switchOver } from '../src/drive.ts';
@@ -7,14 +7,14 @@ import { nextOfBack, nextOfSwitch, type World } from '../src/steps.ts';
 const nodes = ['n1', 'n2', 'n3'];
 
 interface Fault {
-  /** At the act with this number, counted over all machines and clusters. */
+  /** The number of the action that fails, counted across all machines. */
   readonly at: number;
   readonly kind: 'fails' | 'node is lost';
 }
 
 type Facts = { -readonly [Key in keyof TakeoverFacts]: TakeoverFacts[Key] };
 
-/** Units take a look to start or stop. Breaks off with an error if both managers could act on services. */
+/** Units take one poll to start or stop. Throws if both managers could act on services. */
 class VirtualCluster implements Port {
   readonly machines = new Map<string, Facts | undefined>(
     nodes.map((name) => [
@@ -42,16 +42,16 @@ class VirtualCluster implements Port {
     return [...this.machines.values()].some((facts) => facts?.units.pacemaker === 'running');
   }
 
-  /** Counts an act on `node`; throws if it is the one that fails. */
+  /** Counts an action on `node`, and throws if it is the one that must fail. */
   #act(what: string, node: string): void {
     const number = this.acts;
     this.acts += 1;
     if (number === this.#fault?.at) {
       if (this.#fault.kind === 'fails') throw new Error(`${what} fails`);
-      if (node !== 'n1') this.machines.set(node, undefined); // on n1 is who asks
+      if (node !== 'n1') this.machines.set(node, undefined); // the shell runs on n1
     }
     this.done.push(what);
-    // The law: Pacemaker acts on services only while this cluster has none, and this one is in maintenance all the time.
+    // Invariant: Pacemaker manages services only while Systole has none. Systole is in maintenance mode throughout.
     if (this.runsPacemaker && !this.isFrozen && this.isAdopted) throw new Error(`two managers after ${what}`);
   }
 
@@ -120,11 +120,11 @@ class VirtualCluster implements Port {
     return Promise.resolve();
   }
   reportProgress(): void {
-    // Nobody reads it.
+    // Progress is not checked.
   }
 }
 
-/** For a few looks in a row the daemons of some machines do not answer: they were killed and come back, or the view changes. */
+/** Some daemons do not respond for a few polls, as during a restart or a view change. */
 class Interrupted extends VirtualCluster {
   silentLooks = 3;
   #looks = 0;
@@ -140,7 +140,7 @@ class Interrupted extends VirtualCluster {
   override async poll(orders: Parameters<VirtualCluster['poll']>[0]): Promise<World> {
     const isHidden = this.#looks >= this.#at && this.#looks < this.#at + this.silentLooks;
     this.#looks += 1;
-    // What a machine is asked for meanwhile does not reach it.
+    // Commands sent in the meantime are lost.
     const world = await super.poll(isHidden ? orders.filter(({ node }) => !this.#hidden.includes(node)) : orders);
     if (!isHidden) return world;
     return {
@@ -159,9 +159,9 @@ const unitsOf = (cluster: VirtualCluster): readonly string[] => [
   ...new Set([...cluster.machines.values()].flatMap((facts) => (facts === undefined ? [] : [facts.units.pacemaker]))),
 ];
 
-describe('a daemon that does not answer for a moment', () => {
+describe('a briefly unresponsive daemon', () => {
   const moments = Array.from({ length: 14 }, (_, at) => at);
-  test.for([['n2'], nodes])('%s: nothing is left undone on its machine', async (hidden) => {
+  test.for([['n2'], nodes])('%s: no step is skipped on its node', async (hidden) => {
     for (const at of moments) {
       const cluster = new Interrupted(at, hidden);
       expect([at, await switchOver(cluster, attempt)]).toEqual([at, { type: 'done' }]);
@@ -183,8 +183,8 @@ test('Corosync is not stopped while Pacemaker runs on a machine whose daemon is 
   expect(unitsOf(cluster)).toEqual(['running']);
 });
 
-describe('a switch of managers', () => {
-  test('freezes, keeps the CIB, stops Pacemaker before Corosync, adopts, and only then changes what starts at boot', async () => {
+describe('a switch of cluster managers', () => {
+  test('freezes, saves the CIB, stops Pacemaker before Corosync, adopts, and changes the boot settings last', async () => {
     const cluster = new VirtualCluster();
     expect(await switchOver(cluster, attempt)).toEqual({ type: 'done' });
     const order = ['freeze true', 'n1 save', 'n2 save', 'n3 save', 'n1 unit', 'n2 unit', 'n3 unit'];
@@ -193,10 +193,10 @@ describe('a switch of managers', () => {
 
     const acts = cluster.acts;
     expect(await switchOver(cluster, attempt)).toEqual({ type: 'done' });
-    expect(cluster.acts).toBe(acts); // given again, it has nothing to do
+    expect(cluster.acts).toBe(acts); // a second run does nothing
   });
 
-  test('goes back: this cluster forgets the configuration before Pacemaker starts, which gets its attributes first', async () => {
+  test("rolls back: empties Systole's configuration, then starts Pacemaker and restores its attributes", async () => {
     const cluster = new VirtualCluster();
     await switchOver(cluster, attempt);
     cluster.done.length = 0;
@@ -214,7 +214,7 @@ describe('a switch of managers', () => {
   const counted = switchOver(whole, attempt).then(() => whole.acts);
 
   test.for(['fails', 'node is lost'] as const)(
-    'ends with the old manager, the new one, or maintenance, whichever act it is where something %s',
+    'ends with the old manager, the new one, or in maintenance, at whichever action something %s',
     async (kind) => {
       const ends = new Set<string>();
       for (let at = 0; at < (await counted); at += 1) {
@@ -240,7 +240,7 @@ describe('a switch of managers', () => {
     },
   );
 
-  test('touches nothing where Pacemaker does not run on all machines, or is at work for too long', async () => {
+  test('changes nothing if Pacemaker is not running on all nodes, or stays busy for too long', async () => {
     const half = new VirtualCluster();
     const facts = half.machines.get('n2');
     if (facts !== undefined) facts.units = { ...facts.units, pacemaker: 'stopped' };

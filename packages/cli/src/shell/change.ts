@@ -59,11 +59,10 @@ export async function changeConfiguration(
 
 async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
   const { disturbances } = await import('@systole/diagnostics/decision/plan');
-  const isOwn = (text: string): boolean => own.includes((text.split(' ')[1] ?? '').replace(/:\d+$/, ''));
-  const others = disturbances(before, after, present()).filter((text) => !isOwn(text));
+  const others = disturbances(before, after, present()).filter(({ resource = '' }) => !own.includes(resource));
   if (others.length === 0) return true;
   context.terminal.error(
-    `${own.length === 0 ? 'This would' : 'This would also'}:\n${others.map((text) => `  ${text}\n`).join('')}`,
+    `${own.length === 0 ? 'This would' : 'This would also'}:\n${others.map(({ text }) => `  ${text}\n`).join('')}`,
   );
   return (await context.terminal.ask('Continue?', ['no', 'yes'])) === 'yes';
 }

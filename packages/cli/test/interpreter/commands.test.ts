@@ -14,7 +14,7 @@ import { configured, quietTerminal } from '../support.ts';
 const top = topOf(root);
 
 describe('commands', () => {
-  test('are found by a beginning that only they have', () => {
+  test('are found by a unique prefix', () => {
     expect(find(top, ['res', 'cleanup', 'web'])).toMatchObject({
       path: ['resource'],
       rest: ['web'],
@@ -25,7 +25,7 @@ describe('commands', () => {
     expect(() => find(top, ['resourse'])).toThrow('did you mean "resource"?');
   });
 
-  test('of other levels are found behind configure, as in other shells', () => {
+  test('of other levels are found after configure, as in crmsh', () => {
     expect(find(top, ['configure', 'ra', 'info', 'Dummy'])).toMatchObject({ path: ['ra'], rest: ['Dummy'] });
     expect(() => find(top, ['configure', 'nosuch'])).toThrow('unknown command "nosuch" in configure');
   });
@@ -37,11 +37,11 @@ describe('commands', () => {
     [`options=-D "x" "y"`, `options=-D "x" "y"`],
     ['x="', 'x="'],
     [`x="it's"`, `x=it's`],
-  ])('lose quotes that came through the shell: %s', (word, expected) => {
+  ])('strip quotes that the calling shell passed through: %s', (word, expected) => {
     expect(asStatement([word]).words[0]?.text).toBe(expected);
   });
 
-  test('that came as one quoted argument are its words', async () => {
+  test('are split into words when passed as one quoted argument', async () => {
     expect(await unquoted(root, ['configure', 'location l1 web -inf: n2'])).toEqual([
       'configure',
       'location',
@@ -58,12 +58,12 @@ describe('commands', () => {
   });
 
   test.each(['configure help property', 'configure property help', 'help configure property'])(
-    'are explained wherever help is asked for: %s',
+    'print help for every form of the request: %s',
     async (line) => {
-      let said = '';
-      const terminal = { out: (text: string) => void (said += text), isTerminal: false } as unknown as Terminal;
+      let output = '';
+      const terminal = { out: (text: string) => void (output += text), isTerminal: false } as unknown as Terminal;
       await runWords(new Context(readOptions([]).options, terminal, '/nowhere'), top, line.split(' '));
-      expect(said).toContain('configure property: set cluster properties');
+      expect(output).toContain('configure property: set cluster properties');
     },
   );
 
@@ -89,7 +89,7 @@ describe('commands', () => {
     visit(root);
   });
 
-  test('are those of the tree that is given, and of no other', async () => {
+  test('come only from the given tree', async () => {
     const hello: Command = { word: 'hello', summary: 'greet', arguments: [], run: () => 4 };
     const small = topOf({ word: 'small', summary: 'a tree of one word', children: [hello] });
     const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
@@ -98,13 +98,13 @@ describe('commands', () => {
     expect(helpText(small.root, ['hello'])).toContain('hello: greet');
   });
 
-  test('that are old names are understood, neither offered nor in the way of a beginning', () => {
+  test('accept legacy aliases, which are neither suggested nor matched by prefix', () => {
     expect(find(top, ['configure', 'ms', 'm', 'x'])).toMatchObject({ rest: ['m', 'x'], entry: { word: 'ms' } });
     expect(find(top, ['configure', 'col', 'c'])).toMatchObject({ entry: { word: 'colocation' } });
     expect(helpText(root, ['configure'])).not.toMatch(/^ +(?:ms|collocation) /m);
   });
 
-  test('have words that no other command of their level has', () => {
+  test('have unique names within their level', () => {
     const check = (level: Level): void => {
       const words = level.children.flatMap((entry) => wordsOf(entry));
       expect(words, level.word).toEqual([...new Set(words)]);
@@ -113,7 +113,7 @@ describe('commands', () => {
     check(root);
   });
 
-  test('are all explained, and can all be reached by their whole word', () => {
+  test('all have help, and are reachable by their full name', () => {
     const visit = (entry: Command | Level, path: readonly string[]): void => {
       expect(helpText(root, path)).toContain(entry.summary);
       if (isLevel(entry)) for (const child of entry.children) visit(child, [...path, child.word]);
@@ -121,7 +121,7 @@ describe('commands', () => {
     for (const entry of root.children) visit(entry, [entry.word]);
   });
 
-  test('of the configuration are explained by examples that are right', () => {
+  test('of the configure level have valid examples', () => {
     const base = configured(
       'primitive db Dummy\nprimitive ipmi1 stonith:fence_x\nprimitive pdu1 stonith:fence_x\nprimitive pdu2 stonith:fence_x',
     );
@@ -130,7 +130,7 @@ describe('commands', () => {
       expect(helpText(root, ['configure', word])).toContain(`Examples:\n  ${first}`);
   });
 
-  test('are explained within a narrow screen without a word cut in two', () => {
+  test('wrap their help on a narrow screen without splitting words', () => {
     const screen = 60;
     const visit = (entry: Command | Level, path: readonly string[]): void => {
       const whole = helpText(root, path);
@@ -138,7 +138,7 @@ describe('commands', () => {
       const inWords = (text: string): readonly string[] => text.trim().split(/\s+/);
       expect(inWords(narrow), path.join(' ')).toEqual(inWords(whole));
       for (const line of narrow.split('\n')) {
-        // Longer only where there was nothing to break at.
+        // A line may be longer only if it has no break point.
         if (line.length > screen) expect(line.trim().split(/ {2,}/).at(-1), path.join(' ')).not.toContain(' ');
       }
       if (isLevel(entry)) for (const child of entry.children) visit(child, [...path, child.word]);
@@ -146,7 +146,7 @@ describe('commands', () => {
     for (const entry of root.children) visit(entry, [entry.word]);
   });
 
-  test('of crmsh are there under their names', () => {
+  test('include those of crmsh, under the same names', () => {
     for (const [level, words] of Object.entries({
       node: [
         'show',

@@ -11,7 +11,7 @@ const wordsOf = (line: string): readonly string[] =>
 
 const base = configured('node n1\nprimitive web Dummy\nprimitive db Dummy');
 
-describe('a line for another tool', () => {
+describe('a command line for another tool', () => {
   test.each([
     [
       'pcs resource create vip ocf:heartbeat:IPaddr2 ip=10.0.0.9 cidr_netmask=24 op monitor interval=30s',
@@ -31,7 +31,7 @@ describe('a line for another tool', () => {
     ['pcs constraint order promote db then start web', 'configure order db-then-web Mandatory: db:promote web:start'],
     ['pcs property set no-quorum-policy=stop', 'configure property no-quorum-policy=stop'],
     ['sudo pcs resource defaults update resource-stickiness=9', 'configure rsc_defaults resource-stickiness=9'],
-  ])('is told in our words, which are right: %s', (line, command) => {
+  ])('is translated to a valid systole command: %s', (line, command) => {
     expect(translateOtherTool(wordsOf(line))?.hint).toBe(`  equivalent command: ${command}`);
     expect(() => configured(command, base)).not.toThrow();
   });
@@ -47,18 +47,18 @@ describe('a line for another tool', () => {
   });
 
   test.each(['pcs resource create x Dummy clone', 'pcs node standby --all', 'pcs cluster auth n1 n2'])(
-    'that one line cannot say is not guessed at: %s',
+    'is not guessed at if no single command is equivalent: %s',
     (line) => {
       expect(translateOtherTool(wordsOf(line))?.hint).toBe('  run help to list the available commands');
     },
   );
 
-  test('that only looks is taken for our word', () => {
+  test('is treated as our command if it is read-only', () => {
     expect(readOnlyEquivalent(wordsOf('sudo crm_mon -r'))).toBe('status');
     expect(readOnlyEquivalent(wordsOf('status'))).toBeUndefined();
   });
 
-  test('is refused where commands are looked up', () => {
+  test('is rejected during command lookup', () => {
     expect(() => find(topOf(root), ['pcs', 'status'])).toThrow(
       'pcs commands are not supported in this shell; nothing was done',
     );

@@ -6,67 +6,67 @@ import { isLong, pagerCommand } from '../../src/shell/pager.ts';
 
 async function keyboard({ endsInput = false, interrupts = false } = {}) {
   const source = Object.assign(new EventEmitter(), { resume: () => undefined, pause: () => undefined });
-  const told: string[] = [];
+  const recorded: string[] = [];
   const keys = new Keyboard(source, {
-    onPaste: (text) => told.push(`paste ${text}`),
+    onPaste: (text) => recorded.push(`paste ${text}`),
     onInterrupt: () => {
-      told.push('interrupt');
+      recorded.push('interrupt');
       return interrupts;
     },
     onEnd: () => endsInput,
   });
-  keys.on('data', (key: Buffer) => told.push(key.toString()));
+  keys.on('data', (key: Buffer) => recorded.push(key.toString()));
   keys.resume();
-  await setImmediate(); // a stream begins to flow in the next turn
-  return { keys, told, type: (text: string) => source.emit('data', Buffer.from(text)) };
+  await setImmediate(); // a stream starts flowing on the next tick
+  return { keys, told: recorded, type: (text: string) => source.emit('data', Buffer.from(text)) };
 }
 
-test('keys come one by one, so that a tab among them completes', async () => {
-  const { told, type } = await keyboard();
+test('keys are delivered one at a time, so that a tab among them triggers completion', async () => {
+  const { told: recorded, type } = await keyboard();
   type('ab\tü');
-  expect(told).toEqual(['a', 'b', '\t', 'ü']);
+  expect(recorded).toEqual(['a', 'b', '\t', 'ü']);
 });
 
-test('a paste of several lines is one piece, wherever the terminal cuts it; one of a line is typed', async () => {
-  const { told, type } = await keyboard();
+test('a multi-line paste is delivered whole however it is chunked; a single line is treated as typed', async () => {
+  const { told: recorded, type } = await keyboard();
   type('x\u001b[200~one\rt');
   type('wo\r\u001b[20');
   type('1~y\u001b[200~a\tb\u001b[201~');
-  expect(told).toEqual(['x', 'paste one\ntwo\n', 'y', 'a', ' ', 'b']);
+  expect(recorded).toEqual(['x', 'paste one\ntwo\n', 'y', 'a', ' ', 'b']);
 });
 
-test('keys wait while a command runs, until somebody holds again', async () => {
-  const { keys, told, type } = await keyboard();
+test('keys are buffered while a command runs, until the next reader attaches', async () => {
+  const { keys, told: recorded, type } = await keyboard();
   keys.hold();
   type('ab\r\u001b[200~c\nd\u001b[201~');
-  expect(told).toEqual([]);
+  expect(recorded).toEqual([]);
   keys.once('data', () => keys.hold());
   keys.release();
-  expect(told).toEqual(['a']);
+  expect(recorded).toEqual(['a']);
   expect(keys.forget()).toBe(2);
   keys.release();
-  expect(told).toEqual(['a']);
+  expect(recorded).toEqual(['a']);
 });
 
-test('Ctrl-C takes effect while keys wait, and drops them; if it ended nothing, the line editor has it', async () => {
+test('Ctrl-C acts immediately and drops buffered keys; if it interrupts nothing, it goes to the line editor', async () => {
   for (const interrupts of [true, false]) {
-    const { keys, told, type } = await keyboard({ interrupts });
+    const { keys, told: recorded, type } = await keyboard({ interrupts });
     keys.hold();
     type('ab\u0003');
     keys.release();
-    expect(told).toEqual(interrupts ? ['interrupt'] : ['interrupt', '\u0003']);
+    expect(recorded).toEqual(interrupts ? ['interrupt'] : ['interrupt', '\u0003']);
   }
 });
 
 test('Ctrl-D goes to the line editor unless it ends the input', async () => {
   for (const endsInput of [true, false]) {
-    const { told, type } = await keyboard({ endsInput });
+    const { told: recorded, type } = await keyboard({ endsInput });
     type('\u0004');
-    expect(told).toEqual(endsInput ? [] : ['\u0004']);
+    expect(recorded).toEqual(endsInput ? [] : ['\u0004']);
   }
 });
 
-test('only what is more than a screen, with the prompt below it, is long', () => {
+test('output is long only if it does not fit on the screen together with the prompt', () => {
   const lines = (count: number): string => 'x\n'.repeat(count);
   expect(isLong(lines(19), { rows: 20 })).toBe(false);
   expect(isLong(lines(20), { rows: 20 })).toBe(true);
@@ -75,7 +75,7 @@ test('only what is more than a screen, with the prompt below it, is long', () =>
   expect(isLong(lines(500), {})).toBe(false);
 });
 
-test('the pager is what the setting says, else the environment, and cat is none', () => {
+test('the pager comes from the setting, then the environment, and cat disables it', () => {
   expect(pagerCommand('more', { PAGER: 'most' })).toBe('more');
   expect(pagerCommand('', { PAGER: 'most -s' })).toBe('most -s');
   expect(pagerCommand('cat', { PAGER: 'most' })).toBeUndefined();

@@ -21,8 +21,8 @@ order after Mandatory: dbs:promote web:start
 order three Mandatory: [ fs db ] ip`),
 );
 
-describe('the picture of a configuration', () => {
-  test('for Graphviz has members within what they make up, and an arrow for each constraint of two', () => {
+describe('the configuration graph', () => {
+  test('nests members in their containers, and draws an edge for each two-resource constraint', () => {
     const dot = configurationGraph(items, 'dot');
     expect(dot).toMatch(
       /subgraph "cluster resource web" \{\n *"resource web" .*\n *"resource ip" .*\n *"resource www" .*\n *"resource web" -> "resource ip" -> "resource www" \[style=invis weight=10\];\n *\}/,
@@ -34,7 +34,7 @@ describe('the picture of a configuration', () => {
     expect(dot).toMatch(/"resource dbs" -> "resource web" \[label="after\\n\(promote, start\)" style=solid\];/);
   });
 
-  test('shows constraints of sets and by rule as things of their own', () => {
+  test('draws set and rule constraints as separate nodes', () => {
     const dot = configurationGraph(items, 'dot');
     expect(dot).toContain('"constraint three" [label="order three" shape=diamond];');
     expect(dot).toContain('"constraint three" -> "resource fs" [label="set 1" style=solid];');
@@ -43,7 +43,7 @@ describe('the picture of a configuration', () => {
     expect(dot).toContain('"constraint by-rule" -> "resource fs"');
   });
 
-  test('for Mermaid has the same boxes and arrows', () => {
+  test('has the same nodes and edges in Mermaid', () => {
     const mermaid = configurationGraph(items, 'mermaid');
     expect(mermaid).toMatch(/^flowchart LR\n/);
     const boxOf = (label: string): string => new RegExp(`(b\\d+)[[({]+"${label}`).exec(mermaid)?.[1] ?? 'missing';
@@ -53,7 +53,7 @@ describe('the picture of a configuration', () => {
   });
 });
 
-test('the language of the picture stands before the file or after it, or the name of the file tells it', () => {
+test('takes its format from an argument before or after the file, or from the file name', () => {
   expect(readGraphArguments([])).toEqual({ language: 'dot', file: undefined });
   expect(readGraphArguments(['mermaid'])).toEqual({ language: 'mermaid', file: undefined });
   expect(readGraphArguments(['dot', 'a.mmd'])).toEqual({ language: 'dot', file: 'a.mmd' });

@@ -40,28 +40,28 @@ const facts = {
   },
 };
 
-describe('the status of messaging', () => {
+describe('the messaging status', () => {
   const text = renderNetwork(facts);
 
   test.for([
     ['members and view', /n1 is operational; members of view 41: n1, n2/],
     ['links with loss and latency', /n2\s+0\s+up, multicast\s+0\.4 ms\s+1\.3 %\s+30 ms ago \(timeout 350 ms\)/],
-    ['a clock that is a second off', /clock skew -1000 ms/],
-    ['links of its own that do not work', /link 1 of this node is DOWN, 12 sends failed/],
-    ['the depth of its queues', /88 delivered, 3 awaiting ordering \(400 bytes\), 5 not yet received by all members/],
+    ['a clock offset of one second', /clock skew -1000 ms/],
+    ['failed local links', /link 1 of this node is DOWN, 12 sends failed/],
+    ['queue depths', /88 delivered, 3 awaiting ordering \(400 bytes\), 5 not yet received by all members/],
     ['retransmissions', /2 submissions, 1 of 4 reported gaps, 9 tails/],
     ['stalls', /longest stall in the last minute: 17 ms/],
-    ['what was refused, and only that', /rejected datagrams: replayed 7$/],
-  ] as const)('tells %s', ([, pattern]) => {
+    ['only non-zero rejection counters', /rejected datagrams: replayed 7$/],
+  ] as const)('shows %s', ([, pattern]) => {
     expect(text).toMatch(pattern);
   });
 
-  test('says who is kept out, for how long, and how to end that', () => {
+  test('shows which nodes are excluded, for how long, and how to readmit them', () => {
     const peers = facts.peers.map((peer) => ({ ...peer, dampedMs: 29_100 }));
     expect(renderNetwork({ ...facts, peers })).toMatch(/quarantined for 30 s .*systole node readmit n2/);
   });
 
-  test('says when the view is not active, and when nobody is heard', () => {
+  test('reports an inactive view, and that no peer is reachable', () => {
     expect(renderNetwork({ ...facts, active: false })).toContain('NOT ACTIVE');
     expect(renderNetwork({ node: 1, names: { 1: 'n1' } })).toContain('no other node is reachable');
   });

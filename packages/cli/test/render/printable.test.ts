@@ -1,4 +1,4 @@
-/** What agents say and people call things reaches a terminal or a page as text, whichever way it takes. */
+/** Control characters in agent output and in names are escaped on every path to a terminal or web page. */
 import type { EventRow, StatusReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { expect, test } from 'vitest';
@@ -16,7 +16,7 @@ import { readOptions } from '../../src/shell/options.ts';
 import { forTerminal } from '../../src/render/terminal-text.ts';
 import { quietTerminal } from '../support.ts';
 
-/** Clears the screen, says that all is well on a line of its own, and turns around what follows. */
+/** Clears the screen, prints a fake OK line, and reverses the text direction. */
 const evil = 'x\u001b[2J\u009b1m\r\nOK\u202e';
 const obeyed = /(?!\n)\p{Cc}|\u202e|^OK/mu;
 
@@ -53,12 +53,12 @@ test.each([
     'an error',
     () => forTerminal(describeFailure(new SystoleError('failed', `no: ${evil}`))?.text ?? '').replace('\nOK', ''),
   ],
-])('%s shows it', (_, text) => {
+])('%s escapes control characters', (_, text) => {
   expect(text()).toContain('\\x1b[2J');
   expect(text()).not.toMatch(obeyed);
 });
 
-test('colours of ours are colours, those of others are text', () => {
+test('our own colour codes are kept, and foreign ones are escaped', () => {
   const text = renderStatus(report, { ...view, hasColours: true });
   expect(text).toContain('\u001b[31mERROR');
   expect(forTerminal(text, true)).toBe(text);
@@ -67,13 +67,13 @@ test('colours of ours are colours, those of others are text', () => {
 
 /** A command's answer, as text or JSON. */
 function contextOf(...options: readonly string[]) {
-  const said: string[] = [];
-  const terminal: Terminal = { ...quietTerminal, out: (text) => void said.push(text) };
-  return { said, context: new Context(readOptions(options).options, terminal, '/nowhere') };
+  const output: string[] = [];
+  const terminal: Terminal = { ...quietTerminal, out: (text) => void output.push(text) };
+  return { said: output, context: new Context(readOptions(options).options, terminal, '/nowhere') };
 }
 
-test('the history shows it', async () => {
-  const { said, context } = contextOf();
+test('the history escapes control characters', async () => {
+  const { said: output, context } = contextOf();
   const row: EventRow = { number: 1, at: 0, level: 'warn', subsystem: 'crm', event: 'x', text: evil, fields: {} };
   const client = {
     gather: () => Promise.resolve({ parts: [{ node: 'n1', events: [row] }], missing: [] }),
@@ -81,25 +81,25 @@ test('the history shows it', async () => {
   };
   Object.defineProperty(context, 'client', { value: client });
   await events(context, []);
-  expect(said.join('')).toContain('\\x1b[2J');
-  expect(said.join('')).not.toMatch(obeyed);
+  expect(output.join('')).toContain('\\x1b[2J');
+  expect(output.join('')).not.toMatch(obeyed);
 });
 
-test('JSON has the same value, written so that it can be looked at', () => {
-  const { said, context } = contextOf('--json');
+test('JSON output escapes control characters without changing the value', () => {
+  const { said: output, context } = contextOf('--json');
   context.answer({ evil }, '');
-  expect(said.join('')).not.toMatch(obeyed);
-  expect(JSON.parse(said.join(''))).toEqual({ evil });
+  expect(output.join('')).not.toMatch(obeyed);
+  expect(JSON.parse(output.join(''))).toEqual({ evil });
 });
 
-test('a report shows it, and keeps what is to be loaded again', () => {
+test('a report escapes control characters, except in files that can be loaded again', () => {
   expect(readable('n1/system.txt', 'a\n\u001b[2J')).toBe('a\n\\x1b[2J');
   expect(readable('status.json', '{\n"a":"\u202e"}')).toBe('{\n"a":"\\u202e"}');
   expect(readable('cib.xml', '\u202e')).toBe('\u202e');
 });
 
-test('a value that was asked for is not changed on its way into a file', () => {
-  const { said, context } = contextOf();
+test('a requested value is written to a file unchanged', () => {
+  const { said: output, context } = contextOf();
   context.answerExactly({ evil }, evil);
-  expect(said).toEqual([`${evil}\n`]);
+  expect(output).toEqual([`${evil}\n`]);
 });

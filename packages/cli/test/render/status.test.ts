@@ -9,12 +9,12 @@ const now = Date.parse('2026-06-01T12:00:00Z');
 const view = { hasColours: false, now };
 
 describe('the status', () => {
-  test('of a healthy cluster says so in one line', () => {
+  test('reports a healthy cluster in one line', () => {
     expect(renderStatus(report(), view)).toContain('Cluster is healthy.');
     expect(simpleStatus(report())).toMatch(/^OK: 2 of 2 nodes online/);
   });
 
-  test('leads with what is wrong, errors first, each with what to do', () => {
+  test('lists findings first, errors before warnings, each with a remedy', () => {
     const found = troubles(
       report({
         quorate: false,
@@ -28,7 +28,7 @@ describe('the status', () => {
     expect(found[2]?.cures).toMatchObject([{ command: 'systole resource cleanup web n1' }]);
   });
 
-  test('a resource that is active twice is an error, instances of an anonymous clone and fence devices are not', () => {
+  test('reports a resource that is active twice, but not anonymous clone instances or fence devices', () => {
     const twice = { nodes: ['n1', 'n2'] };
     expect(troubles(report({ resources: [resource('web', twice)] }))[0]?.text).toBe(
       'web is active on multiple nodes: n1, n2',
@@ -39,7 +39,7 @@ describe('the status', () => {
     );
   });
 
-  test('tells of a resource that ran twice until somebody has seen it', () => {
+  test('reports a resource that ran twice until it is acknowledged', () => {
     const [found] = troubles(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }));
     expect(found).toMatchObject({
       level: 'error',
@@ -48,15 +48,15 @@ describe('the status', () => {
     expect(found?.advice).toContain('systole resource cleanup web');
   });
 
-  test('tells why a node was fenced, until somebody has seen it', () => {
+  test('reports why a node was fenced until it is acknowledged', () => {
     const row = { id: 'f', target: 'n2', action: 'reboot', state: 'ok', devices: ['power'], originator: 'n1' };
     const cause = 'the stop of db failed: timed out';
-    const told = report({ fencing: [{ ...row, client: 'te', startedAt: now, reason: 'ok', cause }] });
-    expect(troubles(told, now)).toMatchObject([{ code: 'fencing.done', level: 'note', cause }]);
-    expect(troubles(told, now + 25 * 3_600_000)).toEqual([]);
+    const recorded = report({ fencing: [{ ...row, client: 'te', startedAt: now, reason: 'ok', cause }] });
+    expect(troubles(recorded, now)).toMatchObject([{ code: 'fencing.done', level: 'note', cause }]);
+    expect(troubles(recorded, now + 25 * 3_600_000)).toEqual([]);
   });
 
-  test('tells whose disk is full, and when that stops all changes', () => {
+  test('reports full disks, and whether they block all changes', () => {
     const nodes = [node('n1'), node('n2', { diskProblem: 'full' })];
     expect(troubles(report({ nodes })).map(({ level }) => level)).toEqual(['warning']);
     const [found, ...others] = troubles(report({ nodes, changesRefused: 'too few disks: n2: full' }));
@@ -64,7 +64,7 @@ describe('the status', () => {
     expect(others).toEqual([]);
   });
 
-  test('says of standby what is so', () => {
+  test('describes standby accurately', () => {
     const nodes = [node('n1', { standby: true }), node('n2')];
     expect(troubles(report({ nodes }))[0]).toMatchObject({
       level: 'warning',
@@ -74,7 +74,7 @@ describe('the status', () => {
     expect(troubles(report({ nodes, transition: busy }))[0]?.text).toBe('node n1 is in standby: moving web away');
   });
 
-  test('a failure of an anonymous clone is told once, not for each of its instances', () => {
+  test('reports a failure of an anonymous clone once, not per instance', () => {
     const instance = (name: string): StatusReport['resources'][number] =>
       resource('db', { nodes: [name], within: 'dbs' });
     const failure = { resource: 'db', node: 'n2', operation: 'monitor', intervalMs: 0, count: 1, last: 0 };
@@ -82,15 +82,15 @@ describe('the status', () => {
     expect(found.map(({ text }) => text)).toEqual(['monitor of db failed on n2 once']);
   });
 
-  test('what is stopped on purpose is counted, not listed, unless asked for', () => {
+  test('counts deliberately stopped resources, and lists them only on request', () => {
     const stopped = report({ resources: [resource('web', { role: 'Stopped', nodes: [], flags: ['disabled'] })] });
     expect(renderStatus(stopped, view)).toContain('1 disabled');
     expect(renderStatus(stopped, { ...view, showsInactive: true })).toContain('web  Stopped');
   });
 });
 
-describe('what was made so on purpose', () => {
-  test('is told, but is no alarm', () => {
+describe('a deliberate state', () => {
+  test('is reported without raising an alarm', () => {
     const standby = report({ nodes: [node('n1'), node('n2', { standby: true })] });
     expect(troubles(standby)).toMatchObject([
       {
@@ -102,13 +102,13 @@ describe('what was made so on purpose', () => {
     expect(simpleStatus(standby)).toMatch(/^OK/);
   });
 
-  test('is an alarm where it leaves the whole cluster without recovery', () => {
+  test('raises an alarm if it disables recovery for the whole cluster', () => {
     const maintained = report({ modes: ['maintenance'], resources: [resource('web', { flags: ['maintenance'] })] });
     expect(troubles(maintained).map(({ level }) => level)).toEqual(['warning']);
     expect(simpleStatus(maintained)).toMatch(/^WARNING: the cluster is in maintenance/);
   });
 
-  test('a resource that runs nowhere is none of that, unless it is disabled', () => {
+  test('does not include a resource that cannot run anywhere, unless it is disabled', () => {
     const stopped = { role: 'Stopped', nodes: [] };
     expect(troubles(report({ resources: [resource('web', stopped)] }))[0]?.text).toBe('web is not running');
     expect(troubles(report({ resources: [resource('web', { ...stopped, flags: ['disabled'] })] }))).toEqual([]);

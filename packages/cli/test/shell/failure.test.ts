@@ -18,7 +18,7 @@ describe('failures', () => {
     expect(describeFailure(error)?.status).toBe(status);
   });
 
-  test('a conflict says what there was, and what there is now', () => {
+  test('a conflict shows the expected and the current value', () => {
     const conflicts = [
       { path: 'configuration.x', expected: 1, found: 2 },
       {
@@ -33,7 +33,7 @@ describe('failures', () => {
     expect(text).toContain('l1 score: was 100 when you started, is now 200');
   });
 
-  test('a mistake of ours is not dressed up', () => {
+  test('an internal error is not disguised as a user error', () => {
     expect(describeFailure(new TypeError('x'))).toBeUndefined();
   });
 });

@@ -12,7 +12,7 @@ const row = (number: number, at: number, event: string, text: string): EventRow 
   fields: {},
 });
 
-test('what is looked at is narrowed by period, both ends included, by node and by expression', () => {
+test('filters by period (inclusive), node and regular expression', () => {
   const events = [row(1, 100, 'a', 'web starts'), row(2, 200, 'b', 'db starts'), row(3, 300, 'a', 'web stops')];
   const parts = [
     { node: 'n1', events },

@@ -2,7 +2,7 @@ import process from 'node:process';
 import { expect, test } from 'vitest';
 import { interrupt, interruptible } from '../../src/shell/interrupt.ts';
 
-test('Ctrl-C ends the waiting, and not the program', async () => {
+test('Ctrl-C interrupts the wait without ending the program', async () => {
   const before = process.listenerCount('SIGINT');
   const waiting = interruptible(new Promise(() => undefined), 'interrupted');
   expect(process.listenerCount('SIGINT')).toBe(before + 1);
@@ -11,7 +11,7 @@ test('Ctrl-C ends the waiting, and not the program', async () => {
   expect(process.listenerCount('SIGINT')).toBe(before);
 });
 
-test('what must be put right is put right', async () => {
+test('cleanup still runs after Ctrl-C', async () => {
   const done: string[] = [];
   const restart = async (): Promise<void> => {
     try {
@@ -26,7 +26,7 @@ test('what must be put right is put right', async () => {
   expect(done).toEqual(['started again']);
 });
 
-test('what ends by itself is not disturbed', async () => {
+test('a wait that finishes normally is unaffected', async () => {
   await expect(interruptible(Promise.resolve(7), 'interrupted')).resolves.toBe(7);
   await expect(interruptible(Promise.reject(new Error('its own')), 'interrupted')).rejects.toThrow('its own');
 });

@@ -3,7 +3,7 @@ import { UsageError } from '../../src/shell/failure.ts';
 import { readOptions } from '../../src/shell/options.ts';
 
 describe('options', () => {
-  test('stand anywhere, and what is not an option is a word', () => {
+  test('may appear anywhere among the arguments', () => {
     const { options, words } = readOptions([
       '--wait=30',
       'node',
@@ -18,14 +18,14 @@ describe('options', () => {
     expect(options).toMatchObject({ waitMs: 30_000, socket: '/s', isForced: true, format: 'json' });
   });
 
-  test('of crmsh name a shadow copy and the colours', () => {
+  test("include crmsh's options for shadow copies and colour", () => {
     const { options, words } = readOptions(['-c', 'trial', '-D', 'plain', 'configure', 'show']);
     expect(words).toEqual(['configure', 'show']);
     expect(options).toMatchObject({ cib: 'trial', display: 'plain' });
     expect(() => readOptions(['-D', 'red'])).toThrow('--display must be plain or color');
   });
 
-  test('that need a value and have none are wrong use', () => {
+  test('cause a usage error if a required value is missing', () => {
     expect(() => readOptions(['--socket'])).toThrow(UsageError);
     expect(() => readOptions(['--wait=soon'])).toThrow(UsageError);
     expect(() => readOptions(['--format', 'html'])).toThrow(UsageError);

@@ -6,7 +6,7 @@ import { lintAlerts } from '@systole/diagnostics/lint/alerts';
 import { programProblem } from '../../src/shell/program-problem.ts';
 import { configured } from '../support.ts';
 
-test('an alert whose program cannot be run is told of', () => {
+test('reports an alert whose program is not executable', () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'good'), '#!/bin/sh\n', { mode: 0o755 });
@@ -27,7 +27,7 @@ test('an alert whose program cannot be run is told of', () => {
   ]);
 });
 
-test('an alert that is built in needs recipients that it can tell', () => {
+test('a built-in alert needs valid recipients', () => {
   const configuration = configured(`
     alert good systole:webhook attributes url=lrm:// to https://chat.example.com/hook
     alert post systole:mail to ops@example.com to ops

@@ -1,4 +1,4 @@
-/** What runs gets no second name: the cluster would start it beside itself. */
+/** A running resource cannot be renamed, because the cluster would start a second copy. */
 import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { admitChange } from '@systole/diagnostics/admission/admit-change';
@@ -23,7 +23,7 @@ const ran = (id: string) => ({
   ],
 });
 
-/** One node, where some resources run. */
+/** A one-node CIB with the given resources running. */
 const cibOf = (script: string, running: readonly string[] = []): Cib => ({
   ...emptyCib,
   configuration: configured(`node n1\n${script}`),
@@ -55,24 +55,24 @@ function refuseSecondNames(before: Cib, after: Cib): void {
   if (error !== undefined) throw new Error(error.text);
 }
 
-test('a rename of what runs is refused, of what does not run it is not', () => {
+test('refuses to rename a running resource, but not a stopped one', () => {
   expect(() => refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip')).toThrow('vip runs on n1');
   expect(() => refuseRename(cibOf(address('vip')), 'vip', 'ip')).not.toThrow();
 });
 
-test('a group may get another name while its members run', () => {
+test('allows renaming a group while its members run', () => {
   const cib = cibOf(`${address('vip')}\ngroup g vip`, ['vip']);
   expect(() => refuseRename(cib, 'g', 'h')).not.toThrow();
 });
 
-test('so is an edit, a file or a copy that comes to the same', () => {
+test('refuses an edit, file or shadow copy that amounts to a rename', () => {
   const before = cibOf(address('vip'), ['vip']);
   expect(() => refuseSecondNames(before, cibOf(address('ip')))).toThrow('as ip it would be started a second time');
   expect(() => refuseSecondNames(before, cibOf(address('ip', '10.0.0.2')))).not.toThrow();
   expect(() => refuseSecondNames(before, cibOf(''))).not.toThrow();
 });
 
-test('so is giving the address of one to another, by the change that takes it from the first', () => {
+test('refuses to move an address from one resource to another in a single change', () => {
   const pair = (first: string, second: string): string => `${address('vip', first)}\n${address('ip', second)}`;
   const before = cibOf(pair('10.0.0.1', '10.0.0.2'), ['vip']);
   const swapped = cibOf(pair('10.0.0.2', '10.0.0.1'));

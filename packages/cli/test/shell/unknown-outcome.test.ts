@@ -1,4 +1,4 @@
-/** What the shell finds out of a change whose answer never came. */
+/** How the shell determines the outcome of a change whose response was lost. */
 import { SystoleError } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { Context } from '../../src/shell/context.ts';
@@ -9,8 +9,8 @@ import { quietTerminal } from '../support.ts';
 const command = 'configure primitive a ocf:systole:dummy';
 const version = { adminEpoch: 0, epoch: 4, updates: 0 };
 
-/** A daemon whose history gains the change only when what is asked later has its answer. */
-function played(isStillToCome: boolean) {
+/** A fake daemon whose history shows the change only after a later request has been answered. */
+function fakeCluster(isStillToCome: boolean) {
   const terminal = quietTerminal;
   const context = new Context(readOptions(['status']).options, terminal, '/nowhere');
   const rows: object[] = [];
@@ -27,12 +27,12 @@ function played(isStillToCome: boolean) {
   return findOut(context, { command, since: 4, cause: new SystoleError('timedOut', 'the daemon went; unknown') });
 }
 
-describe('a change whose answer never came', () => {
-  test('that was still on its way is not called unmade', async () => {
-    await expect(played(true)).resolves.toBe('0.5.0');
+describe('a change whose response was lost', () => {
+  test('is not reported as failed while it is still in flight', async () => {
+    await expect(fakeCluster(true)).resolves.toBe('0.5.0');
   });
 
-  test('that is not in the history once all before has its place was not made', async () => {
-    await expect(played(false)).rejects.toThrow('the change was not applied');
+  test('is reported as not applied if it is missing after all earlier changes are ordered', async () => {
+    await expect(fakeCluster(false)).rejects.toThrow('the change was not applied');
   });
 });

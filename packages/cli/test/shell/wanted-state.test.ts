@@ -1,4 +1,4 @@
-/** A command that did nothing, or not all, says so and ends with an error. */
+/** A command that does not reach its goal reports that and exits with an error. */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { applyChange, type Change, type Cib, emptyCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -50,7 +50,7 @@ interface World {
   readonly isBusy?: boolean;
 }
 
-/** A cluster that is in the given states one after the other, a state further with each change; the last one stays. */
+/** A fake cluster that advances to the next state with each change, and stays in the last. */
 function clusterOf(...worlds: readonly World[]) {
   let cib: Cib = { ...emptyCib, configuration: configured(script) };
   let changes = 0;
@@ -94,7 +94,7 @@ function clusterOf(...worlds: readonly World[]) {
   };
 }
 
-/** Commands make contexts of their own, with the same terminal. */
+/** Keyed by terminal, because commands create their own contexts. */
 const clusters = new WeakMap<Terminal, ReturnType<typeof clusterOf>>();
 const ownClient = Object.getOwnPropertyDescriptor(Context.prototype, 'client') ?? {};
 afterAll(() => Object.defineProperty(Context.prototype, 'client', ownClient));
@@ -105,21 +105,21 @@ Object.defineProperty(Context.prototype, 'client', {
 });
 
 async function run(line: string, cluster: ReturnType<typeof clusterOf>) {
-  const said = { out: '', error: '' };
+  const output = { out: '', error: '' };
   const terminal: Terminal = {
     ...quietTerminal,
-    out: (text: string) => void (said.out += text),
-    error: (text: string) => void (said.error += text),
+    out: (text: string) => void (output.out += text),
+    error: (text: string) => void (output.error += text),
   };
   const { options, words } = readOptions(line.split(' '));
   const context = new Context(options, terminal, '/nowhere');
   clusters.set(terminal, cluster);
   try {
-    return { status: await runWords(context, topOf(root), words), ...said };
+    return { status: await runWords(context, topOf(root), words), ...output };
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
     const failure = describeFailure(error);
-    return { ...said, status: failure?.status, error: said.error + failure?.text, details: failure?.details };
+    return { ...output, status: failure?.status, error: output.error + failure?.text, details: failure?.details };
   }
 }
 
@@ -139,7 +139,7 @@ describe.concurrent('a command that waits', () => {
     ['--wait node standby n2', { resources: running.filter(({ nodes }) => !nodes.includes('n2')) }],
     ['--wait node standby n2 reboot', { resources: running.filter(({ nodes }) => !nodes.includes('n2')) }],
     ['--wait resource ban a n2', {}],
-  ])('%s: is done when it is so', async (line, after) => {
+  ])('%s: succeeds when the state is reached', async (line, after) => {
     expect(await run(line, clusterOf({}, after))).toMatchObject({ status: 0 });
   });
 
@@ -164,13 +164,13 @@ describe.concurrent('a command that waits', () => {
       },
       'stop of c on n1 failed: timed out',
     ],
-  ])('%s: fails where the cluster is idle and it is not so', async (line, after, text) => {
+  ])('%s: fails if the cluster becomes idle in another state', async (line, after, text) => {
     const { status, error } = await run(line, clusterOf({}, after));
     expect(status).toBe(1);
     expect(error).toContain(`error: the cluster did not reach the requested state: ${text}`);
   });
 
-  test('that runs out of time has another exit status, and says what is not so yet', async () => {
+  test('has a distinct exit status on timeout, and reports what is still pending', async () => {
     const { status, error } = await run('--wait=1 resource stop a', clusterOf({}, { isBusy: true }));
     expect(status).toBe(6);
     expect(error).toContain(
@@ -178,7 +178,7 @@ describe.concurrent('a command that waits', () => {
     );
   });
 
-  test('names what is wrong in the cluster, for programs in fields', async () => {
+  test("reports the cluster's findings, also as JSON fields", async () => {
     const { error } = await run('--wait resource stop g', clusterOf({}, { resources: blocked }));
     expect(error).toContain('\n  error: c is blocked on n1');
     expect(await run('--json resource restart g', clusterOf({}, { resources: blocked }))).toMatchObject({
@@ -190,7 +190,7 @@ describe.concurrent('a command that waits', () => {
     });
   });
 
-  test('does not take a clone for started that failed in one place', async () => {
+  test('does not consider a clone started if one instance failed', async () => {
     const failure = { resource: 'd', node: 'n2', operation: 'start', intervalMs: 0, count: 1e6, last: 1 };
     const after = { resources: running.filter(({ nodes }) => !nodes.includes('n2')), failures: [failure] };
     expect(await run('--wait resource start ds', clusterOf({}, after))).toMatchObject({ status: 1 });
@@ -199,24 +199,24 @@ describe.concurrent('a command that waits', () => {
 });
 
 describe.concurrent('a restart', () => {
-  test('is over when all runs again', async () => {
+  test('completes when everything is running again', async () => {
     const cluster = clusterOf({}, { resources: without('a') }, {});
     expect(await run('resource restart a', cluster)).toMatchObject({ status: 0 });
     expect(cluster.targetRole('a')).toBeUndefined();
   });
 
-  test('starts it again as soon as it has stopped, although the cluster is busy with something else', async () => {
+  test('starts the resource as soon as it has stopped, even if the cluster is still busy', async () => {
     const cluster = clusterOf({}, { resources: without('a'), isBusy: true }, {});
     expect(await run('--wait=5 resource restart a', cluster)).toMatchObject({ status: 0 });
   });
 
-  test('fails where it does not start again', async () => {
+  test('fails if the resource does not start again', async () => {
     const { status, error } = await run('resource restart a', clusterOf({}, { resources: without('a') }));
     expect(status).toBe(1);
     expect(error).toContain('a is not running');
   });
 
-  test('that could not stop it leaves nothing behind', async () => {
+  test('restores the configuration if the stop fails', async () => {
     const cluster = clusterOf({});
     expect(await run('resource restart a', cluster)).toMatchObject({ status: 1 });
     expect(cluster.targetRole('a')).toBeUndefined();
@@ -224,17 +224,17 @@ describe.concurrent('a restart', () => {
 });
 
 describe('a command that does not wait', () => {
-  test('has given its order', async () => {
+  test('succeeds once the change is committed', async () => {
     expect(await run('resource stop a', clusterOf({}))).toMatchObject({ status: 0, error: '' });
   });
 
-  test('fails where nothing can come of it, since the resource is blocked', async () => {
+  test('fails if the resource is blocked', async () => {
     const { status, error } = await run('resource stop c', clusterOf({ resources: blocked }));
     expect(status).toBe(1);
     expect(error).toContain('the change was saved but cannot take effect yet: c is blocked');
   });
 
-  test('says what the cluster was told to leave alone', async () => {
+  test('reports that the resource is not managed', async () => {
     const unmanaged = running.map((each) => ({ ...each, flags: ['unmanaged'], managed: false }));
     const { status, error } = await run('resource stop a', clusterOf({ resources: unmanaged }));
     expect(status).toBe(0);

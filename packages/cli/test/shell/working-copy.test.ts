@@ -1,4 +1,4 @@
-/** With a copy in use the cluster is left alone, whatever the command: it works on the copy, or is refused. */
+/** With a shadow copy in use, no command changes the live cluster: it either edits the copy or is refused. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -24,10 +24,10 @@ const configuration = configured(
 );
 const cib: Cib = { ...emptyCib, configuration };
 
-/** A daemon that answers nothing, and remembers what it was told to do. */
-const told: string[] = [];
+/** A fake daemon that only records requests. */
+const recorded: string[] = [];
 const daemon = createServer((request, response) => {
-  if (request.method !== 'GET') told.push(request.url ?? '');
+  if (request.method !== 'GET') recorded.push(request.url ?? '');
   response.writeHead(503).end();
 });
 
@@ -43,13 +43,13 @@ beforeEach(() => {
   mkdirSync(join(directory, 'systole'), { recursive: true });
   createShadow('test', cib, cib, true);
   writeFileSync(file, exportCib(cib));
-  told.length = 0;
+  recorded.length = 0;
 });
 afterEach(() => vi.unstubAllEnvs());
 
 async function run(line: string): Promise<{ readonly status: number; readonly said: string }> {
-  let said = '';
-  const say = (text: string): void => void (said += text);
+  let output = '';
+  const say = (text: string): void => void (output += text);
   const terminal = {
     out: say,
     error: say,
@@ -63,11 +63,11 @@ async function run(line: string): Promise<{ readonly status: number; readonly sa
   };
   const { options, words } = readOptions(line.split(' '));
   try {
-    return { status: await runWords(new Context(options, terminal, socket), topOf(root), words), said };
+    return { status: await runWords(new Context(options, terminal, socket), topOf(root), words), said: output };
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
     const failure = describeFailure(error);
-    return { status: failure?.status ?? -1, said: said + (failure?.text ?? '') };
+    return { status: failure?.status ?? -1, said: output + (failure?.text ?? '') };
   }
 }
 
@@ -118,35 +118,35 @@ describe('with a shadow copy in use', () => {
   test.each(works)('%s changes the copy', async (line) => {
     expect(await run(`--cib test ${line}`)).toMatchObject({ status: 0 });
     expect(readShadow('test').configuration).not.toEqual(configuration);
-    expect(told).toEqual([]);
+    expect(recorded).toEqual([]);
   });
 
-  test.each(refused)('%s is refused, with the way back', async (line) => {
-    const { status, said } = await run(`--cib test ${line}`);
-    expect(said).toContain(
+  test.each(refused)('%s is refused, with a hint on how to return to the live cluster', async (line) => {
+    const { status, said: output } = await run(`--cib test ${line}`);
+    expect(output).toContain(
       'you are working on the shadow copy test; nothing was done. To use the live cluster, run cib use live',
     );
     expect(status).toBe(1);
     expect(readShadow('test').configuration).toEqual(configuration);
-    expect(told).toEqual([]);
+    expect(recorded).toEqual([]);
   });
 });
 
-describe('the file that CIB_file names', () => {
-  test('takes the place of the cluster, without a daemon', async () => {
+describe('the file in CIB_file', () => {
+  test('replaces the live cluster, without a daemon', async () => {
     vi.stubEnv('CIB_file', file);
     expect(await run('configure primitive new ocf:heartbeat:Dummy')).toMatchObject({ status: 0 });
     expect(await run('resource stop db')).toMatchObject({ status: 0 });
     expect(readFileSync(file, 'utf8')).toMatch(/id="new"[^]*/);
     expect((await run('configure show db')).said).toContain('target-role=Stopped');
     expect((await run('node fence n1 --force')).said).toContain('unset CIB_file');
-    expect(told).toEqual([]);
+    expect(recorded).toEqual([]);
   });
 
-  test('must be there', async () => {
+  test('must exist', async () => {
     vi.stubEnv('CIB_file', join(directory, 'none.xml'));
-    const { status, said } = await run('resource stop db');
-    expect(said).toContain('none.xml (from CIB_file)');
+    const { status, said: output } = await run('resource stop db');
+    expect(output).toContain('none.xml (from CIB_file)');
     expect(status).toBe(3);
   });
 });

@@ -38,15 +38,32 @@ const disturbing = new Set<Change['change']>([
 
 export const isDisturbing = ({ change }: Change): boolean => disturbing.has(change);
 
-/**
- * Describes the running resources that the change would stop or move. Actions that would happen anyway are excluded.
- */
-export function disturbances(before: Cib, after: Cib, present: Present): readonly string[] {
+/** A planned change with its description. */
+export interface DescribedChange {
+  readonly kind: Change['change'];
+  /** The resource ID without an instance number. Absent for fencing. */
+  readonly resource: string | undefined;
+  /** The fencing target. */
+  readonly node: string | undefined;
+  readonly text: string;
+}
+
+export const describeChange = (change: Change, cib: Cib): DescribedChange => ({
+  kind: change.change,
+  resource: change.rsc?.replace(/:\d+$/, ''),
+  node: change.node,
+  text: changeText(change, cib),
+});
+
+export const textsOf = (changes: readonly DescribedChange[]): readonly string[] => changes.map(({ text }) => text);
+
+/** Returns the actions that would interrupt running resources, except those that would happen without the change. */
+export function disturbances(before: Cib, after: Cib, present: Present): readonly DescribedChange[] {
   const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
   return plannedChanges(after, present)
     .filter(isDisturbing)
-    .map((change) => changeText(change, after))
-    .filter((text) => !anyway.has(text));
+    .map((change) => describeChange(change, after))
+    .filter(({ text }) => !anyway.has(text));
 }
 
 /** Describes a planned change. If `cib` is given, a stop is explained in terms of its configuration. */

@@ -70,11 +70,11 @@ const refused: readonly (readonly [script: string, message: string, override: Ov
 ];
 
 describe.for(refused.map((row) => [row[0].slice(0, 60), ...row] as const))('%s', ([, script, message, override]) => {
-  test('is refused, with the place and a remedy', () => {
+  test('is refused, with the location and a remedy', () => {
     expect(admit(script).errors).toContain(message);
   });
 
-  test(`is admitted with a warning only by the override ${override}`, () => {
+  test(`is admitted with a warning only with the override ${override}`, () => {
     expect(admit(script, { override })).toEqual({ errors: '', warnings: expect.stringContaining(message) as string });
     expect(admit(script, { override: 'force' }).errors === '').toBe(override === 'force');
   });
@@ -84,7 +84,7 @@ describe.for(refused.map((row) => [row[0].slice(0, 60), ...row] as const))('%s',
   });
 });
 
-test('verify reports what a change is refused for, in the same words', () => {
+test('verify reports the same violations as admission, with the same text', () => {
   const script = 'primitive a heartbeat:IPaddr2 op monitor intervall=1s meta is-managed=flase';
   const { errors } = admitChange(cibOf(base), cibOf(configured(script, base)), { now: 0 });
   expect(errors).toHaveLength(3);
@@ -127,7 +127,7 @@ test.for([
   'rsc_template t IPaddr2 params ip=10.0.0.1\nprimitive a @t',
   'primitive a systemd:getty@tty1\nprimitive b lsb:/opt/init/b',
   'primitive r1 ocf:pacemaker:remote params server=r1\nlocation l web 100: r1',
-])('%s is admitted without a word', (script) => {
+])('%s is admitted without a warning', (script) => {
   expect(admit(script)).toEqual(admitted);
 });
 
@@ -211,7 +211,7 @@ describe('size', () => {
   });
 });
 
-test('beside Pacemaker, resources are admitted only in maintenance mode, whatever the override', () => {
+test('while Pacemaker is running, resources are admitted only in maintenance mode, regardless of overrides', () => {
   const facts = { isBesidePacemaker: true, override: 'import' } as const;
   expect(admit('primitive a Dummy', facts).errors).toContain('Pacemaker still manages the services');
   expect(admit('primitive a Dummy\nproperty maintenance-mode=true', facts)).toEqual(admitted);

@@ -1,4 +1,4 @@
-/** What `explain` says, on small clusters in which one thing is wrong. */
+/** The output of `explain` on small clusters with one problem each. */
 import { importCib } from '@systole/cib';
 import { schedule } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
@@ -38,19 +38,19 @@ describe('an explanation of a promotable clone', () => {
   const role = (node: string, score: string): string =>
     `<rsc_location id="on-${node}" rsc="dbs" role="Promoted" node="${node}" score="${score}"/>`;
 
-  test('says that the agent has given no score', () => {
+  test('reports that the agent has set no promotion score', () => {
     const text = explained('dbs', { resources: clone(), history: started('db') });
     expect(text).toContain('is Unpromoted on n1');
     expect(text).toContain('it is not promoted: its agent has not set a promotion score on n1');
   });
 
-  test('names the instance that came first', () => {
+  test('names the instance that ranked higher', () => {
     const text = explained('dbs', { resources: clone(), constraints: role('n1', '51') + role('n2', '11') });
     expect(text).toMatch(/will run on n1.*it is chosen for promotion with score 50/);
     expect(text).toMatch(/will run on n2.*it is not promoted: its promotion score is 10, and n1 with 50 ranked higher/);
   });
 
-  test('names a constraint or a target role that forbids it', () => {
+  test('names the constraint or target role that forbids promotion', () => {
     expect(explained('dbs', { resources: clone(), constraints: role('n1', '-INFINITY') })).toContain(
       'it is not promoted: location constraint on-n1 scores -INFINITY on that node',
     );
@@ -61,14 +61,14 @@ describe('an explanation of a promotable clone', () => {
 });
 
 describe('an explanation', () => {
-  test('of what runs nowhere names the option that asks for a location', () => {
+  test('names the option that requires a location constraint', () => {
     const options = '<nvpair id="o-s" name="symmetric-cluster" value="false"/>';
     expect(explained('web', { resources: dummy('web'), options })).toContain(
       'web will not run: with symmetric-cluster=false it needs a location constraint',
     );
   });
 
-  test('of what runs nowhere names the ban of each node that is available', () => {
+  test('names the ban on each available node', () => {
     const ban = '<rsc_location id="no" rsc="web" node="n1" score="-INFINITY"/>';
     const constraints = `${ban}<rsc_location id="nor" rsc="web" node="n2" score="-INFINITY"/>`;
     expect(explained('web', { resources: dummy('web'), constraints })).toContain(
@@ -76,12 +76,12 @@ describe('an explanation', () => {
     );
   });
 
-  test('of what a ticket keeps away names the ticket', () => {
+  test('names the ticket that keeps a resource stopped', () => {
     const constraints = '<rsc_ticket id="t" rsc="web" ticket="site-a" loss-policy="stop"/>';
     expect(explained('web', { resources: dummy('web'), constraints })).toContain('ticket site-a is not granted');
   });
 
-  test('says once what is the same of several nodes', () => {
+  test('groups nodes that have the same reason', () => {
     const text = explained('web', {
       resources: dummy('web'),
       options: '<nvpair id="s" name="stop-all-resources" value="true"/>',
@@ -90,17 +90,17 @@ describe('an explanation', () => {
     expect(text).toContain('probe: its state on n1, n2 is unknown');
   });
 
-  test('says what should be done and cannot', () => {
+  test('reports blocked actions', () => {
     const text = explained('web', { resources: dummy('web'), cib: 'have-quorum="0"' });
     expect(text).toContain('! it needs to start but is blocked: this partition has no quorum');
   });
 
-  test('names no quorum that nobody asks for', () => {
+  test('does not mention quorum if it is not required', () => {
     const options = '<nvpair id="q" name="no-quorum-policy" value="ignore"/>';
     expect(explained('web', { resources: dummy('web'), cib: 'have-quorum="0"', options })).not.toContain('quorum');
   });
 
-  test('shows a node without room as one where it must not run', () => {
+  test('shows a node without capacity as ineligible', () => {
     const needs = dummy('web', '<utilization id="u"><nvpair id="u-c" name="cpu" value="1"/></utilization>');
     const options = '<nvpair id="p" name="placement-strategy" value="utilization"/>';
     expect(explained('web', { resources: needs, options })).toMatch(
@@ -108,7 +108,7 @@ describe('an explanation', () => {
     );
   });
 
-  test('of a move says where it goes, and for one node only that node', () => {
+  test('gives the target of a move, and can be limited to one node', () => {
     const constraints = '<rsc_location id="to" rsc="web" node="n2" score="7"/>';
     const text = explained('web', { resources: dummy('web'), constraints, history: started('web') }, 'n2');
     expect(text).toContain('stopped on n1: it moves to n2');

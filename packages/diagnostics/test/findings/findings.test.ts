@@ -1,4 +1,4 @@
-/** What the status says of votes, names and fencing. */
+/** Findings about quorum, nodes, resources and fencing. */
 import type { FencingRow, StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { type Departure, noFacts } from '../../src/findings/facts.ts';
@@ -27,20 +27,20 @@ const said = (more: Partial<StatusReport>): string =>
 const unclean = { nodes: [node('n1'), node('n2', { state: 'offline', unclean: true })] } as const;
 
 describe('the status', () => {
-  test('says that a node is being fenced only where it is, by whom, why and when', () => {
+  test('reports fencing only while it is in progress, with executor, reason and time', () => {
     expect(said({ ...unclean, fencing: [fencing({ actsFrom: now })] })).toMatch(
       /n2 is unclean.*fencing \(reboot\) is in progress, requested by the cluster on n1 at .*, because the stop of db failed: timed out; delayed until/,
     );
     expect(said({ ...unclean })).toMatch(/no fencing is in progress.*clearstate n2/);
     expect(said({ ...unclean, quorate: false })).toMatch(/it cannot be fenced without quorum/);
     expect(said({ ...unclean, modes: ['maintenance'] })).toMatch(/in maintenance the cluster fences nobody/);
-    // Devices that all fail are tried again and again: only a person can end that.
+    // If all devices fail, fencing is retried until an operator intervenes.
     const again = [fencing(), fencing({ id: 'f0', state: 'failed', reason: 'no answer' })];
     expect(said({ ...unclean, fencing: again })).toMatch(/being fenced.*clearstate n2/);
     expect(said({ fencing: [fencing()] })).toMatch(/warning: node n2 is to be fenced/);
   });
 
-  test('says of a node that was lost without fencing that its services may run twice, and not once it is proven to be off', () => {
+  test('warns that an unfenced lost node may still run services, until it is confirmed down', () => {
     const away = report({ nodes: [node('n1'), node('n2', { state: 'offline' })] });
     const told = (departure: Departure): string =>
       troubles(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
@@ -52,7 +52,7 @@ describe('the status', () => {
     expect(told({ at: now, text: 'it was fenced' })).not.toMatch(/fencing is off/);
   });
 
-  test('says that Corosync does not run before it says what comes of that', () => {
+  test('reports that Corosync is not running before reporting the consequences', () => {
     const [first, second] = troubles(report({ quorate: false }), now, { ...noFacts, isWithoutCorosync: true });
     expect(first).toMatchObject({
       code: 'corosync.stopped',
@@ -61,14 +61,14 @@ describe('the status', () => {
     expect(second?.code).toBe('quorum.lost');
   });
 
-  test('says whose watchdog cannot be relied on, where nothing else fences that node', () => {
+  test('reports an unreliable watchdog if nothing else can fence that node', () => {
     const slow = report({ nodes: [node('n1'), node('n2', { watchdogProblem: 'there is none' })] });
     const codes = (devices: readonly string[]): readonly string[] =>
       troubles(slow, now, { ...noFacts, devicesFor: () => devices }).map(({ code }) => code);
     expect([codes([]), codes(['power2'])]).toEqual([['node.watchdog'], []]);
   });
 
-  test('says where a guest node was not reached, and what to do about it', () => {
+  test('reports the address of an unreachable guest node, with advice', () => {
     const failure = { resource: 'g1', operation: 'start', intervalMs: 0, count: 1_000_000, last: now / 1000 } as const;
     const failures = ['n1', 'n2'].map((name) => ({ ...failure, node: name, reason: 'timed out (connection refused)' }));
     const guest = node('g1', { kind: 'guest', machine: 'vm', state: 'offline' });
@@ -78,7 +78,7 @@ describe('the status', () => {
     expect(said({ nodes: [node('n1'), node('n2'), guest] })).toBe('');
   });
 
-  test('says which part of a replica has failed, and that its container runs for nothing', () => {
+  test('reports which part of a replica failed, and that its container is idle', () => {
     const names = { id: 'web-0', rsc: 'web-0', within: 'web', parts: ['web-podman-0'], inside: 'www' };
     const resources = [{ ...names, role: 'Stopped', nodes: ['n1'], managed: true, failed: false, flags: [] }];
     const failure = { operation: 'start', intervalMs: 0, count: 1, last: 0 };
@@ -93,14 +93,14 @@ describe('the status', () => {
     ]);
   });
 
-  test('says that copies of a DRBD device are behind', () => {
+  test('reports outdated DRBD replicas', () => {
     const outdatedCopies = [{ resource: 'copies', current: ['n1'], constraint: 'drbd-fence-by-handler-db-copies' }];
     expect(said({ outdatedCopies })).toMatch(
       /warning: DRBD allows copies to be promoted only on n1.*drbd-fence-by-handler-db/,
     );
   });
 
-  test('says for whom shared locks wait', () => {
+  test('reports which nodes shared locks are waiting for', () => {
     const waits = (what: 'proof' | 'quorum', ...nodes: readonly string[]): string =>
       said({ lockspaces: [{ name: 'fs1', members: ['n1', 'n2'], waitsFor: { what, nodes, forMs: 4000 } }] });
     expect(waits('proof', 'n2')).toMatch(
@@ -109,7 +109,7 @@ describe('the status', () => {
     expect(waits('quorum')).toMatch(/for quorum/);
   });
 
-  test('tells a failed fencing until the node is back, and none that was called off', () => {
+  test('reports failed fencing until the node returns, but not cancelled fencing', () => {
     const failed = fencing({ state: 'failed', reason: 'no answer' });
     const away = { nodes: [node('n1'), node('n2', { state: 'offline' })] };
     expect(said({ ...away, fencing: [failed] })).toMatch(/error: fencing of n2 failed .*no answer/);
@@ -117,7 +117,7 @@ describe('the status', () => {
     expect(said({ ...away, fencing: [fencing({ state: 'failed', outcome: 'refused' })] })).not.toMatch(/failed/);
   });
 
-  test('says why a node was fenced, where all is well again', () => {
+  test('reports why a node was fenced after the cluster has recovered', () => {
     expect(said({ fencing: [fencing({ state: 'ok', endedAt: now - 60_000 })] })).toMatch(
       /note: n2 was fenced .*: the stop of db failed: timed out/,
     );
@@ -132,7 +132,7 @@ describe('the status', () => {
     expect(said({ fencing: [unexplained] })).toMatch(/by p2: after failed attempts: p1/);
   });
 
-  test('names recipients of alerts who cannot be told', () => {
+  test('names unreachable alert recipients', () => {
     const failure = { alert: 'ops', recipient: 'anna', count: 4, at: now, problem: 'exit code 1' };
     expect(said({ alertFailures: [failure] })).toMatch(/warning: alert ops from n1 to anna failed 4 times in a row/);
   });
@@ -152,7 +152,7 @@ describe('the status', () => {
     expect(text).toContain('7 more actions are waiting');
   });
 
-  test('names an arbiter that gives no vote, a setting that does harm, and what the cluster waits for', () => {
+  test('reports an arbiter that is not voting, a harmful setting, and what the cluster is waiting for', () => {
     const quorum = { state: 'held', reason: '', device: { kind: 'arbiter', hasVoted: false } } as const;
     expect(said({ quorum })).toMatch(/the arbiter is not voting.*systole-arbiter is running/);
     expect(said({ quorum: { ...quorum, device: { kind: 'disk', hasVoted: false } } })).toBe('');
@@ -165,14 +165,14 @@ describe('the status', () => {
     );
   });
 
-  test('ends a standby that a failure has caused by a cleanup', () => {
+  test('offers a cleanup for a standby caused by a failure', () => {
     const failures = [{ resource: 'web', node: 'n1', operation: 'monitor', intervalMs: 1000, count: 1, last: 0 }];
     const text = said({ nodes: [node('n1', { standby: true, standbyByFailure: true })], failures });
     expect(text).toMatch(/n1 is in standby: an operation with on-fail=standby.*systole resource cleanup web n1/);
     expect(text).not.toContain('node online');
   });
 
-  test('tells of each failed instance what has failed on its own node', () => {
+  test('reports each failed instance with the failure on its own node', () => {
     const row = { id: 'db', rsc: 'db', within: 'dbs', role: 'Started', flags: ['failed'], managed: true, failed: true };
     const failure = { resource: 'db', operation: 'monitor', intervalMs: 1000, count: 1 };
     const text = said({
@@ -186,7 +186,7 @@ describe('the status', () => {
     expect(text).toMatch(/db has failed on n2: monitor failed: no socket.*fix the cause on n2/);
   });
 
-  test('says that a promotable clone has no promoted instance, unless none is wanted', () => {
+  test('reports a promotable clone without a promoted instance, unless none is wanted', () => {
     const db = (role: string, flags: readonly string[] = []) =>
       ({ id: 'db', rsc: 'db', within: 'dbs', role, nodes: ['n1'], flags, managed: true, failed: false }) as const;
     expect(said({ resources: [db('Unpromoted'), db('Unpromoted')] })).toMatch(
@@ -197,14 +197,14 @@ describe('the status', () => {
     expect(said({ resources: [db('Started')] })).toBe('');
   });
 
-  test('tells a node that is kept out that the others run, and advises nobody to call them off', () => {
+  test('on an excluded node, reports that the others are running and does not advise confirming them down', () => {
     const others = ['n2', 'n3'].map((name) => node(name, { state: 'offline', unclean: true, keepsOut: true }));
     const text = said({ quorate: false, nodes: [node('n1'), ...others] });
     expect(text).toMatch(/has quorum on n2.* n3 and is not admitting n1.*systole node readmit n1/);
     expect(text).not.toMatch(/unclean|clearstate|missing/);
   });
 
-  test('tells a node that is kept out from one that is off, and of a machine that has its name', () => {
+  test('distinguishes an excluded node from an offline node and from a duplicate name', () => {
     const kept = node('n2', { state: 'offline', keptOutMs: 25_000 });
     expect(said({ nodes: [node('n1'), kept] })).toMatch(/n2 is running but is quarantined.*25s.*node readmit n2/);
     expect(said({ nodes: [node('n1'), node('n2', { state: 'offline', release: 'earlier' })] })).toMatch(

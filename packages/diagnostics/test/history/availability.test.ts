@@ -19,14 +19,14 @@ describe('availability', () => {
   const done = (seconds: number, operation: string, on: string): EventRow =>
     event(seconds, 'operation.done', { resource: 'web', node: on, operation, exitCode: 0 });
 
-  test('is the share of the time between the first start and now in which it ran somewhere', () => {
+  test('is the fraction of time since the first start during which the resource ran', () => {
     const events = [done(100, 'start', 'n1'), event(50, 'node.lost', { node: 'n1' }), done(40, 'start', 'n2')];
     expect(measure({ events, resources: [resource('web')], now })).toMatchObject([
       { resource: 'web', percent: 90, downMs: 10_000, meanRepairMs: 10_000, outages: [{ cause: 'node.lost' }] },
     ]);
   });
 
-  test('an outage that lasts counts until now, and a clone is up while one instance runs', () => {
+  test('counts an ongoing outage until now, and a clone as up while any instance runs', () => {
     const events = [
       done(100, 'start', 'n1'),
       done(90, 'start', 'n2'),
@@ -36,14 +36,14 @@ describe('availability', () => {
     expect(measure({ events, resources: [resource('web')], now })).toMatchObject([{ percent: 80, downMs: 20_000 }]);
   });
 
-  test('of a past period counts the part of an outage that lies in it, and nothing before the first start', () => {
+  test('clips outages to the period, and ignores time before the first start', () => {
     const events = [done(100, 'start', 'n1'), done(60, 'stop', 'n1'), done(10, 'start', 'n1')];
     const upTo = (until: number) => measure({ events, resources: [resource('web')], now, until });
     expect(upTo(now - 50_000)).toMatchObject([{ percent: 80, downMs: 10_000 }]);
     expect(upTo(now - 200_000)).toEqual([]);
   });
 
-  test('stays the same when a node whose loss was seen boots again', () => {
+  test('does not change when a lost node reboots', () => {
     const booted = event(10, 'daemon.started', { node: 'n1', hasRebooted: true, lastAlive: now - 80_000 });
     const events = [done(100, 'start', 'n1'), event(50, 'node.lost', { node: 'n1' }), done(40, 'start', 'n2'), booted];
     expect(measure({ events, resources: [resource('web')], now })).toMatchObject([{ downMs: 10_000 }]);
@@ -53,7 +53,7 @@ describe('availability', () => {
     ['node.joined', 0],
     ['daemon.started', 50_000],
   ] as const)(
-    'believes a node without quorum that another is lost only if that one did not go on: %s',
+    'trusts a loss reported by a node without quorum only if the lost node did not continue: %s',
     ([next, downMs]) => {
       const events = [
         done(100, 'start', 'n2'),
@@ -65,7 +65,7 @@ describe('availability', () => {
     },
   );
 
-  test('looks no further back than asked', () => {
+  test('ignores events before the requested period', () => {
     const events = [done(100, 'start', 'n1'), done(90, 'stop', 'n1'), done(80, 'start', 'n1')];
     expect(measure({ events, resources: [resource('web')], now, since: now - 50_000 })).toMatchObject([
       { percent: 100, outages: [] },

@@ -17,7 +17,7 @@ const row = (ms: number, event: string, fields: EventRow['fields'] = {}): Timeli
 const started = (ms: number, node: string, execMs: number): TimelineRow =>
   row(ms, 'operation.done', { resource: 'www', node, operation: 'start', exitCode: 0, execMs });
 
-test('a failover is told in phases without gaps, from the last sign of the node until the service is back', () => {
+test('a failover has contiguous phases, from the last heartbeat until the service is back', () => {
   const rows = [
     started(-60_000, 'n1', 900),
     row(-59_000, 'cluster.settled'),

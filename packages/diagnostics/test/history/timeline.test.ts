@@ -13,7 +13,7 @@ const row = (number: number, at: number, event: string, text: string, fields: Ev
   fields,
 });
 
-test('what several nodes tell in the same words at the same time is one line', () => {
+test('merges identical simultaneous events from several nodes into one row', () => {
   const lost = (at: number) => row(1, at, 'node.lost', 'n3 is lost');
   const rows = mergeTimelines([
     { node: 'n1', events: [lost(100), row(2, 5000, 'node.lost', 'n3 is lost')] },
@@ -25,7 +25,7 @@ test('what several nodes tell in the same words at the same time is one line', (
   ]);
 });
 
-test('transitions outlive the node that led them, with what it told', () => {
+test('keeps transitions after their DC is lost', () => {
   const fields = { transition: 'tr_1', outcome: 'aborted', done: 3, failed: 1, skipped: 2 };
   const [first] = transitionsIn(
     mergeTimelines([
@@ -58,7 +58,7 @@ test('transitions outlive the node that led them, with what it told', () => {
   });
 });
 
-test('a cluster that went down as a whole was down since it was last seen alive', () => {
+test('dates a whole-cluster outage from the last sign of activity', () => {
   const start = (number: number, at: number) =>
     row(number, at, 'operation.done', 'start of web on n1 done', {
       resource: 'web',
@@ -82,7 +82,7 @@ test('a cluster that went down as a whole was down since it was last seen alive'
 
 const told = (id: string, number: string) => ({ id, number, leader: 'n1', startedAt: 0, actions: 1, cause: '' });
 
-test('a transition is meant by its id, by the newest of its number, or counted from the last', () => {
+test('selects a transition by ID, by number (the newest), or relative to the last', () => {
   const rows = [told('a', '1'), told('b', '2'), told('c', '1')];
   const meant = (wanted?: string) => chooseTransition(rows, wanted)?.id;
   expect([undefined, '0', '-1', '-2', '-3', '1', '2', 'a', '7'].map(meant)).toEqual([
@@ -98,7 +98,7 @@ test('a transition is meant by its id, by the newest of its number, or counted f
   ]);
 });
 
-test('the tags of a transition name what it had to do with, and that something failed', () => {
+test('tags a transition with what it involved, and with any failure', () => {
   const failed = { ...row(1, 0, 'operation.done', '', { resource: 'web', node: 'n1', operation: 'start' }) };
   expect(tagsOf([failed, failed])).toEqual(['n1', 'start', 'web']);
   expect(tagsOf([{ ...failed, level: 'error' }])).toContain('error');

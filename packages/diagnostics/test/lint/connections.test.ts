@@ -6,7 +6,7 @@ import { lint } from '../../src/lint/lint.ts';
 import { probes } from '../../src/lint/probes.ts';
 import { configured } from '../support.ts';
 
-test('remote nodes that lead to one machine, to a member or to pacemaker-remoted are told, and that such nodes are forbidden', () => {
+test('reports remote nodes that point to the same host, a member or pacemaker-remoted, or that are disabled', () => {
   const remotes = `
     node n1
     primitive n1 ocf:pacemaker:remote params server=10.0.0.1
@@ -38,13 +38,13 @@ test.for([
   ['primitive web-1 ocf:heartbeat:Dummy', ['needs the name web-1']],
   [`${remote('r1')}location there web 100: r1`, ['can only run on cluster members']],
   ['property systole-bundles=false', ['will not start web']],
-] as const)('of a bundle with a primitive inside is told what keeps it from running: %s', ([more, told]) => {
+] as const)('reports what prevents a bundle with a primitive from running: %s', ([more, told]) => {
   expect(connections(configured(bundle(2) + more)).map(({ text }) => text)).toEqual(
     told.map((text) => expect.stringContaining(text) as string),
   );
 });
 
-test('too many probes are told, until resources say where they can run', () => {
+test('reports too many probes, unless resource discovery is restricted', () => {
   const lines = (line: (number: number) => string): string =>
     Array.from({ length: 150 }, (_, number) => line(number)).join('');
   const many = lines((number) => `${remote(`r${number}`)}primitive s${number} ocf:heartbeat:Dummy\n`);
@@ -53,7 +53,7 @@ test('too many probes are told, until resources say where they can run', () => {
   expect(probes(configured(many + places))).toEqual([]);
 });
 
-test('the options of tickets are taken as the manual writes them', () => {
+test('accepts ticket options as documented', () => {
   const found = lint(configured('property ticket-auto=T ticket-lease=60s ticket-acquire-after=2min'), 0);
   expect(found.filter(({ text }) => text.startsWith('property'))).toEqual([]);
 });
@@ -62,7 +62,7 @@ test.for([
   [remote('r1') + remote('r2', 'r1'), 'r1 and r2 are both at r1 port 5417'],
   [`node web-1\n${bundle(2)}`, 'defines a node web-1, but a member already has that name'],
   [bundle(1000) + remote('r1'), 'at most 1000'],
-])('a change is refused for what it brings, and not for what was there: %s', ([text = '', told = '']) => {
+])('a change is refused for new violations only: %s', ([text = '', told = '']) => {
   const cib = { ...emptyCib, configuration: configured(text) };
   expect(checkChangedCib(emptyCib, cib)).toMatchObject({
     error: [{ message: expect.stringContaining(told) as string }],

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { connections } from '../../src/lint/connections.ts';
 import { configured } from '../support.ts';
 
-test('guest nodes that cannot be what they are meant to be are told, once the cluster asks for such nodes', () => {
+test('reports misconfigured guest nodes once guest nodes are enabled', () => {
   const guests = `
     node n1
     primitive vm0 ocf:heartbeat:VirtualDomain meta remote-node=g0

@@ -9,11 +9,11 @@ describe('verify', () => {
     'primitive f stonith:fence_x op monitor interval=60s\nproperty fencing-enabled=true\nnode n1\nnode n2\nnode n3\nprimitive a Dummy op monitor interval=10s\nprimitive b Dummy op monitor interval=10s\n';
   const found = (script: string): readonly string[] => lint(configured(fenced + script), now).map(({ text }) => text);
 
-  test('finds nothing in a sound configuration', () => {
+  test('finds nothing in a good configuration', () => {
     expect(found('group g a b\nlocation l g 50: n1')).toEqual([]);
   });
 
-  test('takes the nodes’ own watchdogs for a fence device', () => {
+  test("counts the nodes' watchdogs as a fence device", () => {
     const missing = (options: string): boolean =>
       lint(configured(`node n1\nproperty fencing-enabled=true ${options}`), now).some(({ text }) =>
         text.includes('no fence device'),
@@ -24,16 +24,16 @@ describe('verify', () => {
 
   test.each([
     ['no fencing', 'property fencing-enabled=false', 'fencing is disabled'],
-    ['an option that is nearly one', 'property stonith-enbled=true', 'stonith-enbled is unknown'],
-    ['an option that means nothing', 'property no-quorum-policy=frieze', 'no-quorum-policy=frieze is not'],
+    ['a misspelled option', 'property stonith-enbled=true', 'stonith-enbled is unknown'],
+    ['an unknown option', 'property no-quorum-policy=frieze', 'no-quorum-policy=frieze is not'],
     [
-      'a meta attribute that is nearly one',
+      'a misspelled meta attribute',
       'primitive x Dummy meta target-roll=Started op monitor interval=10s',
       'x: target-roll is unknown',
     ],
-    ['a time limit of an alert that is none', 'alert mon /bin/a meta timeout=soon', 'alert mon: timeout=soon is not'],
+    ['an invalid alert timeout', 'alert mon /bin/a meta timeout=soon', 'alert mon: timeout=soon is not'],
     [
-      'a meta attribute of a recipient that is nearly one',
+      'a misspelled meta attribute of a recipient',
       'alert mon /bin/a to { me meta enabeld=no }',
       'alert mon: enabeld is unknown',
     ],
@@ -48,10 +48,10 @@ describe('verify', () => {
       'property ticket-auto=T\nrsc_ticket r T: a loss-policy=freeze',
       'ticket-auto cannot move T',
     ],
-    ['a ticket that nothing asks for', 'property ticket-auto=U', 'ticket-auto includes U, but no constraint uses'],
+    ['an unused ticket', 'property ticket-auto=U', 'ticket-auto includes U, but no constraint uses'],
     ['a resource without a monitor', 'primitive x Dummy', 'x has no monitor'],
     [
-      'a resource that may run nowhere',
+      'a resource that cannot run anywhere',
       'location l1 a -inf: n1\nlocation l2 a -inf: n2\nlocation l3 a -inf: n3',
       'a is banned from every node',
     ],
@@ -66,7 +66,7 @@ describe('verify', () => {
       'o1 starts a before b, but c1 makes the placement of a depend on b',
     ],
     [
-      'orders in a circle',
+      'an ordering cycle',
       'order o1 Mandatory: a b\norder o2 Mandatory: b a',
       'order constraints form a cycle: a → b → a',
     ],
@@ -74,7 +74,7 @@ describe('verify', () => {
     ['a node that does not exist', 'location l a 5: n9', 'l refers to the node "n9"'],
     ['what move left behind', 'location cli-prefer-a a inf: n1', 'cli-prefer-a is left over'],
     [
-      'failures of stop that are ignored',
+      'ignored stop failures',
       'primitive x Dummy op monitor interval=1s op stop on-fail=ignore',
       'it may end up running on two nodes',
     ],
@@ -83,13 +83,9 @@ describe('verify', () => {
       'primitive x Stateful op monitor interval=5s role=Promoted op monitor interval=5s role=Unpromoted\nclone c x meta promotable=true',
       'need different intervals',
     ],
-    ['an option that is no longer there', 'property default-resource-stickiness=100', 'no longer has any effect'],
+    ['a removed option', 'property default-resource-stickiness=100', 'no longer has any effect'],
     ['a parameter that is set twice', 'primitive x Dummy params a=1 a=2 op monitor interval=1s', 'a is set twice'],
-    [
-      'days that are none',
-      'location l a rule 5: #uname eq n1 and date spec weekdays=0-6',
-      'part of it can never match',
-    ],
+    ['invalid days', 'location l a rule 5: #uname eq n1 and date spec weekdays=0-6', 'part of it can never match'],
     ['quorum that is ignored', 'property no-quorum-policy=ignore', 'both sides keep running'],
   ])('finds %s', (_, script, text) => {
     expect(found(script).filter((each) => each.includes(text))).toHaveLength(1);

@@ -10,7 +10,7 @@ const description = parseDescription(`<resource-agent name="iface"><parameters>
 </parameters></resource-agent>`);
 const describeIface = () => (description.ok ? description.value : undefined);
 
-test('a parameter that an agent requires the parameter is an error where it is lacking, and one that it does not know a warning', () => {
+test('a missing required parameter is an error, and an unknown one is a warning', () => {
   const configuration = configured(`
     primitive bad ocf:heartbeat:iface params devise=eth0 name=m0
     primitive good ocf:heartbeat:iface params device=eth0
@@ -24,7 +24,7 @@ test('a parameter that an agent requires the parameter is an error where it is l
   expect(lintParameters(configuration, () => undefined)).toEqual([]);
 });
 
-test('what only one resource may have is a warning where two have it, each with the other’s name', () => {
+test('a duplicate value of a unique parameter is a warning on both resources', () => {
   const address = parseDescription(`<resource-agent name="IPaddr2"><parameters>
     <parameter name="ip" unique="1"/><parameter name="nic"/>
     <parameter name="host" unique-group="place"/><parameter name="port" unique-group="place"/>

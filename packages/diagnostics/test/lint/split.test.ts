@@ -1,4 +1,4 @@
-/** Two nodes that split brain of each other: what `verify` says of the settings, and that it is content with what it advises. */
+/** What `verify` reports about split brain in a two-node cluster, and that following its advice clears the warning. */
 import { describe, expect, test } from 'vitest';
 import { lint } from '../../src/lint/lint.ts';
 import type { QuorumFacts } from '../../src/lint/split.ts';
@@ -17,7 +17,7 @@ function said(text: string, facts: QuorumFacts = { isTwoNode: true, hasDevice: f
     .join('\n');
 }
 
-describe('a two-node split brain', () => {
+describe('two nodes in a split brain', () => {
   test.for([
     ['no delay', one(), /at the same time, and both are powered off/],
     ['one delay for both', one('pcmk_delay_base=5s'), /same delay of 5 s for each/],
@@ -26,15 +26,15 @@ describe('a two-node split brain', () => {
     ['a delay that is too short', each('pcmk_delay_base=1s'), /differ by only 1 s/],
     ['no priorities', `${one()}property priority-fencing-delay=15s`, /has no effect.*set priority 10/],
     [
-      'two that matter alike',
+      'equal priorities',
       `${one()}property priority-fencing-delay=15s\nprimitive a ocf:systole:dummy meta priority=5\nprimitive b ocf:systole:dummy meta priority=5\n`,
       /both nodes run a resource with priority 5.*"n1:5s;n2:0s"/,
     ],
-  ] as const)('with %s are told to be at risk', ([, text, expected]) => {
+  ] as const)('are reported to be at risk with %s', ([, text, expected]) => {
     expect(said(text)).toMatch(expected);
   });
 
-  test('are safe with a delay for one of them, or with priorities and a delay for what matters', () => {
+  test('are safe with a fencing delay for one node, or with priorities and a priority fencing delay', () => {
     expect(said(one('pcmk_delay_base="n1:15s;n2:0s"'))).toBe('');
     expect(said(each('pcmk_delay_base=15s'))).toBe('');
     const important = 'primitive main ocf:systole:dummy meta priority=10 op monitor interval=10s\n';
@@ -43,7 +43,7 @@ describe('a two-node split brain', () => {
     expect(said(`${one()}${important}`)).toMatch(/priority-fencing-delay=15s/);
   });
 
-  test('need no advice where something else votes, or neither may act alone', () => {
+  test('need no advice if there is a third vote, or if neither may act alone', () => {
     expect(said(one(), { isTwoNode: false, hasDevice: true })).toBe('');
     expect(said(one(), { isTwoNode: false, hasDevice: false })).toBe('');
     expect(said(one(), {})).not.toBe('');

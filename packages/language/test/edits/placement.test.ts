@@ -1,4 +1,4 @@
-/** What a move does with the constraints of earlier moves and bans. */
+/** How a move affects the constraints of earlier moves and bans. */
 import { expect, test } from 'vitest';
 import { banResource, moveResource } from '../../src/edits/placement.ts';
 import { Draft } from '../../src/draft.ts';
@@ -16,11 +16,11 @@ function after(bans: readonly string[], to: { readonly node?: string }): readonl
     .toSorted();
 }
 
-test('a move to a node ends the ban of that node, and no other', () => {
+test("a move to a node removes only that node's ban", () => {
   expect(after(['n2', 'n3'], { node: 'n3' })).toEqual(['cli-ban-web-on-n2', 'cli-prefer-web']);
 });
 
-test('a move away ends an earlier move, and keeps bans while a node is left', () => {
+test('a move away replaces an earlier move, and keeps bans while an eligible node remains', () => {
   expect(after(['n2'], {})).toEqual(['cli-ban-web-on-n1', 'cli-ban-web-on-n2']);
   expect(after(['n2', 'n3'], {})).toEqual(['cli-ban-web-on-n1']);
 });

@@ -1,4 +1,6 @@
-/** An order to a resource counts for all of it, whatever else says something: the policy engine is asked. */
+/**
+ * Start, stop and manage apply to the whole resource despite conflicting settings, as checked with the policy engine.
+ */
 import { emptyCib } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
@@ -25,7 +27,7 @@ function after(script: string, edit: (draft: Draft) => void) {
 describe('a group', () => {
   const started = `${dummy('a', 'target-role=Started')}${dummy('b', 'target-role=Started is-managed=yes')}group g a b\n`;
 
-  test('is stopped, or unmanaged, with members that say otherwise; also inside a clone', () => {
+  test("is stopped or unmanaged despite its members' settings, also inside a clone", () => {
     for (const [script, id] of [
       [started, 'g'],
       [`${started}clone gs g`, 'gs'],
@@ -38,7 +40,7 @@ describe('a group', () => {
     }
   });
 
-  test('is started without a member that was stopped by itself, and that is said', () => {
+  test('is started without a member that was stopped individually, which is reported', () => {
     const script = `${dummy('a')}${dummy('b', 'target-role=Stopped')}group g a b meta target-role=Stopped`;
     expect(after(script, (draft) => setRole(draft, ['g'], 'Started'))).toMatchObject({
       stopped: ['b'],
@@ -47,13 +49,13 @@ describe('a group', () => {
     expect(after(script, (draft) => setRole(draft, ['g', 'b'], 'Started'))).toMatchObject({ stopped: [], remarks: [] });
   });
 
-  test('is stopped with a member whose template says that it is started', () => {
+  test("is stopped even if a member's template sets Started", () => {
     const script = 'rsc_template t ocf:heartbeat:Dummy meta target-role=Started\nprimitive a @t\ngroup g a';
     expect(after(script, (draft) => setRole(draft, ['g'], 'Stopped')).stopped).toEqual(['a']);
   });
 });
 
-test('a clone is started although what it clones says that it is stopped', () => {
+test('a clone is started even if its child sets Stopped', () => {
   const script = `${dummy('c', 'target-role=Stopped')}clone cs c`;
   expect(after(script, (draft) => setRole(draft, ['cs'], 'Started')).stopped).toEqual([]);
 });
@@ -62,7 +64,7 @@ test.for([
   ['the defaults', `${dummy('a')}rsc_defaults target-role=Stopped is-managed=false`],
   ['its template', 'rsc_template t ocf:heartbeat:Dummy meta target-role=Stopped is-managed=false\nprimitive a @t'],
   ['the clone around its group', `${dummy('a')}group g a\nclone gs g meta target-role=Stopped is-managed=false`],
-])('a resource is started and managed against %s', ([, script = '']) => {
+])('a resource is started and managed despite %s', ([, script = '']) => {
   expect(after(script, () => undefined)).toMatchObject({ stopped: ['a'], unmanaged: ['a'] });
   expect(after(script, (draft) => setRole(draft, ['a'], 'Started')).stopped).toEqual([]);
   expect(after(script, (draft) => setResourceMeta(draft, ['a'], 'is-managed', 'true')).unmanaged).toEqual([]);
@@ -72,23 +74,23 @@ test.for([
   ['two sets', dummy('a', 'target-role=Started meta target-role=Started')],
   ['a set with a higher score', dummy('a', '1: target-role=Started meta 5: target-role=Started')],
   ["another's set", `${dummy('b', '$id=shared target-role=Started')}${dummy('a', 'priority=1 meta $id-ref=shared')}`],
-])('a resource is stopped although %s may say otherwise', ([, script = '']) => {
+])('a resource is stopped despite %s', ([, script = '']) => {
   expect(after(script, (draft) => setRole(draft, ['a'], 'Stopped')).stopped).toEqual(['a']);
 });
 
-test("a resource is started although another's set says that it is stopped", () => {
+test('a resource is started even if a set shared with another resource sets Stopped', () => {
   const script = `${dummy('b', '$id=shared target-role=Stopped')}${dummy('a', '$id-ref=shared')}`;
   expect(after(script, (draft) => setRole(draft, ['a'], 'Started')).stopped).toEqual(['b']);
 });
 
-test('a rule that may count more than the order is named', () => {
+test('reports a rule that may override the command', () => {
   const script = dummy('a', '10: rule #uname eq n1 target-role=Started');
   expect(after(script, (draft) => setRole(draft, ['a'], 'Stopped')).remarks).toEqual([
     'a rule sets target-role=Started for a and may take precedence; see systole configure show a',
   ]);
 });
 
-test('a tag stands for its resources', () => {
+test('a tag expands to its resources', () => {
   const script = `${dummy('a')}${dummy('b')}${dummy('c')}group g b\ntag night a g`;
   expect(after(script, (draft) => setRole(draft, ['night'], 'Stopped')).stopped).toEqual(['a', 'b']);
 });

@@ -10,7 +10,13 @@ import { type Cib, type Configuration, withNodelistIndexes } from '@systole/cib'
 import { SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/language/items';
 import { isDevice } from '@systole/diagnostics/lint/finding';
-import { changeText, disturbances, plannedChanges } from '@systole/diagnostics/decision/plan';
+import {
+  type DescribedChange,
+  describeChange,
+  textsOf,
+  disturbances,
+  plannedChanges,
+} from '@systole/diagnostics/decision/plan';
 import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -133,16 +139,21 @@ async function setAttributes(context: Context, { attributes }: Adoption, live: C
 
 function compared(before: readonly Running[], live: Cib): AdoptionReport {
   const { missing, unexpected } = compareRunning(before, runningIn(live, Date.now()));
-  return { found: before.length - missing.length, missing, unexpected, changes: changesAfterMaintenance(live) };
+  return {
+    found: before.length - missing.length,
+    missing,
+    unexpected,
+    changes: textsOf(changesAfterMaintenance(live)),
+  };
 }
 
 /** Describes what the cluster would do after maintenance. Monitors and starts of fence devices are omitted. */
-export function changesAfterMaintenance(live: Cib): readonly string[] {
+export function changesAfterMaintenance(live: Cib): readonly DescribedChange[] {
   const after = { ...live, configuration: withMaintenance(live.configuration, false) };
   const devices = new Set(devicesIn(live.configuration));
   return plannedChanges(after, present())
-    .filter(({ change, rsc = '' }) => change !== 'start' || !devices.has(rsc.replace(/:\d+$/, '')))
-    .map((change) => changeText(change, after));
+    .map((change) => describeChange(change, after))
+    .filter(({ kind, resource = '' }) => kind !== 'start' || !devices.has(resource));
 }
 
 /** Returns the IDs of all fence devices. */
@@ -175,7 +186,7 @@ export async function warnOfLoss(context: Context, file: string, saved: Cib, { l
   const kept = asFound(saved, cib.configuration, adoption);
   const lost = disturbances(kept, asFound(saved, cib.configuration, here), present());
   if (lost.length === 0) return;
-  const lines = lost.map((line) => `  ${line}`).join('\n');
+  const lines = lost.map((change) => `  ${change.text}`).join('\n');
   context.remark(
     `warning: the promotion scores, fail counts and tickets in ${file} are not imported. If its services are still running, the cluster will:\n${lines}\n  → to import them too: systole cib import --adopt ${file}`,
   );

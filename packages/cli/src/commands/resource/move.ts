@@ -117,8 +117,8 @@ async function removeConstraints(context: Context, command: string, id: string, 
       constraints: cib.configuration.constraints.filter((each) => !ids.includes(each.id)),
     },
   };
-  const { disturbances } = await import('@systole/diagnostics/decision/plan');
-  const moved = disturbances(cib, after, present());
+  const { disturbances, textsOf } = await import('@systole/diagnostics/decision/plan');
+  const moved = textsOf(disturbances(cib, after, present()));
   if (moved.length > 0) {
     context.remark(
       `${ids.join(', ')} remains in effect, because without it the cluster would: ${moved.join('; ')}. Remove it with: systole resource clear ${id}`,
@@ -135,8 +135,8 @@ export async function relocate(context: Context, args: readonly string[]): Promi
   const [action = 'show'] = args;
   const cib = await liveCib(context);
   const loose: Cib = { ...cib, configuration: withoutStickiness(cib.configuration) };
-  const { disturbances } = await import('@systole/diagnostics/decision/plan');
-  const moves = disturbances(cib, loose, present());
+  const { disturbances, textsOf } = await import('@systole/diagnostics/decision/plan');
+  const moves = textsOf(disturbances(cib, loose, present()));
   if (action === 'show' || moves.length === 0) {
     context.answer(moves, moves.length === 0 ? 'all resources are on their preferred nodes' : moves.join('\n'));
     return;
@@ -159,7 +159,7 @@ export async function relocate(context: Context, args: readonly string[]): Promi
   if (left.length > 0)
     throw new SystoleError(
       'failed',
-      `some resources are not on their preferred nodes; remaining actions: ${left.join('; ')}${others}`,
+      `some resources are not on their preferred nodes; remaining actions: ${textsOf(left).join('; ')}${others}`,
     );
   context.answer(moves, `moved: ${moves.join('; ')}${others}`);
 }

@@ -160,12 +160,12 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
   const draft = new Draft(cib.configuration);
   setRole(draft, ids, 'Stopped');
   const own = new Set(namesWithin(draft, untagged(draft, ids)));
-  const { disturbances } = await import('@systole/diagnostics/decision/plan');
-  const isOwn = (text: string): boolean =>
-    [...own].some((name) => new RegExp(`^stop ${name.replace(/[.]/g, '\\.')}(?::\\d+)? `).test(`${text} `));
-  const others = disturbances(cib, { ...cib, configuration: draft.finish() }, present()).filter((text) => !isOwn(text));
+  const { disturbances, textsOf } = await import('@systole/diagnostics/decision/plan');
+  const others = disturbances(cib, { ...cib, configuration: draft.finish() }, present()).filter(
+    ({ kind, resource = '' }) => kind !== 'stop' || !own.has(resource),
+  );
   if (others.length > 0) {
-    throw new SystoleError('refused', `stopping ${ids.join(', ')} would also: ${others.join('; ')}`);
+    throw new SystoleError('refused', `stopping ${ids.join(', ')} would also: ${textsOf(others).join('; ')}`);
   }
   await stop(context, ids);
 }

@@ -127,7 +127,8 @@ async function finishAlone(context: Context): Promise<number> {
       `Pacemaker is still running on ${running.map(([name]) => name).join(', ')}; two cluster managers must not be active at the same time`,
     );
   const { at, wasInMaintenance } = await port.saved();
-  const changes = changesAfterMaintenance(live);
+  const planned = changesAfterMaintenance(live);
+  const changes = planned.map(({ text }) => text);
   if (context.options.isDryRun) {
     const command = wasInMaintenance ? 'systole status' : 'systole maintenance off';
     context.answer({ acts: [{ node: 'all', command }], changes }, [command, ...changes].join('\n'));
@@ -136,7 +137,7 @@ async function finishAlone(context: Context): Promise<number> {
   const unread = unreadDisksProblem(world, live.configuration);
   if (unread !== undefined) throw new SystoleError('refused', `maintenance mode stays on: ${unread}`);
   await refuseBrokenDevices(context, live.configuration);
-  const unsure = silent(world).filter((name) => !changes.some((text) => text.startsWith(`fence ${name} `)));
+  const unsure = silent(world).filter((name) => !planned.some(({ kind, node }) => kind === 'fence' && node === name));
   const off =
     unsure.length === 0
       ? ''

@@ -1,4 +1,4 @@
-/** `cluster init` and `cluster join`: two nodes' files, written without a daemon. */
+/** `cluster init` and `cluster join` write the configuration files of two nodes without a daemon. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,32 +9,38 @@ import { parse } from 'yaml';
 
 const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
 
-test('a machine joins by the token with the same key and network, and only once', { timeout: 120_000 }, () => {
-  const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
-  const systole = (node: string, line: string) =>
-    spawnSync(
-      process.execPath,
-      [program, ...line.split(' '), '--node', node, '--address', '127.0.0.1', '--dir', join(directory, node)],
-      { encoding: 'utf8' },
-    );
-  const fileOf = (node: string, name: string): string => readFileSync(join(directory, node, name), 'utf8');
-  try {
-    const made = systole('n1', '--format=json cluster init --name harbour --nodes n1,n2 --two-node');
-    const { token } = JSON.parse(made.stdout) as { readonly token: string };
-    expect(systole('n2', `cluster join ${token}`).status).toBe(0);
-    expect(fileOf('n2', 'key')).toBe(fileOf('n1', 'key'));
-    const [first, second] = ['n1', 'n2'].map((node) => parse(fileOf(node, 'systole.yaml')) as Record<string, unknown>);
-    expect(second).toEqual({ ...first, node: 'n2', key: join(directory, 'n2', 'key') });
-    expect(systole('n2', `cluster join ${token}`)).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining('is already a cluster node') as string,
-    });
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-});
+test(
+  'a join token gives a node the same key and network settings, and a second join is refused',
+  { timeout: 120_000 },
+  () => {
+    const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
+    const systole = (node: string, line: string) =>
+      spawnSync(
+        process.execPath,
+        [program, ...line.split(' '), '--node', node, '--address', '127.0.0.1', '--dir', join(directory, node)],
+        { encoding: 'utf8' },
+      );
+    const fileOf = (node: string, name: string): string => readFileSync(join(directory, node, name), 'utf8');
+    try {
+      const made = systole('n1', '--format=json cluster init --name harbour --nodes n1,n2 --two-node');
+      const { token } = JSON.parse(made.stdout) as { readonly token: string };
+      expect(systole('n2', `cluster join ${token}`).status).toBe(0);
+      expect(fileOf('n2', 'key')).toBe(fileOf('n1', 'key'));
+      const [first, second] = ['n1', 'n2'].map(
+        (node) => parse(fileOf(node, 'systole.yaml')) as Record<string, unknown>,
+      );
+      expect(second).toEqual({ ...first, node: 'n2', key: join(directory, 'n2', 'key') });
+      expect(systole('n2', `cluster join ${token}`)).toMatchObject({
+        status: 1,
+        stderr: expect.stringContaining('is already a cluster node') as string,
+      });
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  },
+);
 
-test('nodes that speak through Corosync need no address, and the token says so', { timeout: 120_000 }, () => {
+test('nodes that use the Corosync transport need no address, and the token records that', { timeout: 120_000 }, () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
   const systole = (node: string, line: string) =>
     spawnSync(process.execPath, [program, ...line.split(' '), '--node', node, '--dir', join(directory, node)], {
@@ -57,7 +63,7 @@ test('nodes that speak through Corosync need no address, and the token says so',
 });
 
 test(
-  'cluster init quotes what YAML would misread, and writes nothing that the daemon refuses',
+  'cluster init quotes ambiguous YAML values, and never writes a file that the daemon rejects',
   { timeout: 120_000 },
   () => {
     const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));

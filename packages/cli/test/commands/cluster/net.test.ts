@@ -1,4 +1,4 @@
-/** `key` and `net` commands against a daemon that is played: what they ask, and what they say. */
+/** The requests and output of the `key` and `net` commands, against a fake daemon. */
 import type { KeyReport, NetworkRequest } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
@@ -22,13 +22,13 @@ const ring = (primary: number, more: Partial<KeyReport> = {}): KeyReport => ({
   ...more,
 });
 
-function played(reports: KeyReport[] = []) {
-  const said: string[] = [];
+function fakeCluster(reports: KeyReport[] = []) {
+  const output: string[] = [];
   const asked: (NetworkRequest['change'] | readonly string[])[] = [];
   const terminal: Terminal = {
     ...quietTerminal,
-    out: (text: string) => void said.push(text),
-    error: (text: string) => void said.push(text),
+    out: (text: string) => void output.push(text),
+    error: (text: string) => void output.push(text),
   };
   const context = new Context(readOptions(['net']).options, terminal, '/nowhere');
   const client = {
@@ -41,12 +41,12 @@ function played(reports: KeyReport[] = []) {
     },
   };
   Object.defineProperty(context, 'client', { value: client });
-  return { context, said, asked };
+  return { context, said: output, asked };
 }
 
 describe('net', () => {
   test('adds a link under the lowest free number', async () => {
-    const { context, asked } = played();
+    const { context, asked } = fakeCluster();
     await addLink(context, ['n1=10.1.0.1', 'n2=fd00::2', 'options', 'priority=20', 'mode=unicast']);
     expect(asked).toEqual([
       {
@@ -60,7 +60,7 @@ describe('net', () => {
   });
 
   test('changes and removes a link, and sets a value', async () => {
-    const { context, asked } = played();
+    const { context, asked } = fakeCluster();
     await updateLink(context, ['2', 'n1=10.1.0.9']);
     await removeLink(context, ['2']);
     await setValue(context, ['timing.suspect', '500ms']);
@@ -71,15 +71,15 @@ describe('net', () => {
     ]);
   });
 
-  test('tells one value, or all', async () => {
-    const { context, said } = played();
+  test('prints one value, or all', async () => {
+    const { context, said: output } = fakeCluster();
     await getValue(context, ['timing.suspect']);
     await getValue(context, []);
-    expect(said).toEqual(['350\n', expect.stringContaining('link_mode           passive')]);
+    expect(output).toEqual(['350\n', expect.stringContaining('link_mode           passive')]);
   });
 
-  test('says what it does not understand', async () => {
-    const { context } = played();
+  test('reports invalid arguments', async () => {
+    const { context } = fakeCluster();
     await expect(removeLink(context, ['1'])).rejects.toThrow('link 1 does not exist; configured links: 0, 2');
     await expect(updateLink(context, ['x', 'n1=1'])).rejects.toThrow('invalid link "x"');
     await expect(addLink(context, ['n1'])).rejects.toThrow('expected NODE=ADDRESS');
@@ -90,32 +90,32 @@ describe('net', () => {
 describe('key', () => {
   const rotation = { to: 1, print: '44556677', without: [] };
 
-  test('rotate waits until the new key is alone, and reminds of who was left out', async () => {
-    const { context, said, asked } = played([ring(0, { rotation }), ring(1, { rotation }), ring(1)]);
+  test('rotate waits until the old key is retired, and lists the nodes that missed the rotation', async () => {
+    const { context, said: output, asked } = fakeCluster([ring(0, { rotation }), ring(1, { rotation }), ring(1)]);
     await rotateKey(context, ['--without', 'n3,n4']);
     expect(asked).toEqual([['n3', 'n4']]);
-    expect(said.at(-1)).toContain('all members now use key 1\nCopy the key file to n3, n4');
+    expect(output.at(-1)).toContain('all members now use key 1\nCopy the key file to n3, n4');
   });
 
-  test('rotate says when the change was lost with its view', async () => {
-    const { context } = played([ring(0)]);
+  test('rotate reports a rotation that was lost in a view change', async () => {
+    const { context } = fakeCluster([ring(0)]);
     await expect(rotateKey(context, [])).rejects.toThrow(SystoleError);
   });
 
-  test('status tells how far each member is', async () => {
+  test("status shows each member's progress", async () => {
     const members = [
       { node: 'n1', stage: 'primary' as const },
       { node: 'n2', stage: 'added' as const },
     ];
-    const { context, said } = played([
+    const { context, said: output } = fakeCluster([
       ring(0, { rotation, members, waiting: 'the members are applying the next step' }),
     ]);
     await keyStatus(context);
-    expect(said[0]).toMatch(/rotating to key 1: the members/);
-    expect(said[0]).toMatch(/n2 {2}accepts the new key/);
+    expect(output[0]).toMatch(/rotating to key 1: the members/);
+    expect(output[0]).toMatch(/n2 {2}accepts the new key/);
   });
 
-  test('a token gets the key that is used, and none while it is being changed', () => {
+  test('a token contains the active key, and is refused during a rotation', () => {
     const hex = 'ab'.repeat(32);
     expect(tokenKey(`# spring\n4:${hex}\n3:${'cd'.repeat(32)}\n`)).toBe(`4:${hex}`);
     expect(() => tokenKey(`#systole rotation to=4\n3:${hex}\n4:${hex}\n`)).toThrow('rotation is in progress');

@@ -4,7 +4,7 @@ import { networkPreflight } from '../../../src/commands/cluster/preflight.ts';
 
 const plan = { node: 'localhost', nodes: [], address: '127.0.0.1', multicast: undefined, isJoining: false };
 
-test('a port that somebody has is told, with the way to find out who', async () => {
+test('reports a port that is in use, and how to find its owner', async () => {
   const socket = createSocket('udp4');
   await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
   const { port } = socket.address();
@@ -20,13 +20,13 @@ test('a port that somebody has is told, with the way to find out who', async () 
   expect((await networkPreflight({ ...plan, port })).join()).not.toContain('in use');
 });
 
-test('a name that leads back to the machine itself, or nowhere, is told', async () => {
+test('reports a name that resolves to loopback or does not resolve', async () => {
   const found = await networkPreflight({ ...plan, nodes: ['no-such-host.invalid'], port: 0 });
   expect(found.join('\n')).toMatch(/localhost resolves to the loopback address (?:127\.0\.0\.1|::1)/);
   expect(found.join('\n')).toMatch(/cannot resolve host name no-such-host\.invalid/);
 });
 
-test('an address that is not here is told', async () => {
+test('reports an address that is not local', async () => {
   expect((await networkPreflight({ ...plan, address: '192.0.2.1', port: 5999 })).join()).toMatch(
     /cannot use UDP port 5999 on 192\.0\.2\.1/,
   );

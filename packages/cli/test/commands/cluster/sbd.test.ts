@@ -1,4 +1,4 @@
-/** `systole sbd` on disks that are files, without a daemon. */
+/** `systole sbd` on file-backed disks, without a daemon. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,8 +26,8 @@ function systole(...words: readonly string[]): { readonly code: number | null; r
 }
 
 test(
-  'a disk gets slots and a place in the node’s file, and nothing is overwritten unasked',
-  { timeout: 180_000 }, // a dozen programs, one after the other
+  'initializes a disk, adds it to the node configuration, and overwrites nothing without confirmation',
+  { timeout: 180_000 }, // runs a dozen processes in sequence
   () => {
     expect(systole('sbd', 'device', 'add', disk).text).toContain('Cannot prompt for confirmation');
     expect(systole('--force', 'sbd', 'device', 'add', disk, 'watchdog-timeout=3')).toMatchObject({ code: 0 });
@@ -48,7 +48,7 @@ test(
   },
 );
 
-test('a file in JSON stays JSON, and names the socket still', () => {
+test('a JSON configuration file stays JSON and keeps its socket setting', () => {
   const other = join(directory, 'other.yaml');
   writeFileSync(other, JSON.stringify({ cluster: 'trial', node: 'n1', run: directory, links: [] }));
   const run = (...words: readonly string[]) =>

@@ -55,7 +55,7 @@ function terminal(options: { isForced?: boolean; answer?: string } = {}) {
   return { context, changes, asked, remarks };
 }
 
-test('an import asks whether what ran on a remote node is stopped there, before members start it', async () => {
+test("an import asks to confirm that a remote node's resources are stopped before members start them", async () => {
   const yes = terminal({ answer: 'yes' });
   await importCopy(yes.context, [file]);
   expect(yes.asked).toEqual([
@@ -68,7 +68,7 @@ test('an import asks whether what ran on a remote node is stopped there, before 
   expect(no.changes).toEqual([]);
 });
 
-test('an import takes over no fact that a cluster had added for a decision', async () => {
+test('an import drops the facts that a cluster added for its policy engine', async () => {
   const fact =
     '<cluster_property_set id="systole-facts"><nvpair id="f" name="systole-connections" value="remote"/></cluster_property_set>';
   writeFileSync(file, xml.replace('<crm_config/>', `<crm_config>${fact}</crm_config>`));
@@ -78,7 +78,7 @@ test('an import takes over no fact that a cluster had added for a decision', asy
   expect(JSON.stringify(changes)).not.toContain('systole-facts');
 });
 
-test('without a terminal such an import is refused, unless it is forced', async () => {
+test('such an import is refused without a terminal, unless forced', async () => {
   const quiet = terminal();
   await expect(importCopy(quiet.context, [file])).rejects.toMatchObject({
     code: 'refused',
@@ -91,7 +91,7 @@ test('without a terminal such an import is refused, unless it is forced', async 
   expect(forced.changes).toHaveLength(1);
 });
 
-test('verify says what is not done for nodes that are no members', () => {
+test('verify reports the limitations for nodes that are not members', () => {
   const texts = (script: string): readonly string[] =>
     lint(configured(script), Date.now()).flatMap(({ text }) =>
       /The cluster (?:runs|will not)/.test(text) ? [text] : [],

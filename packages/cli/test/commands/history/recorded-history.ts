@@ -1,4 +1,4 @@
-/** A cluster that remembers three transitions, and what they were decided from; no daemon, no sockets. */
+/** A fake cluster with three recorded transitions and their inputs. */
 import type { EventRow, GatheredPart, InputRow, StoredInput } from '@systole/api';
 import { type Cib, importCib } from '@systole/cib';
 import { schedule, transitionDigest } from '@systole/pe';
@@ -14,7 +14,7 @@ const node = (id: number, name: string, operation = ''): string =>
 const probed = (code: number): string =>
   `<lrm_rsc_op id="web_last_0" operation_key="web_monitor_0" operation="monitor" interval="0" call-id="1" rc-code="${code}" op-status="0" transition-key="1:1:7:x"/>`;
 
-/** `web` runs nowhere unless it was `found` on n1; where it may run, `score` says. */
+/** `web` is stopped unless `found`, the probe result on n1, says otherwise. `score` is its location score on n2. */
 export function cib(epoch: number, score: string, found = 7): Cib {
   const imported =
     importCib(`<cib validate-with="pacemaker-3.0" epoch="${epoch}" num_updates="3" admin_epoch="0" have-quorum="1" dc-uuid="1">
@@ -57,7 +57,7 @@ const event = (at: number, name: string, text: string, fields: EventRow['fields'
   fields,
 });
 
-const told = (number: number): readonly EventRow[] => {
+const recorded = (number: number): readonly EventRow[] => {
   const at = begin + number * 60_000;
   const id = `tr_${number}`;
   const cause = 'the weather';
@@ -78,13 +78,13 @@ const told = (number: number): readonly EventRow[] => {
 
 export const inputs = [stored(1, cib(4, '100')), stored(2, cib(5, 'INFINITY')), stored(3, cib(6, '-INFINITY', 0))];
 
-/** n1 led, and keeps what is `kept`. */
-export function played(kept: readonly StoredInput[] = inputs, options: readonly string[] = []) {
-  const said: string[] = [];
+/** n1 was the DC, and has saved the inputs in `kept`. */
+export function fakeCluster(kept: readonly StoredInput[] = inputs, options: readonly string[] = []) {
+  const output: string[] = [];
   const remarks: string[] = [];
   const terminal: Terminal = {
     ...quietTerminal,
-    out: (text: string) => void said.push(text),
+    out: (text: string) => void output.push(text),
     error: (text: string) => void remarks.push(text),
   };
   const context = new Context(readOptions(['history', ...options]).options, terminal, '/nowhere');
@@ -106,12 +106,12 @@ export function played(kept: readonly StoredInput[] = inputs, options: readonly 
     gather: (what: string) =>
       what === 'inputs'
         ? answer({ node: 'n1', inputs: rows }, { node: 'n2', inputs: [] })
-        : answer({ node: 'n1', events: [1, 2, 3].flatMap(told) }, { node: 'n2', events: [] }),
+        : answer({ node: 'n1', events: [1, 2, 3].flatMap(recorded) }, { node: 'n2', events: [] }),
     gatherInput: (id: string) => {
       const input = kept.find((each) => each.transition === id);
       return answer({ node: 'n1', ...(input === undefined ? {} : { input }) }, { node: 'n2' });
     },
   };
   Object.defineProperty(context, 'client', { value: client });
-  return { context, said, remarks };
+  return { context, said: output, remarks };
 }

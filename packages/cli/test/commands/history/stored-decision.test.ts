@@ -11,7 +11,7 @@ import { simulate } from '../../../src/commands/simulate.ts';
 import { collectInputs } from '../../../src/commands/history/report-inputs.ts';
 import { readShadow, readShadowBase } from '../../../src/shell/shadow-copies.ts';
 import { transition } from '../../../src/commands/history/transition.ts';
-import { cib, inputs, played, stored } from './recorded-history.ts';
+import { cib, inputs, fakeCluster, stored } from './recorded-history.ts';
 
 let directory = '';
 let file = '';
@@ -30,12 +30,12 @@ afterEach(() => {
 
 describe('simulate', () => {
   const simulated = async (...words: readonly string[]): Promise<string> => {
-    const { context, said, remarks } = played();
+    const { context, said: output, remarks } = fakeCluster();
     const status = await simulate(context, words);
-    return `${status}\n${said.join('')}${remarks.join('')}`;
+    return `${status}\n${output.join('')}${remarks.join('')}`;
   };
 
-  test('decides once more from a transition, or from its file, at its time', async () => {
+  test('replays a transition or its file at its original time', async () => {
     for (const words of [['--transition', '2'], ['--transition', 'tr_2'], ['--transition=-1'], ['--xml', file]])
       expect(await simulated(...words)).toMatch(
         /^0\nNow \(2026-01-01T00:02:00\.000Z.*\n(?:.*\n)*Changes:\n +start +web +n2/,
@@ -43,11 +43,11 @@ describe('simulate', () => {
     expect(await simulated('--transition', '2', '--at', '2026-02-01T00:00:00Z')).toContain('Now (2026-02-01T');
   });
 
-  test('takes what-ifs of an earlier decision', async () => {
+  test('applies what-if options to an earlier decision', async () => {
     expect(await simulated('--transition', '1', '--node-down', 'n2')).toMatch(/Changes:\n +start +web +n1/);
   });
 
-  test('refuses two inputs, and what is none', async () => {
+  test('rejects two inputs, and an invalid one', async () => {
     expect(await simulated('--transition', '2', '--live')).toMatch(/^2\n.*specify only one of/);
     await expect(simulated('--transition', '99')).rejects.toMatchObject({ code: 'notFound' });
     writeFileSync(file, gzipSync(JSON.stringify(inputs[1])).subarray(0, 50));
@@ -57,10 +57,10 @@ describe('simulate', () => {
 });
 
 describe('cib import', () => {
-  test('makes a shadow copy of what a transition was decided from, compared with what is live', async () => {
-    const { context, said } = played();
+  test("creates a shadow copy from a transition's input, and compares it with the live configuration", async () => {
+    const { context, said: output } = fakeCluster();
     await importCopy(context, ['1']);
-    expect(said.join('')).toContain('shadow copy transition-1');
+    expect(output.join('')).toContain('shadow copy transition-1');
     expect(readShadow('transition-1').configuration).toEqual({
       ...cib(4, '100').configuration,
       options: cib(4, '100').configuration.options.slice(0, 1),
@@ -72,10 +72,10 @@ describe('cib import', () => {
     await expect(importCopy(context, [file, 'mine'])).rejects.toMatchObject({ code: 'refused' });
   });
 
-  test("makes one of a CIB in Pacemaker's XML if it is given a name", async () => {
+  test('creates a shadow copy from Pacemaker XML if given a name', async () => {
     const xml = join(directory, 'a.xml');
     writeFileSync(xml, exportCib(cib(4, '100')));
-    const { context } = played();
+    const { context } = fakeCluster();
     await importCopy(context, [xml, 'named']);
     expect(readShadow('named').configuration.constraints).toHaveLength(1);
   });
@@ -83,12 +83,12 @@ describe('cib import', () => {
 
 describe('explain', () => {
   const explained = async (...words: readonly string[]): Promise<string> => {
-    const { context, said } = played();
+    const { context, said: output } = fakeCluster();
     await explain(context, words);
-    return said.join('');
+    return output.join('');
   };
 
-  test('tells why it was decided so then', async () => {
+  test('explains a past decision', async () => {
     expect(await explained('web', '--transition', '2')).toMatch(/n2/);
     const then = await explained('web', '--transition', '3');
     expect(then).not.toBe(await explained('web', '--transition', '2'));
@@ -97,11 +97,11 @@ describe('explain', () => {
   });
 });
 
-test('history show and diff take the id of a transition, or a file, in place of a number', async () => {
+test('history show and diff accept a transition ID or a file instead of a number', async () => {
   const answerOf = async (run: typeof compare, ...words: readonly string[]): Promise<string> => {
-    const { context, said } = played();
+    const { context, said: output } = fakeCluster();
     await run(context, words);
-    return said.join('');
+    return output.join('');
   };
   expect(await answerOf(showConfiguration, 'tr_1')).toMatch(/location l web 100: n2/);
   expect(await answerOf(showConfiguration, 'tr_1')).not.toContain('systole-facts');
@@ -111,7 +111,7 @@ test('history show and diff take the id of a transition, or a file, in place of 
   await expect(answerOf(compare, 'tr_9')).rejects.toMatchObject({ code: 'notFound' });
 });
 
-describe('what a report has of decisions', () => {
+describe('policy engine inputs in a report', () => {
   const secretCib = () => {
     const given = cib(5, 'INFINITY');
     const pairs = [{ id: 'p1', name: 'passwd', value: 'geheimnis' }];
@@ -122,26 +122,26 @@ describe('what a report has of decisions', () => {
     return { ...given, configuration: { ...given.configuration, resources } } as typeof given;
   };
 
-  test('is the newest, in the folder of who keeps them, without the secrets of their time', async () => {
-    const { context } = played([...inputs, stored(4, secretCib())]);
+  test('are the newest ones, stored by node, with secrets redacted', async () => {
+    const { context } = fakeCluster([...inputs, stored(4, secretCib())]);
     const files = new Map<string, string>();
     expect(await collectInputs(context, [], (name, text) => files.set(name, text))).toEqual([]);
     expect([...files.keys()]).toEqual([4, 3, 2, 1].map((n) => `n1/policy-inputs/transition-${n}-tr_${n}.json`));
     expect([...files.values()].join('')).not.toContain('geheimnis');
     expect(JSON.parse(files.get('n1/policy-inputs/transition-2-tr_2.json') ?? '')).toEqual(inputs[1]);
 
-    // One with secrets can still be looked at, as such.
+    // A redacted input can still be shown, and is marked as redacted.
     const masked = join(directory, 'masked.json');
     writeFileSync(masked, files.get('n1/policy-inputs/transition-4-tr_4.json') ?? '');
     expect(JSON.parse(readFileSync(masked, 'utf8'))).toMatchObject({ isMasked: true });
-    const { context: other, said, remarks } = played();
+    const { context: other, said: output, remarks } = fakeCluster();
     await transition(other, [masked]);
-    expect(said.join('')).toMatch(/start +web +n2/);
+    expect(output.join('')).toMatch(/start +web +n2/);
     expect(remarks.join('')).toContain('secrets were redacted');
   });
 
-  test('names what could not be had', async () => {
-    const { context } = played();
+  test('lists the inputs that could not be collected', async () => {
+    const { context } = fakeCluster();
     const gatherInput = () => Promise.resolve({ parts: [{ node: 'n1', problem: 'torn' }], missing: [] });
     Object.assign(context.client, { gatherInput });
     const lost = await collectInputs(context, [], () => undefined);

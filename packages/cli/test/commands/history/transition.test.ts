@@ -10,7 +10,7 @@ import { peinputs } from '../../../src/commands/history/policy-inputs.ts';
 import { readShadow } from '../../../src/shell/shadow-copies.ts';
 import { transition } from '../../../src/commands/history/transition.ts';
 import { replayDecision } from '../../../src/shell/stored-decision.ts';
-import { begin, inputs, played } from './recorded-history.ts';
+import { begin, inputs, fakeCluster } from './recorded-history.ts';
 
 const bzip2 = needs('bzip2');
 
@@ -27,19 +27,19 @@ afterEach(() => {
 });
 
 async function answerTo(...words: readonly string[]): Promise<string> {
-  const { context, said, remarks } = played();
+  const { context, said: output, remarks } = fakeCluster();
   await transition(context, words);
-  return said.join('') + remarks.join('');
+  return output.join('') + remarks.join('');
 }
 
 describe('history peinputs', () => {
   const listed = async (...words: readonly string[]): Promise<string> => {
-    const { context, said } = played();
+    const { context, said: output } = fakeCluster();
     await peinputs(context, words);
-    return said.join('');
+    return output.join('');
   };
 
-  test('lists what is kept, with who keeps it, all or some', async () => {
+  test('lists all or some saved inputs, with the node that has them', async () => {
     expect(await listed()).toMatch(/^1 +\S+ \S+ +n1 +tr_1 +1\.2 KB\n2 .*\n3 .*tr_3 .*\n$/);
     expect((await listed('2:3')).split('\n')).toHaveLength(3);
     expect((await listed('1', '3')).match(/tr_\d/g)).toEqual(['tr_1', 'tr_3']);
@@ -51,15 +51,15 @@ describe('history peinputs', () => {
   });
 
   test('lists only inputs of the chosen period', async () => {
-    const { context, said } = played();
+    const { context, said: output } = fakeCluster();
     context.filter = { from: begin + 100_000, to: begin + 130_000 };
     await peinputs(context, []);
-    expect(said.join('').match(/tr_\d/g)).toEqual(['tr_2']);
+    expect(output.join('').match(/tr_\d/g)).toEqual(['tr_2']);
   });
 });
 
 describe('history transition', () => {
-  test('show tells what was decided, from what, and what went wrong; log tells all that happened', async () => {
+  test('show prints the decision, its input and its failures; log prints all events', async () => {
     const shown = await answerTo('2');
     expect(shown).toMatch(/^transition 2 \(tr_2\), DC n1, cause: the weather\n.*complete, 1 done/);
     expect(shown).toContain('calculated from CIB 0.5.3 at 2026-01-01T00:02:00.000Z by n1 (systole 0.1.0)');
@@ -83,11 +83,11 @@ describe('history transition', () => {
     [[], '3'],
     [['0'], '3'],
     [['2', 'nograph', 'vv', 'actions'], '2'],
-  ] as const)('%j means transition %s', async ([words, number]) => {
+  ] as const)('%j selects transition %s', async ([words, number]) => {
     expect(await answerTo(...words)).toContain(`transition ${number} (tr_${number})`);
   });
 
-  test('shows scores on demand, and refuses what it has no use for', async () => {
+  test('shows scores on request, and rejects unknown arguments', async () => {
     expect(await answerTo('2', 'scores')).toMatch(/Scores:\n(?:.*\n)* +\S+ +web +n2 +INFINITY/);
     expect(await answerTo('2')).not.toContain('Scores:');
     await expect(answerTo('2', '3')).rejects.toThrow('unexpected argument "3"');
@@ -95,29 +95,29 @@ describe('history transition', () => {
     await expect(answerTo('log', '2', '3')).rejects.toThrow('unexpected argument "3"');
   });
 
-  test('says so where nobody keeps the input, and tells what is remembered', async () => {
-    const { context, said, remarks } = played(inputs.slice(0, 2));
+  test('reports a missing input, and shows the recorded events', async () => {
+    const { context, said: output, remarks } = fakeCluster(inputs.slice(0, 2));
     await transition(context, ['3']);
-    expect(said.join('')).toContain('transition 3 (tr_3), DC n1');
-    expect(said.join('')).not.toContain('Changes:');
+    expect(output.join('')).toContain('transition 3 (tr_3), DC n1');
+    expect(output.join('')).not.toContain('Changes:');
     expect(remarks.join('')).toContain('no member has the policy engine input of transition 3');
     await expect(transition(context, ['graph', '3'])).rejects.toMatchObject({ code: 'notFound' });
   });
 
-  test('says so where this program decides otherwise, or secrets were redacted', async () => {
+  test('reports that this release decides differently, or that secrets were redacted', async () => {
     const [first, second, third] = inputs as [StoredInput, StoredInput, StoredInput];
-    const { context, remarks } = played([{ ...first, decision: 'other', release: '0.0.9' }, second, third]);
+    const { context, remarks } = fakeCluster([{ ...first, decision: 'other', release: '0.0.9' }, second, third]);
     await transition(context, ['2']);
     expect(remarks).toEqual([]);
     await transition(context, ['1']);
     expect(remarks.join('')).toContain('calculates a different result than the original (systole 0.0.9)');
 
-    const masked = played([{ ...first, isMasked: true }]);
+    const masked = fakeCluster([{ ...first, isMasked: true }]);
     await transition(masked.context, ['1']);
     expect(masked.remarks.join('')).toContain('secrets were redacted');
   });
 
-  test('of a decision that could not be made shows what failed, and what this program makes of it', async () => {
+  test('shows why a decision failed, and what this release decides', async () => {
     const [first] = inputs as [StoredInput];
     const { decision: _, ...rest } = {
       ...first,
@@ -125,7 +125,7 @@ describe('history transition', () => {
       transition: 'tr_failed',
       failure: 'TypeError: x is missing',
     };
-    const now = played([...inputs, rest]);
+    const now = fakeCluster([...inputs, rest]);
     await peinputs(now.context, []);
     await transition(now.context, ['tr_failed']);
     expect(now.said.join('')).toMatch(/^failed +\S+ \S+ +n1 +tr_failed/m);
@@ -143,24 +143,24 @@ describe('history transition', () => {
     );
   });
 
-  test('with --format json gives the facts', async () => {
-    const { context, said } = played(inputs, ['--format', 'json']);
+  test('supports --format json', async () => {
+    const { context, said: output } = fakeCluster(inputs, ['--format', 'json']);
     await transition(context, ['2']);
-    expect(JSON.parse(said.join(''))).toMatchObject({
+    expect(JSON.parse(output.join(''))).toMatchObject({
       id: 'tr_2',
       events: [{}, {}, {}],
       decided: { version: '0.5.3', isSame: true, changes: [{ change: 'start', rsc: 'web' }] },
     });
   });
 
-  test('graph is for Graphviz, to standard output or a file', async () => {
+  test('graph writes Graphviz to standard output or a file', async () => {
     expect(await answerTo('graph', '2')).toMatch(/^digraph transition \{\n(?:.*\n)*.*web_start_0 n2/);
     expect(await answerTo('showdot', '2')).toMatch(/^digraph/);
     expect(await answerTo('2', 'graph', join(directory, 'g.dot'))).toBe('');
     expect(readFileSync(join(directory, 'g.dot'), 'utf8')).toMatch(/^digraph/);
   });
 
-  test('save makes a shadow copy of the configuration, without what the cluster added', async () => {
+  test('save creates a shadow copy without the facts that the cluster added', async () => {
     expect(await answerTo('save', '1')).toContain('saved as shadow copy transition-1');
     const { configuration } = readShadow('transition-1');
     expect(configuration.constraints).toMatchObject([{ id: 'l' }]);
@@ -169,14 +169,14 @@ describe('history transition', () => {
     expect(await answerTo('save', '1', 'other')).toContain('shadow copy other');
   });
 
-  test('what is saved to a file is shown from it, and decides the same; for its owner only', async () => {
+  test('a saved file is private, can be shown, and gives the same decision', async () => {
     for (const name of ['two.json.gz', 'two.json']) {
       const file = join(directory, name);
       await answerTo('save', '2', file);
       expect(statSync(file).mode & 0o777).toBe(0o600);
-      const { context, said, remarks } = played([], ['--format', 'json']);
+      const { context, said: output, remarks } = fakeCluster([], ['--format', 'json']);
       await transition(context, [file]);
-      expect(JSON.parse(said.join(''))).toMatchObject({
+      expect(JSON.parse(output.join(''))).toMatchObject({
         isSame: true,
         origin: { transition: 'tr_2', decision: inputs[1]?.decision },
         changes: [{ change: 'start', rsc: 'web' }],
@@ -191,7 +191,7 @@ describe('history transition', () => {
     expect(await answerTo(join(directory, 'packed'))).toMatch(/start +web +n2/);
   });
 
-  test.skipIf(bzip2.areMissing)(`reads what bzip2 has packed, as Pacemaker does${bzip2.note}`, async () => {
+  test.skipIf(bzip2.areMissing)(`reads bzip2 files like Pacemaker's${bzip2.note}`, async () => {
     const xml = join(directory, 'pe-input-2');
     await answerTo('save', '2', `${xml}.xml`);
     writeFileSync(`${xml}.bz2`, spawnSync('bzip2', ['-c', `${xml}.xml`]).stdout);
@@ -200,7 +200,7 @@ describe('history transition', () => {
     await expect(answerTo(`${xml}.bz2`)).rejects.toThrow('with bzip2');
   });
 
-  test('of a file that is none says what is wrong', async () => {
+  test('reports why a file is invalid', async () => {
     await expect(answerTo('/nowhere/x')).rejects.toMatchObject({ code: 'notFound' });
     const file = join(directory, 'bad.json');
     writeFileSync(file, JSON.stringify({ ...inputs[0], format: 'systole-input/9' }));
@@ -212,7 +212,7 @@ describe('history transition', () => {
     await expect(answerTo('log', file)).rejects.toThrow('requires a transition number');
   });
 
-  test('diff compares with the one before, with another, or with the live configuration', async () => {
+  test('diff compares with the previous transition, another one, or the live configuration', async () => {
     const since = await answerTo('diff', '2');
     expect(since).toContain('CIB 0.4.3 → 0.5.3');
     expect(since).toMatch(/- location l web 100: n2\n\+ location l web inf: n2/);
@@ -223,12 +223,12 @@ describe('history transition', () => {
     expect(await answerTo('diff', '3')).toMatch(/the status differs in [1-9]\d* places; append "status"/);
     expect(await answerTo('diff', '3', 'status')).toMatch(/^~ +status\.\S*web\S*exitCode +7 → 0$/m);
     await expect(answerTo('diff', '1')).rejects.toThrow('no input before transition 1 is stored');
-    const { context } = played();
+    const { context } = fakeCluster();
     expect(await transition(context, ['diff', '2'])).toBe(1);
     expect(await transition(context, ['diff', '2', '2'])).toBe(0);
   });
 
-  test('tags name what it had to do with', async () => {
+  test('tags lists what the transition involved', async () => {
     expect(await answerTo('tags', '2')).toBe('n2 web\n');
   });
 });

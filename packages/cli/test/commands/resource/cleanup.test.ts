@@ -15,7 +15,7 @@ const report = {
     row('web:1', 'webs'),
     { ...row('site-0', 'site'), parts: ['site-podman-0'], inside: 'www' },
   ],
-  // Failures of all instances have the name of the resource.
+  // The failures of all instances are recorded under the resource's name.
   failures: [
     { resource: 'web', node: 'n1', operation: 'start', count: 1 },
     { resource: 'g1', node: 'n1' },
@@ -37,14 +37,14 @@ async function cleaned(...args: readonly string[]): Promise<readonly object[]> {
   return requests;
 }
 
-test('failures are forgotten of each instance of a clone, and of the connection to a guest node', async () => {
+test('cleanup covers each instance of a clone, and the connection to a guest node', async () => {
   expect(await cleaned('web')).toMatchObject([{ resource: 'web:0' }, { resource: 'web:1' }]);
   expect(await cleaned('base')).toMatchObject([{ resource: 'dlm' }]);
   expect(await cleaned('g1')).toEqual([{ isWhole: false, resource: 'g1' }]);
   expect(await cleaned('n1')).toEqual([{ isWhole: false, node: 'n1' }]);
 });
 
-test('failures of a bundle are forgotten of its connections, its containers and what is in them', async () => {
+test('cleanup of a bundle covers its connections, containers and inner resource', async () => {
   expect(await cleaned('site', 'n1')).toMatchObject([
     { resource: 'site-0', node: 'n1' },
     { resource: 'site-podman-0', node: 'n1' },
@@ -52,7 +52,7 @@ test('failures of a bundle are forgotten of its connections, its containers and 
   ]);
 });
 
-test('the fail count of a clone is that of what is in it', async () => {
+test('the fail count of a clone is that of its child', async () => {
   const shown = async (...args: readonly string[]): Promise<unknown> => {
     let answered: unknown;
     const client = { status: () => Promise.resolve(report) };

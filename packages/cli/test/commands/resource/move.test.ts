@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { placesOf } from '../../../src/commands/resource/move.ts';
 import { resource } from '../../../../diagnostics/test/status-report.ts';
 
-test('a move of a promotable clone is about its promoted instance, of other clones about all', () => {
+test('a move applies to the promoted instance of a promotable clone, and to all instances of other clones', () => {
   const row = (name: string, role: string): StatusReport['resources'][number] =>
     resource('db', { nodes: [name], role, within: 'dbs' });
   expect(placesOf([row('n1', 'Unpromoted'), row('n2', 'Promoted')], 'dbs')).toEqual(['n2']);

@@ -5,17 +5,17 @@ import { Context } from '../../../src/shell/context.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { quietTerminal } from '../../support.ts';
 
-/** What `resource operations` says of one start that ended so. */
-async function told(status: number, exitCode: number): Promise<string> {
-  let said = '';
-  const terminal = { ...quietTerminal, out: (text: string) => void (said += text) };
+/** The output of `resource operations` for a start with this result. */
+async function recorded(status: number, exitCode: number): Promise<string> {
+  let output = '';
+  const terminal = { ...quietTerminal, out: (text: string) => void (output += text) };
   const context = new Context(readOptions([]).options, terminal, '/nowhere');
   const record = { id: 'web_last_0', operation: 'start', intervalMs: 0, callId: 5, exitCode, status };
   const state = { id: '1', name: 'n1', history: [{ id: 'web', operations: [record] }] };
   const cib = { ...emptyCib, status: { ...emptyCib.status, nodes: [state] } };
   Object.defineProperty(context, 'client', { value: { cib: () => Promise.resolve(cib) } });
   await operations(context, ['web']);
-  return said.trim();
+  return output.trim();
 }
 
 test.each([
@@ -27,6 +27,6 @@ test.each([
   [4, 5, 'not installed'],
   [4, 2, 'invalid parameter'],
   [0, 190, 'degraded'],
-])('an operation of status %i with exit code %i is told as the logs tell it: %s', async (status, exitCode, words) => {
-  expect(await told(status, exitCode)).toMatch(new RegExp(`^n1 +web +start +${words}$`));
+])('an operation with status %i and exit code %i is described as in the logs: %s', async (status, exitCode, words) => {
+  expect(await recorded(status, exitCode)).toMatch(new RegExp(`^n1 +web +start +${words}$`));
 });

@@ -14,25 +14,25 @@ let directory: string;
 let files: SecretFiles;
 let cib: Cib;
 let commands: (string | undefined)[];
-let said: string[];
+let output: string[];
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'systole-'));
   files = new SecretFiles(directory);
   commands = [];
-  said = [];
+  output = [];
   const configuration = configured('primitive db ocf:heartbeat:Dummy params passwd=open state=/tmp/x');
   cib = { ...emptyCib, configuration };
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** The command on node n1 of a cluster with these nodes. */
+/** Runs the command on n1 of a cluster with these nodes. */
 async function run(line: string, { nodes = ['n1'], input = '' } = {}): Promise<number> {
   const { options, words } = readOptions(line.split(' '));
   const terminal: Terminal = {
     ...quietTerminal,
-    out: (text: string) => void said.push(text),
-    error: (text: string) => void said.push(text),
+    out: (text: string) => void output.push(text),
+    error: (text: string) => void output.push(text),
     readInput: () => input,
   };
   const context = new Context(options, terminal, '/nowhere');
@@ -57,7 +57,7 @@ const passwd = (): string | undefined => {
 };
 
 describe('a secret', () => {
-  test('that is set is in a file that only root reads, and the configuration says where it is', async () => {
+  test('is stored in a root-only file that the configuration refers to', async () => {
     await run('db set passwd s3cret');
     expect(readFileSync(join(directory, 'db', 'passwd'), 'utf8')).toBe('s3cret');
     expect(statSync(join(directory, 'db', 'passwd')).mode & 0o777).toBe(0o600);
@@ -65,26 +65,26 @@ describe('a secret', () => {
     expect(await run('db check passwd')).toBe(0);
   });
 
-  test('never stands in the history of commands', async () => {
+  test('never appears in the command history', async () => {
     await run('db set passwd s3cret');
     expect(commands).toEqual(['resource secret db set passwd']);
   });
 
-  test('is read from standard input where it is not on the command line', async () => {
+  test('is read from standard input if it is not on the command line', async () => {
     await run('db set passwd', { input: 'typed\n' });
     await run('db show passwd');
-    expect(said).toContain('typed\n');
+    expect(output).toContain('typed\n');
   });
 
-  test('is not relied on while other nodes may lack it', async () => {
+  test('is not used while other nodes may lack it', async () => {
     await run('db set passwd s3cret', { nodes: ['n1', 'n2'] });
     expect(passwd()).toBe('open');
-    expect(said.join('')).toContain('n2 must also have this secret');
+    expect(output.join('')).toContain('n2 must also have this secret');
     await run('db set passwd s3cret --force', { nodes: ['n1', 'n2'] });
     expect(passwd()).toBe('lrm://');
   });
 
-  test('that is stashed comes out of the configuration, and goes back by unstash', async () => {
+  test('is moved out of the configuration by stash, and back by unstash', async () => {
     await run('db stash passwd');
     expect(passwd()).toBe('lrm://');
     await run('db unstash passwd');
@@ -92,24 +92,24 @@ describe('a secret', () => {
     expect(existsSync(join(directory, 'db', 'passwd'))).toBe(false);
   });
 
-  test('that is deleted is gone from both', async () => {
+  test('is deleted from both the file and the configuration', async () => {
     await run('db set passwd s3cret');
     await run('db delete passwd');
     expect(passwd()).toBeUndefined();
     await expect(run('db show passwd')).rejects.toMatchObject({ code: 'notFound' });
   });
 
-  test('whose file was changed by other means is noticed', async () => {
+  test('is reported if its file was modified externally', async () => {
     await run('db set passwd s3cret');
     writeFileSync(join(directory, 'db', 'passwd'), 'other');
     expect(await run('db check passwd')).toBe(1);
   });
 
-  test('has a name that leads nowhere else', async () => {
+  test('cannot have a name that escapes the secrets directory', async () => {
     await expect(run('db set ../passwd x')).rejects.toMatchObject({ code: 'invalid' });
   });
 
-  test('changes nothing in a dry run', async () => {
+  test('is not changed by a dry run', async () => {
     await run('db set passwd s3cret --dry-run');
     expect(existsSync(join(directory, 'db', 'passwd'))).toBe(false);
     expect(passwd()).toBe('open');

@@ -5,7 +5,7 @@ import { whyNoMigration } from '../../../src/commands/resource/why-no-migration.
 import { lint } from '@systole/diagnostics/lint/lint';
 import { configured } from '../../support.ts';
 
-/** `vm` runs on n1 and is wanted on n2. */
+/** `vm` runs on n1 and prefers n2. */
 function moving(allows: boolean, failures = ''): Cib {
   const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
   const record = (operation: string, exit: number) =>
@@ -27,7 +27,7 @@ const agent = (...actions: readonly string[]) =>
 const able = () => agent('start', 'migrate_to', 'migrate_from');
 const failed = '<nvpair id="f" name="fail-count-vm#migrate_to_0" value="1"/>';
 
-test('a move that would be no migration says why', () => {
+test('a move explains why it cannot use live migration', () => {
   expect(whyNoMigration(moving(true), able)).toEqual([]);
   expect(whyNoMigration(moving(false), able)).toEqual([
     'vm would be stopped and started instead of live-migrated: allow-migrate is not set: systole resource meta vm set allow-migrate true',

@@ -1,21 +1,21 @@
 /**
- * A cluster of three simulated nodes with one service, a fault, and what the cluster tells of it. Times are left out, and
- * of what all nodes say alike one line is kept, so that a story changes only when what happens changes.
+ * Runs a fault on three simulated nodes with one service, and collects the events. Timestamps and duplicates from
+ * several nodes are dropped, so that the result changes only if the behaviour does.
  */
 import { type Fault, type FaultPlan, type PlanEntry, run, shipped } from '@systole/simulator';
 
-export interface Story {
-  /** Broken law, if any. */
+export interface ScenarioResult {
+  /** The violated invariant, if any. */
   readonly violation: string | undefined;
-  /** `NODE text`, or `text` of the world, in order, from the first fault on. */
+  /** Events from the first fault on, as `NODE text`, or `text` for cluster-wide events. */
   readonly lines: readonly string[];
   /** Milliseconds from the first fault to the first line that contains `text`. */
   after(text: string): number | undefined;
 }
 
-const told = /^(?:node|dc|quorum|fencing|transition|operation|resource|cluster)\./;
+const clusterEvent = /^(?:node|dc|quorum|fencing|transition|operation|resource|cluster)\./;
 
-export function story(...faults: readonly Fault[]): Story {
+export function scenario(...faults: readonly Fault[]): ScenarioResult {
   const entries: readonly PlanEntry[] = faults.map((fault, index) => ({ at: 5000 + index * 50, fault }));
   const plan: FaultPlan = {
     seed: 1,
@@ -43,9 +43,9 @@ export function story(...faults: readonly Fault[]): Story {
   const lines: string[] = [];
   const seen = new Set<string>();
   for (const { who, text } of since) {
-    const isSaid = told.test(text);
-    const line = isSaid ? text : `${who} ${text}`.trim();
-    if (isSaid && seen.has(line)) continue;
+    const isClusterEvent = clusterEvent.test(text);
+    const line = isClusterEvent ? text : `${who} ${text}`.trim();
+    if (isClusterEvent && seen.has(line)) continue;
     seen.add(line);
     lines.push(line);
   }
@@ -59,8 +59,8 @@ export function story(...faults: readonly Fault[]): Story {
   };
 }
 
-/** The patterns that are not found, each after the one before it. Empty: the story is told in this order. */
-export function missing({ lines }: Story, ...patterns: readonly RegExp[]): readonly string[] {
+/** Checks that the patterns match in order. Returns a description of the first mismatch, or an empty list. */
+export function missing({ lines }: ScenarioResult, ...patterns: readonly RegExp[]): readonly string[] {
   let from = 0;
   for (const pattern of patterns) {
     const found = lines.findIndex((line, at) => at >= from && pattern.test(line));
