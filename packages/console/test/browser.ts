@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { build } from 'rolldown';
 import { freePort } from '../../../test/support/free-port.ts';
-import { keptCertificate } from '../../daemon/src/host/console/certificate.ts';
+import { ensureCertificate } from '../../daemon/src/host/console/certificate.ts';
 import { authorityKey } from '../../daemon/src/host/console/derived-secrets.ts';
 import { pageBuild } from '../page/build.ts';
 import { Limits } from '../src/limits.ts';
@@ -39,7 +39,7 @@ export class PageFixture {
     const directory = mkdtempSync(join(tmpdir(), 'systole-page-'));
     await build(pageBuild(join(directory, 'page')));
     const key = authorityKey({ id: 0, key: new Uint8Array(32), primary: true });
-    const pair = await keptCertificate(
+    const pair = await ensureCertificate(
       join(directory, 'certificate'),
       { cluster: 'shop', node: 'n2', names: [host] },
       () => Promise.resolve(key),

@@ -10,7 +10,7 @@ import type { TLSSocket } from 'node:tls';
 import { Hono } from 'hono';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../../../test/support/needs.ts';
-import { keptCertificate } from '../../daemon/src/host/console/certificate.ts';
+import { ensureCertificate } from '../../daemon/src/host/console/certificate.ts';
 import { authorityKey } from '../../daemon/src/host/console/derived-secrets.ts';
 import { Port } from '../src/port.ts';
 
@@ -21,7 +21,7 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-port-'));
   const key = authorityKey({ id: 0, key: new Uint8Array(32).fill(7), primary: true });
   const made = (node: string) =>
-    keptCertificate(join(directory, node), { cluster: 'shop', node, names: [host, node] }, () => Promise.resolve(key));
+    ensureCertificate(join(directory, node), { cluster: 'shop', node, names: [host, node] }, () => Promise.resolve(key));
   let pair: Awaited<ReturnType<typeof made>>;
   let said: string[] = [];
   let port: Port;

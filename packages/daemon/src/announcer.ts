@@ -23,17 +23,17 @@ function letGo(): void {
   }
 }
 
-async function main([action, ...words]: readonly string[]): Promise<number> {
+async function main([action, ...args]: readonly string[]): Promise<number> {
   const { calls: sockets, problem } = await packetSockets();
   if (sockets === undefined) throw new Error(problem);
   const announcer = new Announcer('agent', sockets, () => undefined);
   if (action === 'look') {
-    const [name = '', address = ''] = words;
+    const [name = '', address = ''] = args;
     const other = await announcer.otherHolder(name, address);
     if (other !== undefined) process.stdout.write(`${other}\n`);
     return other === undefined ? 1 : 0;
   }
-  const [file = ''] = words;
+  const [file = ''] = args;
   const done = announcer.follow(file);
   letGo();
   // Exit if the file is emptied, or rewritten by another start, which runs its own announcer.

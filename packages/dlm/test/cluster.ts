@@ -13,11 +13,11 @@ interface Kernel {
   /** The kernel leaves a lockspace only after its file system is detached, so no program can open a file there. */
   readonly unmounting: Set<string>;
   /** The state of the program that holds or waits for the lock on each lockspace's single file. */
-  readonly programs: Map<string, 'asks' | 'cancels' | 'granted while it cancels' | 'holds' | 'gives back'>;
+  readonly programs: Map<string, 'asks' | 'cancels' | 'granted while cancelling' | 'holds' | 'releasing'>;
 }
 
 /** A partition: its members and the messages in flight between them. */
-interface Part {
+interface Partition {
   members: readonly string[];
   readonly queue: { readonly from: string; readonly message: unknown }[];
 }
@@ -32,7 +32,7 @@ interface Node {
 }
 
 /** The members of a lockspace after a start. */
-export const sharersOf = ({ members }: Start): readonly string[] => members.map(({ node }) => node).toSorted();
+export const membersOf = ({ members }: Start): readonly string[] => members.map(({ node }) => node).toSorted();
 
 const noKernel = (): Kernel => ({
   spaces: new Map(),
@@ -45,7 +45,7 @@ const noKernel = (): Kernel => ({
 
 export class Cluster {
   readonly #nodes = new Map<string, Node>();
-  #parts: readonly Part[] = [];
+  #parts: readonly Partition[] = [];
   readonly resets: string[] = [];
   #questions = 0;
   /** Stop requests that the kernels have not completed yet. */
@@ -119,7 +119,7 @@ export class Cluster {
   unlockFile(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
     if (!isOn || kernel.programs.get(space) !== 'holds') return;
-    kernel.programs.set(space, 'gives back');
+    kernel.programs.set(space, 'releasing');
     this.#askFile(name, space, 'unlock');
   }
 
@@ -167,7 +167,7 @@ export class Cluster {
       const view = members.map((name) => ({ name, incarnation: this.#node(name).incarnation }));
       for (const name of members) {
         this.#give(name, { type: 'view', members: view });
-        this.#tellFacts(name);
+        this.#sendFacts(name);
       }
     }
   }
@@ -178,7 +178,7 @@ export class Cluster {
 
   #clean = new Set<string>();
 
-  #tellFacts(name: string): void {
+  #sendFacts(name: string): void {
     const members = this.#parts.find((part) => part.members.includes(name))?.members ?? [];
     const hasQuorum = members.length * 2 > this.names.length || this.names.length === 2;
     const unproven = this.names.filter((other) => !members.includes(other) && !this.#clean.has(other));
@@ -188,7 +188,7 @@ export class Cluster {
   /** Powers the node off and then notifies the others. */
   fence(name: string): void {
     this.powerOff(name);
-    this.sayFenced(name);
+    this.reportFenced(name);
   }
 
   powerOff(name: string): void {
@@ -199,7 +199,7 @@ export class Cluster {
   }
 
   /** Reports the node as fenced, whether or not it is off, to the partitions with quorum. */
-  sayFenced(name: string): void {
+  reportFenced(name: string): void {
     const { incarnation } = this.#node(name);
     this.#clean.add(name);
     for (const { members, queue } of this.#parts) {
@@ -262,13 +262,13 @@ export class Cluster {
     this.#give(node.name, { type: 'locksStopped', space, change });
   }
 
-  #deliver({ members }: Part, messages: Part['queue']): void {
+  #deliver({ members }: Partition, messages: Partition['queue']): void {
     for (const { from, message } of messages) {
       for (const name of members) {
         if (from === '') {
           const { node, incarnation } = message as { node: string; incarnation: number };
           this.#give(name, { type: 'fenced', node, incarnation });
-          this.#tellFacts(name);
+          this.#sendFacts(name);
         } else this.#give(name, { type: 'delivered', from, message });
       }
     }
@@ -296,7 +296,7 @@ export class Cluster {
       case 'startLocks':
         this.#onStart(name, effect);
         kernel.lastStart = effect;
-        kernel.spaces.set(effect.space, { members: sharersOf(effect), isStopped: false });
+        kernel.spaces.set(effect.space, { members: membersOf(effect), isStopped: false });
         break;
       case 'releaseLocks':
         kernel.spaces.delete(effect.space);
@@ -318,7 +318,7 @@ export class Cluster {
         const state = kernel.programs.get(space);
         if (what === 'unlock' || effect.answer.type === 'cancelled') kernel.programs.delete(space);
         else if (what === 'cancel') kernel.programs.set(space, state === 'cancels' ? 'asks' : 'holds');
-        else if (state === 'cancels') kernel.programs.set(space, 'granted while it cancels');
+        else if (state === 'cancels') kernel.programs.set(space, 'granted while cancelling');
         else if (kernel.programs.get(space) === 'asks') kernel.programs.set(space, 'holds');
         const holders = this.holders(space);
         if (holders.length > 1) throw new Error(`${holders.join(' and ')} have locked the same file`);

@@ -4,12 +4,12 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Cluster, sharersOf } from './cluster.ts';
+import { Cluster, membersOf } from './cluster.ts';
 
 const spaces = ['fs', 'vg'] as const;
 const names = ['n1', 'n2', 'n3', 'n4'];
 
-type Happening =
+type Action =
   | {
       readonly what: 'mount' | 'unmount' | 'lockFile' | 'unlockFile' | 'interruptWait';
       readonly node: string;
@@ -19,7 +19,7 @@ type Happening =
   | { readonly what: 'split'; readonly sides: readonly number[]; readonly counts: readonly number[] }
   | { readonly what: 'messages'; readonly count: number };
 
-const happening = (size: number): fc.Arbitrary<Happening> => {
+const action = (size: number): fc.Arbitrary<Action> => {
   const node = fc.constantFrom(...names.slice(0, size));
   const use = { node, space: fc.constantFrom(...spaces) };
   const sides = fc.array(fc.integer({ min: 0, max: 1 }), { minLength: size, maxLength: size });
@@ -40,7 +40,7 @@ const happening = (size: number): fc.Arbitrary<Happening> => {
   );
 };
 
-function happen(cluster: Cluster, one: Happening): void {
+function perform(cluster: Cluster, one: Action): void {
   switch (one.what) {
     case 'mount':
     case 'unmount':
@@ -78,20 +78,20 @@ function happen(cluster: Cluster, one: Happening): void {
 test('a lockspace never excludes a machine that may still write, and all mounts eventually make progress', () => {
   const runs = fc
     .integer({ min: 2, max: 4 })
-    .chain((size) => fc.tuple(fc.constant(size), fc.array(happening(size), { maxLength: 40 })));
+    .chain((size) => fc.tuple(fc.constant(size), fc.array(action(size), { maxLength: 40 })));
   fc.assert(
-    fc.property(runs, ([size, happenings]) => {
+    fc.property(runs, ([size, actions]) => {
       const cluster = new Cluster(names.slice(0, size), (node, start) => {
         const { space } = start;
         for (const [other, shared] of Object.entries(cluster.running(space))) {
           if (other === node || cluster.isStopped(other, space)) continue;
-          expect(shared, `${node} starts ${space} while ${other} has it`).toEqual(sharersOf(start));
+          expect(shared, `${node} starts ${space} while ${other} has it`).toEqual(membersOf(start));
         }
       });
       // Every other run starts with all nodes mounted, which is the most relevant state.
-      if (happenings.length % 2 === 0) for (const name of cluster.names) cluster.mount(name, 'fs');
+      if (actions.length % 2 === 0) for (const name of cluster.names) cluster.mount(name, 'fs');
       cluster.settle();
-      for (const one of happenings) happen(cluster, one);
+      for (const one of actions) perform(cluster, one);
       for (const name of cluster.names) if (!cluster.isOn(name)) cluster.boot(name);
       cluster.split(cluster.names);
       cluster.settle();

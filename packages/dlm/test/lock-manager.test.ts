@@ -178,7 +178,7 @@ describe('a lockspace', () => {
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
     cluster.split(['n1', 'n3'], ['n2']);
-    cluster.sayFenced('n2');
+    cluster.reportFenced('n2');
     cluster.settle();
     expect(cluster.running('fs')).toEqual({ n1: ['n1'], n2: ['n1', 'n2'] });
     cluster.split(['n1', 'n2', 'n3']);

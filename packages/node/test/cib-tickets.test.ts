@@ -106,7 +106,7 @@ const record = (operation: string, callId: number, code: number): string =>
   `<lrm_rsc_op id="web_${operation}" operation="${operation}" call-id="${callId}" rc-code="${code}" op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:${code};1:1:0:x"/>`;
 
 test.for([
-  ['nothing is in its way', false, {}],
+  ['nothing prevents a stop', false, {}],
   ['the cluster is in maintenance', true, { options: option('maintenance-mode', 'true') }],
   ['its node is in maintenance', true, { node: pair('instance_attributes', 'maintenance', 'true') }],
   ['it is in maintenance', true, { meta: pair('meta_attributes', 'maintenance', 'true') }],

@@ -329,10 +329,10 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
         this.#held(hold, message);
         break;
       case 'told': {
-        const { number, message: told } = message;
-        if (told.type !== 'result' || told.record.intervalMs === 0) hold.sent.delete(told.operationId);
-        hold.unconfirmed.arrived(told.operationId);
-        this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, number, message: told } });
+        const { number, message: report } = message;
+        if (report.type !== 'result' || report.record.intervalMs === 0) hold.sent.delete(report.operationId);
+        hold.unconfirmed.arrived(report.operationId);
+        this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, number, message: report } });
         break;
       }
       case 'ask':
@@ -352,8 +352,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     hold.phase = 'held';
     hold.hasFailed = false;
     hold.failingSince = undefined;
-    const forward = (told: Omit<Extract<CrmInput, { type: 'remoteTold' }>, 'type' | 'node' | 'term'>): void =>
-      this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, ...told } });
+    const forward = (report: Omit<Extract<CrmInput, { type: 'remoteTold' }>, 'type' | 'node' | 'term'>): void =>
+      this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, ...report } });
     if (hold.incarnation === undefined) {
       hold.incarnation = incarnation;
       if (!isGuest(hold))

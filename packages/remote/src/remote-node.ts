@@ -101,7 +101,7 @@ export class RemoteNode {
   readonly #holderPolicy: HolderPolicy;
   readonly #incarnation: number;
   readonly #timers = new TimerTable<() => void>();
-  readonly #untold = new Map<number, OperationReport>();
+  readonly #unacknowledged = new Map<number, OperationReport>();
   #number = 0;
   #now: Instant;
   #effects: RemoteEffect[] = [];
@@ -229,7 +229,7 @@ export class RemoteNode {
         this.#stepLrm(message.order);
         break;
       case 'ack':
-        for (const number of this.#untold.keys()) if (number <= message.number) this.#untold.delete(number);
+        for (const number of this.#unacknowledged.keys()) if (number <= message.number) this.#unacknowledged.delete(number);
         break;
       case 'said':
         if (this.#asked.delete(message.id))
@@ -273,7 +273,7 @@ export class RemoteNode {
     this.#next = undefined;
     this.#holder = link;
     this.#isLost = false;
-    const untold = [...this.#untold].map(([number, message]): NumberedReport => ({ number, message }));
+    const untold = [...this.#unacknowledged].map(([number, message]): NumberedReport => ({ number, message }));
     this.#send(link, {
       type: 'welcome',
       protocol: remoteProtocol,
@@ -409,12 +409,12 @@ export class RemoteNode {
 
   #sendReport(message: OperationReport): void {
     this.#number += 1;
-    this.#untold.set(this.#number, message);
-    if (this.#untold.size > unacknowledgedMax) {
-      const entries = [...this.#untold];
+    this.#unacknowledged.set(this.#number, message);
+    if (this.#unacknowledged.size > unacknowledgedMax) {
+      const entries = [...this.#unacknowledged];
       const [oldest] =
         entries.find(([, one]) => one.type === 'result' && one.record.intervalMs > 0) ?? entries[0] ?? [];
-      if (oldest !== undefined) this.#untold.delete(oldest);
+      if (oldest !== undefined) this.#unacknowledged.delete(oldest);
     }
     if (this.#holder !== undefined) this.#send(this.#holder, { type: 'told', number: this.#number, message });
   }

@@ -11,12 +11,12 @@ export interface StatusSources {
   readonly node: ClusterNode;
   /** The low-priority process that runs the policy engine for queries. */
   readonly answers: {
-    ask<Asked extends Question>(
-      question: Asked,
+    ask<Query extends Question>(
+      question: Query,
       cib: Cib,
       present: Present,
       shell: string,
-    ): Promise<QuestionOutcome<AnswerTo<Asked>>>;
+    ): Promise<QuestionOutcome<AnswerTo<Query>>>;
   };
   readonly now: () => Instant;
   /** Milliseconds since the Unix epoch. */

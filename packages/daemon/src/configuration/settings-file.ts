@@ -192,7 +192,7 @@ function describe(error: ErrorObject): { readonly at: SettingPath; readonly mess
     .slice(1)
     .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
   const name = nameOf(at);
-  const says = (message: string): ReturnType<typeof describe> => ({ at, message: `${name} ${message}` });
+  const problemOf = (message: string): ReturnType<typeof describe> => ({ at, message: `${name} ${message}` });
   switch (keyword) {
     case 'additionalProperties': {
       const unknown = String(params['additionalProperty']);
@@ -202,19 +202,19 @@ function describe(error: ErrorObject): { readonly at: SettingPath; readonly mess
       return { at: [...at, unknown], message: `${name} has no setting "${unknown}"; ${hint}` };
     }
     case 'required':
-      return says(`is missing the required setting "${params['missingProperty']}"`);
+      return problemOf(`is missing the required setting "${params['missingProperty']}"`);
     case 'minItems':
     case 'minProperties':
     case 'minLength':
-      return says('must not be empty');
+      return problemOf('must not be empty');
     case 'maxItems':
     case 'maxProperties':
-      return says(`must have at most ${params['limit']} entries`);
+      return problemOf(`must have at most ${params['limit']} entries`);
     case 'maxLength':
-      return says(`must have at most ${params['limit']} characters`);
+      return problemOf(`must have at most ${params['limit']} characters`);
     default:
-      if (data === null) return says(`has no value; it must be ${expected(schema)}, or be removed`);
-      return says(`must be ${expected(schema)}${found(data, schema)}`);
+      if (data === null) return problemOf(`has no value; it must be ${expected(schema)}, or be removed`);
+      return problemOf(`must be ${expected(schema)}${found(data, schema)}`);
   }
 }
 

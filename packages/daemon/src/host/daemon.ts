@@ -111,7 +111,7 @@ export class Daemon {
         this.give({ type: 'scheduled', scheduleId, outcome });
         this.#publishPolicyProblem(outcome.type === 'failed' ? outcome.message.split('\n')[0] : undefined);
       },
-      notKept: (notKept) => this.#inputNotStored(notKept),
+      notStored: (notStored) => this.#inputNotStored(notStored),
       setup: parts.policy,
     });
     const onAgentEvent = (news: AgentEvent): void => {

@@ -63,7 +63,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       isQuorumHeldNow: () => messaging.isQuorumHeldNow(),
       record: (...entry) => record('sites', ...entry),
     }));
-  if (site !== undefined) daemon.afterTurn(() => site.look());
+  if (site !== undefined) daemon.afterTurn(() => site.check());
   const shutDown = (reason: string): void => {
     const leave = (): void => daemon.give({ type: 'shutDown', reason });
     if (site === undefined) leave();
@@ -196,7 +196,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   return exitCode;
 }
 
-async function notify(log: Logger, ...words: readonly string[]): Promise<void> {
-  const { problem } = await notifySupervisor(...words);
+async function notify(log: Logger, ...args: readonly string[]): Promise<void> {
+  const { problem } = await notifySupervisor(...args);
   if (problem !== undefined) log.warn({ event: 'supervisor.failed' }, problem);
 }

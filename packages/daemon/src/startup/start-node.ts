@@ -212,7 +212,7 @@ export async function startNode(
         metrics: () => metrics.metrics(),
         takeover,
         answerConsole: (notice) => consolePeers.answer(notice),
-        probeRemote: (wanted) => dialer.look(wanted),
+        probeRemote: (wanted) => dialer.probe(wanted),
       }),
     store,
     note,

@@ -54,7 +54,7 @@ describe.skipIf(process.getuid?.() !== 0)('the exit of a service', () => {
   // Each case has its own mark, because a child that outlives its service still carries it.
   test.each([
     ['by the kernel', 4322, kernelEvents],
-    ['without the package that calls it', 4323, () => Promise.resolve({ calls: undefined })],
+    ['by polling, without koffi', 4323, () => Promise.resolve({ calls: undefined })],
   ])("is detected %s, while exits of its children and of the agent's other jobs are ignored", async (_, mark, open) => {
     const { calls: events } = await open();
     const told: string[] = [];
@@ -80,7 +80,7 @@ describe.skipIf(process.getuid?.() !== 0)('the exit of a service', () => {
 });
 
 /** Runs in a separate PID namespace, without permission to read other processes' marks. */
-const withoutSight = `
+const withoutMarkAccess = `
   const from = (file) => import(${JSON.stringify(join(import.meta.dirname, '../../src/host/'))} + file);
   const { ProcessRunner } = await from('processes/process-runner.ts');
   const { beginOf, mainProcesses, markedProcesses } = await from('processes/process-mark.ts');
@@ -94,7 +94,7 @@ const withoutSight = `
 test.skipIf(process.getuid?.() !== 0)('a service is found as a new orphan if its mark cannot be read', async () => {
   rmSync(pidFile, { force: true });
   const blind = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice'];
-  const node = [process.execPath, '--input-type=module', '-e', withoutSight, JSON.stringify(start)];
+  const node = [process.execPath, '--input-type=module', '-e', withoutMarkAccess, JSON.stringify(start)];
   // The shell remains as PID 1 and adopts the orphans.
   const table = [
     'unshare',

@@ -198,11 +198,11 @@ describe('the API', () => {
 
 describe('an invalid request', () => {
   test.for([
-    ['is no JSON', routes.change, '{ half', 400],
+    ['is not JSON', routes.change, '{ half', 400],
     ['lacks a field', routes.change, {}, 400],
-    ['has a field too many', routes.fence, { target: 'n1', hard: true }, 400],
+    ['has an unknown field', routes.fence, { target: 'n1', hard: true }, 400],
     ['asks for an action that does not exist', routes.fence, { target: 'n1', action: 'explode' }, 400],
-    ['goes nowhere', '/v1/nowhere', {}, 404],
+    ['has an unknown path', '/v1/nowhere', {}, 404],
   ] as const)('that %s is rejected with an explanation', async ([, path, body, status]) => {
     const answer = await one.post(path, body);
     expect(answer.status).toBe(status);

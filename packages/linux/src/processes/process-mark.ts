@@ -19,7 +19,7 @@ const processesATurn = 100;
 export interface MarkedProcess extends ProcessStat {
   readonly pid: number;
   /** The command line. */
-  readonly words: readonly string[];
+  readonly argv: readonly string[];
 }
 
 interface Own {
@@ -106,7 +106,7 @@ export async function markedProcesses(marks: ReadonlyMap<number, number | undefi
     for (const mark of own === undefined ? marksByBirth(marks, stat) : [own]) {
       const others = marked.get(mark) ?? [];
       marked.set(mark, others);
-      others.push({ ...stat, pid, words: stat.state === 'D' ? [] : commandOf(pid) });
+      others.push({ ...stat, pid, argv: stat.state === 'D' ? [] : commandOf(pid) });
     }
   }
   return { marked, scannedCount: pids.length };
@@ -167,6 +167,6 @@ export function mainProcesses(
 ): readonly MarkedProcess[] {
   const pids = new Set(processes.map(({ pid }) => pid));
   return processes
-    .filter((one) => one.parent !== daemon && !pids.has(one.parent) && !one.words.includes(program))
+    .filter((one) => one.parent !== daemon && !pids.has(one.parent) && !one.argv.includes(program))
     .slice(0, watchedMax);
 }

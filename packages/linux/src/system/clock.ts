@@ -31,11 +31,11 @@ export class SleepWatch {
 
   constructor(clock: HostClock) {
     this.#clock = clock;
-    this.look();
+    this.check();
   }
 
   /** Returns how long the monotonic clock was stopped since the last check, or 0. */
-  look(): number {
+  check(): number {
     const { now, wall } = this.#clock;
     const before = now();
     const wallAhead = wall() - before;

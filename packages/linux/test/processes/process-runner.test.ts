@@ -181,9 +181,9 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
   });
 
   test.for<[string, readonly string[], string]>([
-    ['is not there', ['/nowhere/agent'], 'ENOENT'],
-    ['may not be run', [import.meta.filename], 'EACCES'],
-    ['has an impossible argument', ['/bin/echo', 'a\0b'], 'ERR_INVALID_ARG_VALUE'],
+    ['does not exist', ['/nowhere/agent'], 'ENOENT'],
+    ['is not executable', [import.meta.filename], 'EACCES'],
+    ['has an invalid argument', ['/bin/echo', 'a\0b'], 'ERR_INVALID_ARG_VALUE'],
   ])('reports an agent that %s', async ([, argv, code]) => {
     const ended = await run(shell('', { argv }));
     expect(ended.outcome).toMatchObject({ type: 'notStarted', code });

@@ -84,23 +84,23 @@ describe('suspend detection', () => {
     const { at, watch } = clocks();
     at.now += 50;
     at.wall += 90_050;
-    expect([watch.look(), watch.look()]).toEqual([90_000, 0]);
+    expect([watch.check(), watch.check()]).toEqual([90_000, 0]);
   });
 
   test.for([
     ['is being adjusted', 30],
-    ['was put back', -3_600_000],
+    ['was set back', -3_600_000],
   ] as const)('ignores a wall clock that %s', ([, step]) => {
     const { at, watch } = clocks();
     at.wall += step;
-    expect([watch.look(), watch.look()]).toEqual([0, 0]);
+    expect([watch.check(), watch.check()]).toEqual([0, 0]);
   });
 
   test('does not mistake a preempted thread for a suspended machine', () => {
     const { at, watch } = clocks();
     const looks = [300, 0, 200, 0, 0].map((between) => {
       at.between = between;
-      return watch.look();
+      return watch.check();
     });
     expect(looks.slice(1)).toEqual([0, 0, 0, 0]);
   });

@@ -95,7 +95,7 @@ export class ArbiterConnection {
   }
 
   /** Call whenever the engine's view, activity or voter base may have changed. Returns undefined if nothing has. */
-  look(
+  update(
     { view, active, memory, storedOn, awaitsNote, isNameTaken = false }: EngineStatus,
     now: Instant,
   ): readonly ArbiterConnectionEffect[] | undefined {

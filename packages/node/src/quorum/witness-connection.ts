@@ -48,7 +48,7 @@ export class WitnessConnection<Request extends object, Answer> {
   }
 
   /** Call whenever the engine's status may have changed. Returns undefined if nothing relevant to the witness has. */
-  look(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
+  update(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
     const { view, active, memory, isDeviceNeeded: isNeeded, storedOn, awaitsNote } = status;
     const members = view.members.map(({ node }) => node);
     // Once a view has acknowledged something alone, the witness must record that for as long as the view lasts.

@@ -80,7 +80,7 @@ export class CrmRouter {
         enqueue({ for: 'stonith', input: { type: 'cibAgreed' } });
         break;
       case 'confirmed':
-        this.#parts.remoteNodes.look();
+        this.#parts.remoteNodes.check();
         this.#parts.persistence.confirmed();
         break;
       case 'schedule':
@@ -120,7 +120,7 @@ export class CrmRouter {
 
   #cibChanged({ before, after, isConfiguration, isWhole }: Extract<CrmEffect, { type: 'cibChanged' }>): void {
     const { fencerRouter, messaging, persistence, remoteNodes, settings } = this.#parts;
-    remoteNodes.look();
+    remoteNodes.check();
     this.#context.emit({ type: 'cibChanged', cib: after, isConfiguration });
     this.#context.enqueue({ for: 'links', input: { type: 'lookAround' } });
     this.#context.enqueue({ for: 'locks' });

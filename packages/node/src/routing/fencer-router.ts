@@ -129,11 +129,11 @@ export class FencerRouter {
       case 'fencingHeard': {
         const { event } = effect;
         const { setbacks = [] } = event;
-        const isCalledOff = event.outcome === 'refused';
-        const isBad = event.state === 'failed' && !isCalledOff;
+        const isCancelled = event.outcome === 'refused';
+        const isBad = event.state === 'failed' && !isCancelled;
         const level = isBad ? 'error' : setbacks.length > 0 ? 'warn' : 'info';
         const before = setbacks.length === 0 ? '' : `; failed attempts before: ${setbacks.join('; ')}`;
-        const end = isCalledOff ? event.reason : event.state;
+        const end = isCancelled ? event.reason : event.state;
         const text = `fencing of ${event.target} (${event.action}) requested by ${event.client} on ${event.originator}: ${end}${before}`;
         report('stonith', level, `fencing.${event.state}`, text, { ...event });
         break;

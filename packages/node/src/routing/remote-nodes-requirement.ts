@@ -58,7 +58,7 @@ export class RemoteNodesRequirement {
   }
 
   /** Re-evaluates the requirement. Call when the CIB has changed or this member may act in a new view. */
-  look(): void {
+  check(): void {
     const { crm, settings, persistence } = this.#parts;
     if (!this.#isKnownToAll()) return;
     const format = this.#formatFor(crm.cib);

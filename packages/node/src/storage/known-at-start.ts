@@ -43,8 +43,8 @@ export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'ha
 export function knownAtStart(found: FoundRecords): KnownAtStart {
   const { cib, membership, wasMember, seen, isFromElsewhere = false } = found;
   const memory = membership.type === 'present' ? membership.content : undefined;
-  const kept = cib.type === 'present' ? cib.content : cib.type === 'damaged' ? cib.previous : undefined;
-  const hasBeenQuorate = wasMember || (memory?.quorum.lineage ?? 0) > 0 || (kept?.lineage ?? 0) > 0;
+  const stored = cib.type === 'present' ? cib.content : cib.type === 'damaged' ? cib.previous : undefined;
+  const hasBeenQuorate = wasMember || (memory?.quorum.lineage ?? 0) > 0 || (stored?.lineage ?? 0) > 0;
   const isOld = cib.type === 'present' && seen !== undefined && isOlder(cib.content, seen);
   const hasLostCib = isOld || cib.type === 'damaged' || (cib.type === 'missing' && hasBeenQuorate);
   const hasLostMembership = membership.type === 'damaged' || (membership.type === 'missing' && hasBeenQuorate);
@@ -62,7 +62,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
       : []),
   ];
   // Later views must have higher numbers, even if only the CIB still records the last one.
-  const highestNumber = Math.max(memory?.highestNumber ?? 0, kept === undefined ? 0 : lineageOf(kept));
+  const highestNumber = Math.max(memory?.highestNumber ?? 0, stored === undefined ? 0 : lineageOf(stored));
   return {
     ...(memory === undefined && !hasForgotten
       ? {}
@@ -74,7 +74,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
             ...(hasForgotten ? { hasForgotten: true as const } : {}),
           },
         }),
-    ...(kept === undefined ? {} : { cib: kept }),
+    ...(stored === undefined ? {} : { cib: stored }),
     ...(hasLostCib ? { hasLostCib } : {}),
     ...(isFromElsewhere ? { isFromElsewhere } : {}),
     losses,

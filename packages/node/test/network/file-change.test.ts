@@ -127,7 +127,7 @@ describe('a network change', () => {
 
   test.for([
     ['without quorum', new Three(), change, false, 'noQuorum'],
-    ['while a node is away', new Three(['n1', 'n2']), change, true, 'refused'],
+    ['while a node is down', new Three(['n1', 'n2']), change, true, 'refused'],
     ['with no address for a node', new Three(), { ...change, addresses: { n1: '10.1.0.1' } }, true, 'refused'],
   ] as const)('is rejected %s', ([, three, wanted, isQuorate, code]) => {
     three.request('n1', wanted, isQuorate);

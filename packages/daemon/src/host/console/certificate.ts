@@ -40,18 +40,18 @@ export interface Holder {
 }
 
 /** Returns the stored certificate, or issues a new one if it is missing, expires soon or lacks a name. */
-export async function keptCertificate(
+export async function ensureCertificate(
   directory: string,
   holder: Holder,
   makeAuthorityKey: () => Promise<KeyObject>,
   now = Date.now(),
 ): Promise<Certificate & { readonly authority: string }> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const authority = await keptAuthority(directory, holder.cluster, makeAuthorityKey);
+  const authority = await ensureAuthority(directory, holder.cluster, makeAuthorityKey);
   const place = { certificate: join(directory, 'certificate.pem'), key: join(directory, 'key.pem') };
-  const kept = await readPair(place.certificate, place.key);
-  if (kept !== undefined && isGood(kept.certificate, authority.certificate, holder, now)) {
-    return { ...kept, authority: authority.certificate };
+  const existing = await readPair(place.certificate, place.key);
+  if (existing !== undefined && isGood(existing.certificate, authority.certificate, holder, now)) {
+    return { ...existing, authority: authority.certificate };
   }
   const made = await signed(holder, authority);
   await replaceFile(place.key, made.key, 0o600);
@@ -60,20 +60,20 @@ export async function keptCertificate(
 }
 
 /** The authority is kept when the cluster key changes, because clients that trust it would have to be reconfigured. */
-async function keptAuthority(
+async function ensureAuthority(
   directory: string,
   cluster: string,
   makeKey: () => Promise<KeyObject>,
 ): Promise<{ readonly certificate: string; readonly key: string }> {
   const place = { certificate: join(directory, 'authority.pem'), key: join(directory, 'authority-key.pem') };
-  const kept = await readPair(place.certificate, place.key);
-  if (kept !== undefined) return kept;
+  const existing = await readPair(place.certificate, place.key);
+  if (existing !== undefined) return existing;
   const secret = await makeKey();
   const key = pem(secret);
   // The same key yields the same name on all nodes, so trusting any node's authority certificate covers every node.
   const print = tokenDigest(createPublicKey(secret).export({ type: 'spki', format: 'pem' }).toString()).slice(0, 8);
   const name = `Systole ${plainName(cluster)}${print}`;
-  const certificate = await inFolder(async (file) => {
+  const certificate = await withKeyFiles(async (file) => {
     const config = await file(
       'openssl.cnf',
       `${subject(name)}[extensions]\nbasicConstraints=critical,CA:TRUE,pathlen:0\nkeyUsage=critical,keyCertSign\nsubjectKeyIdentifier=hash\n`,
@@ -96,7 +96,7 @@ async function signed(
 ): Promise<Certificate> {
   const key = pem(generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).privateKey);
   const places = names.map((name) => `${isIP(name) === 0 ? 'DNS' : 'IP'}:${name}`).join(',');
-  const certificate = await inFolder(async (file) => {
+  const certificate = await withKeyFiles(async (file) => {
     const config = await file(
       'openssl.cnf',
       `${subject(`${plainName(cluster)}${node}`)}[extensions]\nbasicConstraints=critical,CA:FALSE\nkeyUsage=critical,digitalSignature\nextendedKeyUsage=serverAuth\nsubjectKeyIdentifier=hash\nauthorityKeyIdentifier=keyid\nsubjectAltName=${places}\n`,
@@ -146,7 +146,7 @@ async function readPair(
 }
 
 /** Passes keys to openssl as files that only this user can read. */
-async function inFolder(
+async function withKeyFiles(
   make: (file: (name: string, text: string) => Promise<string>) => Promise<string>,
 ): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'systole-certificate-'));
@@ -161,9 +161,9 @@ async function inFolder(
   }
 }
 
-async function openssl(...words: readonly (readonly string[])[]): Promise<string> {
+async function openssl(...args: readonly (readonly string[])[]): Promise<string> {
   try {
-    return (await run('openssl', words.flat(), { timeout: opensslTimeoutMs })).stdout;
+    return (await run('openssl', args.flat(), { timeout: opensslTimeoutMs })).stdout;
   } catch (error) {
     const { code, stderr } = error as NodeJS.ErrnoException & { readonly stderr?: string };
     const message =

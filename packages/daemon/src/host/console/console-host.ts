@@ -23,7 +23,7 @@ import { readKeys } from '../../configuration/key-file.ts';
 import { hostAndPort, listenAddressText, readListenAddress } from '../../configuration/listen-address.ts';
 import type { NodeFile } from '../../configuration/node-file.ts';
 import type { Logger } from '@systole/linux/system/log';
-import { type Certificate, keptCertificate } from './certificate.ts';
+import { type Certificate, ensureCertificate } from './certificate.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { ConsoleDirectory } from './console-directory.ts';
 import type { ConsolePeers } from './console-peers.ts';
@@ -36,9 +36,9 @@ const metricsPort = 5418;
 const tokensMax = 2;
 /** How often the certificate is checked for renewal. */
 const pollMs = 60_000;
-const startPatienceMs = 5000;
+const startTimeoutMs = 5000;
 /** Timeout for a process that is already running to open its port. */
-const changePatienceMs = 1000;
+const changeTimeoutMs = 1000;
 
 interface ConsoleHostOptions {
   readonly configuration: DaemonConfiguration;
@@ -168,9 +168,9 @@ export class ConsoleHost {
     const { nodes, peers } = this.#options;
     return nodes().map(({ name, address }) => {
       const isMember = members.includes(name);
-      const told = peers.urlOf(name);
-      const isGuessed = told === undefined && isMember && address !== undefined;
-      const url = isGuessed ? `https://${hostAndPort(address, this.#wanted.listen?.port ?? consolePort)}` : told;
+      const announced = peers.urlOf(name);
+      const isGuessed = announced === undefined && isMember && address !== undefined;
+      const url = isGuessed ? `https://${hostAndPort(address, this.#wanted.listen?.port ?? consolePort)}` : announced;
       return { name, ...(typeof url === 'string' ? { url } : {}), isMember };
     });
   }
@@ -246,7 +246,7 @@ export class ConsoleHost {
   async #accessTo(listen: ListenAddress, certificate: Certificate): Promise<ConsoleAccess> {
     const { configuration } = this.#options;
     const start = await startConsole(this.#directory);
-    const isUp = await isAnswering(listen, start === undefined ? startPatienceMs : changePatienceMs);
+    const isUp = await isAnswering(listen, start === undefined ? startTimeoutMs : changeTimeoutMs);
     return {
       node: configuration.node,
       url: this.#urlAt(listen),
@@ -316,7 +316,7 @@ export class ConsoleHost {
     const own = hostname();
     const given = [self?.address, metrics?.listen.host, listen?.host].filter((address) => address !== undefined);
     const reached = ['localhost', '127.0.0.1', configuration.node, own, own.replace(/\..*/, ''), ...given, ...names];
-    return await keptCertificate(
+    return await ensureCertificate(
       join(configuration.state, 'console'),
       {
         cluster: configuration.wireName,

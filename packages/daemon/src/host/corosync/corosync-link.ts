@@ -63,8 +63,8 @@ export class CorosyncLink {
   #start(): void {
     const { group, isRealtime } = this.#settings;
     const program = new URL('./corosync-process.ts', import.meta.url).pathname;
-    const words = ['--single-threaded', program, group, ...(isRealtime ? ['realtime'] : [])];
-    const child = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'inherit'] });
+    const args = ['--single-threaded', program, group, ...(isRealtime ? ['realtime'] : [])];
+    const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     const frames = new FrameReader((kind, body) => this.#handle(newsIn(kind, body)));
     child.stdout.on('data', (bytes: Buffer) => frames.read(bytes));
     child.stdin.on('error', () => undefined); // handled on close

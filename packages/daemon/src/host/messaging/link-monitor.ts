@@ -40,7 +40,7 @@ export class LinkMonitor {
       ...events,
       failed: (link, code) => {
         events.failed(link, code);
-        this.look();
+        this.check();
       },
     };
   }
@@ -75,7 +75,7 @@ export class LinkMonitor {
   }
 
   /** Checks whether addresses have disappeared or returned. */
-  look(): void {
+  check(): void {
     if (this.#isChecking) return;
     this.#isChecking = true;
     void this.#inTurn(async () => {
@@ -86,7 +86,7 @@ export class LinkMonitor {
 
   /** Checks only if the network has changed or a link is down, because a check lists all interfaces of the machine. */
   checkIfNeeded(): void {
-    if (this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined)) this.look();
+    if (this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined)) this.check();
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */

@@ -229,7 +229,7 @@ class MessagingLoop {
     this.#inbox = [];
     this.#isIdle = inbox.length === 0;
     // Check for a suspend before reading datagrams, which do not show how long they waited in the socket.
-    const wallAheadMs = this.#sleep.look();
+    const wallAheadMs = this.#sleep.check();
     if (wallAheadMs > 0) this.#step({ input: { type: 'clockStepped', wallAheadMs } });
     this.#noteBacklog(begin);
     if (inbox.length > 0 || !this.#engine.isHeartbeatPrepared(begin)) this.#pollSources(begin);
@@ -239,7 +239,7 @@ class MessagingLoop {
       this.#step({ input: { type: 'tick' } });
     }
     this.#execute();
-    this.#device?.look(this.#engine.status(systemClock.now()));
+    this.#device?.update(this.#engine.status(systemClock.now()));
     const end = systemClock.now();
     this.#lastTurn = end;
     this.counters.turns += 1;

@@ -34,10 +34,10 @@ export const makeShared = (): Shared => ({
 /**
  * Records that messaging has run and will run again within `restMs`, which is no later than its quorum lease expires.
  */
-export function recordTurn({ due }: Shared, restMs: number, now = clocks()): void {
-  const rest = BigInt(Math.floor(restMs));
-  Atomics.store(due, 0, now[0] + rest);
-  Atomics.store(due, 1, now[1] + rest);
+export function recordTurn({ due }: Shared, sleepMs: number, now = clocks()): void {
+  const sleep = BigInt(Math.floor(sleepMs));
+  Atomics.store(due, 0, now[0] + sleep);
+  Atomics.store(due, 1, now[1] + sleep);
 }
 
 export const holdsQuorum = ({ words, due }: Shared, now = clocks()): boolean =>

@@ -31,7 +31,7 @@ export interface PolicyAnswer {
 
 /** An input could not be stored. Scheduling is not affected. */
 export interface InputNotStored {
-  readonly type: 'notKept';
+  readonly type: 'notStored';
   readonly transitionId: string;
   readonly problem: string;
 }

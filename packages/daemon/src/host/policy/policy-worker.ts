@@ -77,6 +77,6 @@ async function keep({ scheduleId, transitionId, number, cause }: KeepInput): Pro
     };
     await store.keep(input);
   } catch (error) {
-    post({ type: 'notKept', transitionId, problem: error instanceof Error ? error.message : String(error) });
+    post({ type: 'notStored', transitionId, problem: error instanceof Error ? error.message : String(error) });
   }
 }

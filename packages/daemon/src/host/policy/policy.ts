@@ -41,7 +41,7 @@ const deadlineSteps = 30;
 
 interface PolicyParts {
   readonly answered: (answer: PolicyAnswer) => void;
-  readonly notKept: (notKept: InputNotStored) => void;
+  readonly notStored: (notStored: InputNotStored) => void;
   readonly setup: PolicySetup;
   /** The thread's entry point. */
   readonly program?: URL;
@@ -86,7 +86,7 @@ export class Policy {
   /** Stores the input of the last request, whose transition is being executed. Nothing waits for the write. */
   keep(keep: KeepInput): void {
     if (this.#worker !== undefined) this.#worker.postMessage(keep);
-    else this.#parts.notKept({ type: 'notKept', transitionId: keep.transitionId, problem: 'its thread has died' });
+    else this.#parts.notStored({ type: 'notStored', transitionId: keep.transitionId, problem: 'the policy engine thread has died' });
   }
 
   async close(): Promise<void> {
@@ -96,13 +96,13 @@ export class Policy {
   }
 
   #start(): Worker {
-    const { program = new URL('./policy-worker.ts', import.meta.url), setup, notKept } = this.#parts;
+    const { program = new URL('./policy-worker.ts', import.meta.url), setup, notStored } = this.#parts;
     // The command-line limit would override `resourceLimits`. V8 reads it only when it creates a heap.
     setFlagsFromString('--max-semi-space-size=0');
     const worker = new Worker(program, { name: 'policy', resourceLimits: policyHeap, workerData: setup });
     worker.on('message', (output: PolicyOutput) => {
       if (output.type === 'answer') this.#take(output);
-      else notKept(output);
+      else notStored(output);
     });
     // A crash of the engine fails one request, not the node. The thread is restarted only by the next request: if it
     // cannot start at all, restarting immediately would spin forever.

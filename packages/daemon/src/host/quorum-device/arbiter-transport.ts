@@ -100,8 +100,8 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   }
 
   /** Call whenever the engine's view, activity or voter base may have changed. */
-  look(status: EngineStatus): void {
-    const effects = this.#voter.look(status, systemClock.now());
+  update(status: EngineStatus): void {
+    const effects = this.#voter.update(status, systemClock.now());
     if (effects === undefined) return;
     this.#execute(effects);
     if (this.#options.heuristics.length > 0) void this.#judge();

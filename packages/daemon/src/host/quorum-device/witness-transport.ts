@@ -22,8 +22,8 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
     if (!this.#isClosed) this.#execute(this.#voter.answered(answer, systemClock.now()));
   }
 
-  look(status: EngineStatus): void {
-    const effects = this.#voter.look(status, systemClock.now());
+  update(status: EngineStatus): void {
+    const effects = this.#voter.update(status, systemClock.now());
     if (effects !== undefined) this.#execute(effects);
   }
 

@@ -67,7 +67,7 @@ export class RemoteDialer {
   }
 
   /** Checks whether the node responds and which member holds it, without taking it over. */
-  async look({
+  async probe({
     node,
     server,
     port,

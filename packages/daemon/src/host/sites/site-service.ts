@@ -88,7 +88,7 @@ export class SiteService {
   }
 
   /** Call after every turn of the daemon. */
-  look(): void {
+  check(): void {
     const { node } = this.#parts;
     const { configuration, status } = node.cib;
     const { state, quorum, isSettled, viewNumber } = node.controller.state;

@@ -57,7 +57,7 @@ export class RecordStore {
       const format = await readDisk(join(directory, formatFile));
       if (format !== undefined) refuseLater(new TextDecoder().decode(format).trim(), directoryFormat, directory);
     } catch (error) {
-      throw error instanceof SystoleError ? error : notKept(directory, error as Error);
+      throw error instanceof SystoleError ? error : stateDirectoryError(directory, error as Error);
     }
     return new RecordStore(directory, complain);
   }
@@ -159,7 +159,7 @@ export class RecordStore {
 }
 
 /** The error for a caller that cannot start without durable storage. */
-export const notKept = (directory: string, error: Error): SystoleError =>
+export const stateDirectoryError = (directory: string, error: Error): SystoleError =>
   new SystoleError(
     'failed',
     `cannot store state in ${directory}: ${error.message}. Free some space there, or repair its disk`,

@@ -12,7 +12,7 @@ import {
 import { readCib } from './cib-text.ts';
 import { fencingFormat, membershipFormat, refuseLater } from './format.ts';
 import type { MemberNote } from './member-note.ts';
-import { notKept, type RecordStore } from './record-store.ts';
+import { stateDirectoryError, type RecordStore } from './record-store.ts';
 import { SlotRecord } from './slot-record.ts';
 
 /**
@@ -49,7 +49,7 @@ export async function beginCib(
 ): Promise<void> {
   if (cib !== undefined || hasLostCib === true) return;
   await store.save('cib', JSON.stringify(firstCibRecord)).catch((error: Error) => {
-    throw notKept(directory, error);
+    throw stateDirectoryError(directory, error);
   });
 }
 

@@ -75,6 +75,6 @@ export class CommandRedirect {
   }
 }
 
-async function run(program: string, ...words: readonly string[]): Promise<void> {
-  await runFile(program, words, { timeout: mountTimeoutMs });
+async function run(program: string, ...args: readonly string[]): Promise<void> {
+  await runFile(program, args, { timeout: mountTimeoutMs });
 }

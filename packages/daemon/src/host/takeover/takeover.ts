@@ -237,7 +237,7 @@ export class Takeover {
     const enabled = await enabledOf(atBoot);
     if (enabled.length > 0) await systemctl('disable', ...enabled);
     // sbd's unit counts as failed if it had no process left to stop.
-    if ((await answerOf('is-active', 'sbd.service')) === 'failed') await systemctl('reset-failed', 'sbd.service');
+    if ((await systemctlOutput('is-active', 'sbd.service')) === 'failed') await systemctl('reset-failed', 'sbd.service');
     // Turn an accidental start of Pacemaker into a no-op. `Conflicts=` would stop this daemon instead.
     const text = `# Systole runs this machine's services. systole takeover back gives them back.\n[Unit]\nConditionPathExists=!${this.#configuration}\n`;
     await addDropIn(this.#guard, text);
@@ -300,14 +300,14 @@ async function addDropIn(path: string, text: string): Promise<void> {
   await systemctl('daemon-reload');
 }
 
-async function systemctl(...words: readonly string[]): Promise<void> {
-  await runFile('systemctl', words, { timeout: programMs });
+async function systemctl(...args: readonly string[]): Promise<void> {
+  await runFile('systemctl', args, { timeout: programMs });
 }
 
 /** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
-async function answerOf(...words: readonly string[]): Promise<string> {
+async function systemctlOutput(...args: readonly string[]): Promise<string> {
   try {
-    return (await runFile('systemctl', words, { timeout: programMs })).stdout.trim();
+    return (await runFile('systemctl', args, { timeout: programMs })).stdout.trim();
   } catch (error) {
     const { stdout, code } = error as { readonly stdout?: string; readonly code?: unknown };
     if (code === 'ENOENT') return ''; // no systemd, so no units
@@ -317,12 +317,12 @@ async function answerOf(...words: readonly string[]): Promise<string> {
 }
 
 async function stateOf(unit: OldUnit | 'sbd'): Promise<TakeoverFacts['units'][OldUnit]> {
-  const state = await answerOf('is-active', `${unit}.service`);
+  const state = await systemctlOutput('is-active', `${unit}.service`);
   if (state === 'active' || state === 'reloading') return 'running';
   return state === 'activating' || state === 'deactivating' ? 'moving' : 'stopped';
 }
 
 async function enabledOf(units: readonly string[]): Promise<readonly string[]> {
-  const answers = await Promise.all(units.map((unit) => answerOf('is-enabled', `${unit}.service`)));
+  const answers = await Promise.all(units.map((unit) => systemctlOutput('is-enabled', `${unit}.service`)));
   return units.filter((_unit, index) => answers[index] === 'enabled');
 }

@@ -48,18 +48,18 @@ export class DraftActions {
     this.#backend = backend;
   }
 
-  async plan(draft: Draft, access: CallerAccess, rights: DraftPermissions): Promise<Answer> {
-    const planned = await this.#plan(draft, access, rights);
+  async plan(draft: Draft, access: CallerAccess, permissions: DraftPermissions): Promise<Answer> {
+    const planned = await this.#plan(draft, access, permissions);
     return planned.ok ? { ok: true, value: planned.plan } : planned;
   }
 
   /** Applies a draft if its plan still matches the one shown. Each `shown` value is applied at most once. */
-  do(request: DoRequest, access: CallerAccess, rights: DraftPermissions): Promise<Answer> {
+  do(request: DoRequest, access: CallerAccess, permissions: DraftPermissions): Promise<Answer> {
     const { shown } = request;
     const key = `${access.caller.user} ${shown}`;
     const before = this.#done.get(key);
     if (before !== undefined) return before;
-    const answered = this.#act(request, access, rights);
+    const answered = this.#act(request, access, permissions);
     this.#done.set(key, answered);
     const [oldest] = this.#done.keys();
     if (this.#done.size > doneMax && oldest !== undefined) this.#done.delete(oldest);
@@ -69,10 +69,10 @@ export class DraftActions {
     return answered;
   }
 
-  async #act({ draft, shown, again }: DoRequest, access: CallerAccess, rights: DraftPermissions): Promise<Answer> {
-    if (rights.refusal !== undefined) {
-      access.recordRefusal(rights.refusal.message);
-      return rights.refusal;
+  async #act({ draft, shown, again }: DoRequest, access: CallerAccess, permissions: DraftPermissions): Promise<Answer> {
+    if (permissions.refusal !== undefined) {
+      access.recordRefusal(permissions.refusal.message);
+      return permissions.refusal;
     }
     if ('whatIf' in draft)
       return { ok: false, code: 'invalid', message: 'this is only a simulation and cannot be applied' };
@@ -80,7 +80,7 @@ export class DraftActions {
     const made =
       again === true && !('act' in draft) ? await this.#wasMade(commandDigest, Number(since), access) : undefined;
     if (made !== undefined) return made;
-    const planned = await this.#plan(draft, access, rights);
+    const planned = await this.#plan(draft, access, permissions);
     if (!planned.ok) return planned;
     const { plan } = planned;
     if (run !== this.#run || digest !== digestOf(planned.planned.sameness)) {

@@ -27,7 +27,7 @@ interface Audience {
   judged?: { readonly configuration: Configuration; readonly readsAll: boolean };
 }
 
-function tell<Name extends keyof StreamMessages>(
+function broadcast<Name extends keyof StreamMessages>(
   readers: Iterable<Send>,
   event: Name,
   data: StreamMessages[Name],
@@ -70,7 +70,7 @@ export class StatusStream {
       audience.readers.delete(reserved);
     }
     audience.readers.add(send);
-    if (audience.last !== undefined) tell([send], 'status', audience.last);
+    if (audience.last !== undefined) broadcast([send], 'status', audience.last);
     return () => {
       audience.readers.delete(send);
       if (audience.readers.size === 0) this.#audiences.delete(key);
@@ -85,7 +85,7 @@ export class StatusStream {
       // The status also changes with time alone: failures expire and date rules take effect.
       if (isRefresh) this.#soon();
       const heartbeat = { at: this.#backend.wall(), ...(isRefresh ? { nodes: this.#backend.network.consoles() } : {}) };
-      for (const { readers } of this.#audiences.values()) tell(readers, 'alive', heartbeat);
+      for (const { readers } of this.#audiences.values()) broadcast(readers, 'alive', heartbeat);
     }, heartbeatMs);
     this.#ends = [
       () => clearInterval(alive),
@@ -107,7 +107,7 @@ export class StatusStream {
     for (const audience of this.#audiences.values()) {
       if (audience.judged?.configuration !== configuration)
         audience.judged = { configuration, readsAll: audience.access.readsAll };
-      if (audience.judged.readsAll) tell(audience.readers, 'event', row);
+      if (audience.judged.readsAll) broadcast(audience.readers, 'event', row);
     }
   }
 
@@ -129,8 +129,8 @@ export class StatusStream {
       const status = asConsoleStatus(access);
       const rows = last === undefined ? undefined : changedRows(last, status);
       audience.last = status;
-      if (rows === undefined) tell(readers, 'status', status);
-      else if (Object.keys(rows).length > 0) tell(readers, 'rows', rows);
+      if (rows === undefined) broadcast(readers, 'status', status);
+      else if (Object.keys(rows).length > 0) broadcast(readers, 'rows', rows);
     }
     const cost = performance.now() - begin;
     // An update for a joining client is cheap, and must not shorten the pause after a full update.

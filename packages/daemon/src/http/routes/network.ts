@@ -63,8 +63,8 @@ export function networkRoutes(app: App, backend: Backend): void {
       if (refused !== undefined) return refused;
       await sessions.revoke(whose);
       record('info', 'access.ended', `${caller}: ${what}`, { user: caller });
-      const told = await sessions.spread();
-      const unreached = network.consoles().flatMap(({ name }) => (told.includes(name) ? [] : [name]));
+      const reached = await sessions.spread();
+      const unreached = network.consoles().flatMap(({ name }) => (reached.includes(name) ? [] : [name]));
       return { ok: true, value: { ...whose, unreached } satisfies SessionsRevoked };
     }),
   );

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { needs } from '../../../../../test/support/needs.ts';
-import { keptCertificate } from '../../../src/host/console/certificate.ts';
+import { ensureCertificate } from '../../../src/host/console/certificate.ts';
 import { readCertificateFiles } from '../../../src/host/console/certificate-files.ts';
 import { authorityKey, metricsToken } from '../../../src/host/console/derived-secrets.ts';
 
@@ -19,7 +19,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const made = (node: string, more: Partial<typeof holder> = {}, byte = 1, now?: number) =>
-  keptCertificate(
+  ensureCertificate(
     join(directory, node),
     { ...holder, node, ...more },
     () => Promise.resolve(authorityKey(clusterKey(byte))),

@@ -46,7 +46,7 @@ describe('link sockets', () => {
       'link 2 is down: nowhere0 is not on this machine',
     ]);
     expect([0, 1, 2].map((id) => kept.isWaiting(id))).toEqual([false, true, true]);
-    kept.look();
+    kept.check();
     await kept.configure([link(0), link(1, { address: '192.0.2.1' })]);
     expect(problems).toHaveLength(2); // reported only once
   });
@@ -76,7 +76,7 @@ describe('link sockets', () => {
     for (const hasNetworkChanged of [() => false, () => true, undefined]) {
       const { linkMonitor: kept } = keeper(hasNetworkChanged);
       await kept.configure([link(0)]);
-      const look = vi.spyOn(kept, 'look');
+      const look = vi.spyOn(kept, 'check');
       kept.checkIfNeeded();
       looks.push(look.mock.calls.length);
     }

@@ -75,7 +75,7 @@ describe('the sockets of a link', () => {
   });
 
   test.for([
-    ['a place that this node may not send to', { host: '255.255.255.255', port }, 100, ['EACCES']],
+    ['a forbidden destination', { host: '255.255.255.255', port }, 100, ['EACCES']],
     ['a datagram that is too large', { host: '127.0.0.1', port }, 65_508, ['EMSGSIZE']],
     ['a peer that is not up', { host: '127.0.0.1', port: 9 }, 100, []],
   ] as const)('report %s, and still send the others', async ([, to, size, told]) => {

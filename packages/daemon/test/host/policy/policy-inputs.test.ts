@@ -6,14 +6,14 @@ import type { StoredInput } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { afterEach, expect, test } from 'vitest';
 import { InputStore, listInputs, readInput } from '../../../src/host/policy/policy-inputs.ts';
-import { shortOfRoom } from '../storage/full-disk.ts';
+import { runWithFullDisk } from '../storage/full-disk.ts';
 
 const directories: string[] = [];
 afterEach(() => {
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
 
-function newFolder(): string {
+function newDirectory(): string {
   const parent = mkdtempSync(join(tmpdir(), 'systole-inputs-'));
   directories.push(parent);
   return join(parent, 'policy-inputs');
@@ -37,7 +37,7 @@ const numbers = async (directory: string): Promise<readonly number[]> =>
 const large = { countMax: 100, bytesMax: 1_000_000 };
 
 test('saved inputs are listed oldest first, round-trip, and are readable only by their owner', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   const store = new InputStore(directory, large);
   await Promise.all([store.keep(input(7)), store.keep(input(8))]);
 
@@ -54,7 +54,7 @@ test('saved inputs are listed oldest first, round-trip, and are readable only by
 });
 
 test('the oldest are deleted beyond the count limit, including those of a previous run, regardless of the clock', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   const first = new InputStore(directory, { ...large, countMax: 3 });
   for (const number of [5, 6, 7, 8]) await first.keep(input(number));
   expect(await numbers(directory)).toEqual([6, 7, 8]);
@@ -65,7 +65,7 @@ test('the oldest are deleted beyond the count limit, including those of a previo
 });
 
 test('the oldest are deleted beyond the size limit; a single oversized input is rejected and evicts nothing', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   await new InputStore(directory, large).keep(input(1));
   const [{ bytes } = { bytes: 0 }] = await listInputs(directory);
   const store = new InputStore(directory, { countMax: 100, bytesMax: 3 * bytes + 20 });
@@ -78,14 +78,14 @@ test('the oldest are deleted beyond the size limit; a single oversized input is 
 });
 
 test('with a count of zero nothing is saved and no directory is created', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   await new InputStore(directory, { ...large, countMax: 0 }).keep(input(1));
   expect(await listInputs(directory)).toEqual([]);
   expect(readdirSync(join(directory, '..'))).toEqual([]);
 });
 
 test('after a power failure, temporary files are removed and a torn input is reported as damaged without affecting others', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   await new InputStore(directory, large).keep(input(1));
   const [name = ''] = readdirSync(directory);
   const torn = name
@@ -103,7 +103,7 @@ test('after a power failure, temporary files are removed and a torn input is rep
 });
 
 test('a failed write is reported and leaves no file, and the next write is attempted', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   writeFileSync(directory, 'no folder');
   const store = new InputStore(directory, large);
   await expect(store.keep(input(1))).rejects.toThrow(/EEXIST|ENOTDIR/);
@@ -111,12 +111,12 @@ test('a failed write is reported and leaves no file, and the next write is attem
   await store.keep(input(2));
   expect(await numbers(directory)).toEqual([2]);
 
-  const half = newFolder();
+  const half = newDirectory();
   mkdirSync(half, { recursive: true });
   const noise = JSON.stringify(
     input(9, Array.from({ length: 500 }, (_, index) => Math.imul(index, 2_654_435_761).toString(36)).join('')),
   );
-  const said = await shortOfRoom(`
+  const said = await runWithFullDisk(`
     import { InputStore } from '${new URL('../../../src/host/policy/policy-inputs.ts', import.meta.url).href}';
     process.on('SIGXFSZ', () => {});
     const store = new InputStore('${half}', ${JSON.stringify(large)});
@@ -130,7 +130,7 @@ test('a failed write is reported and leaves no file, and the next write is attem
 });
 
 test('inputs that a slow disk cannot keep up with are rejected instead of accumulating in memory', async () => {
-  const store = new InputStore(newFolder(), large);
+  const store = new InputStore(newDirectory(), large);
   const kept = await Promise.allSettled(Array.from({ length: 20 }, (_, index) => store.keep(input(index))));
   expect(kept.filter(({ status }) => status === 'fulfilled')).toHaveLength(8);
   await store.keep(input(21));

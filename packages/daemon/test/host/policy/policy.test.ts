@@ -22,7 +22,7 @@ function policyWith(directory: string, program?: URL) {
   const lost: InputNotStored[] = [];
   const policy = new Policy({
     answered: (answer) => answers.push(answer),
-    notKept: (notKept) => lost.push(notKept),
+    notStored: (notStored) => lost.push(notStored),
     setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', directory, bounds: inputBounds },
     ...(program === undefined ? {} : { program }),
   });
@@ -201,7 +201,7 @@ test('a thread that misses the deadline is replaced, and the new one answers the
   const answers: PolicyAnswer[] = [];
   const policy = new Policy({
     answered: (answer) => answers.push(answer),
-    notKept: () => undefined,
+    notStored: () => undefined,
     setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', directory: '/nowhere', bounds: inputBounds },
     program: new URL(`data:text/javascript,${encodeURIComponent(code)}`),
     deadlineMs: 3000,

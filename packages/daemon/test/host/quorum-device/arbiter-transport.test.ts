@@ -94,7 +94,7 @@ describe('the arbiter transport', () => {
     const [old, next] = [key(1, true), key(2, false)];
     const { arbiter, link, grants, behind } = await setUp([old]);
     arbiter.knows(old);
-    link.look(status);
+    link.update(status);
     await vi.waitFor(() => expect(grants.length).toBeGreaterThan(0), 3000);
 
     link.useKeys([next, old].map((each) => ({ ...each, primary: each === next })));
@@ -118,7 +118,7 @@ describe('the arbiter transport', () => {
     const say = async (...commands: readonly (readonly string[])[]): Promise<string> => {
       const { arbiter, link } = await setUp([key(1, true)], commands);
       arbiter.knows(key(1, true));
-      link.look(status);
+      link.update(status);
       await vi.waitFor(() => expect(['pass', 'fail']).toContain(arbiter.heuristics.at(-1)), 4000);
       return arbiter.heuristics.at(-1) ?? '';
     };

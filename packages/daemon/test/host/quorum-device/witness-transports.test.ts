@@ -86,10 +86,10 @@ describe('a disk witness', () => {
     make(path);
     // Sequentially, so that the first one wins.
     const one = link(path, 1);
-    open[0]?.look(status(7, [1]));
+    open[0]?.update(status(7, [1]));
     await vi.waitFor(() => expect(one.votes).toContain('grant'), 20_000);
     const two = link(path, 2);
-    open[1]?.look(status(8, [2]));
+    open[1]?.update(status(8, [2]));
     await vi.waitFor(() => expect(two.votes).toContain('deny'), 20_000);
     expect(two.votes).not.toContain('grant');
     expect(two.reasons.at(-1)).toContain('view 7');
@@ -100,7 +100,7 @@ describe('a disk witness', () => {
     writeFileSync(path, 'SBD_SBD_ of another program', { flag: 'r+' });
     expect(make(path)).toEqual([1, 2]);
     link(path, 1);
-    open[0]?.look(status(7, [1]));
+    open[0]?.update(status(7, [1]));
     await vi.waitFor(async () => expect((await readFile(path)).includes('SYSW')).toBe(true), 20_000);
     expect(make(path, 'demo', [2, 3])).toEqual([1, 2, 3]);
     const content = await readFile(path);
@@ -125,7 +125,7 @@ describe('a disk witness', () => {
     if (what === 'foreign') make(path, 'other');
     if (what === 'strange') make(path, 'demo', [5]);
     const heard = link(path, 1);
-    open[0]?.look(status(7, [1]));
+    open[0]?.update(status(7, [1]));
     await vi.waitFor(() => expect(heard.reasons.join()).toContain(problem), 20_000);
     expect(new Set(heard.votes)).toEqual(new Set(['wait']));
   });
@@ -173,7 +173,7 @@ describe('a disk witness', () => {
       expect(area.isDirect).toBe(true);
       area.close();
       const heard = link(loop, 1);
-      open[0]?.look(status(7, [1]));
+      open[0]?.update(status(7, [1]));
       await vi.waitFor(() => expect(heard.votes).toContain('grant'), 20_000);
       for (const each of open.splice(0)) each.close();
     } finally {
@@ -231,8 +231,8 @@ describe('an HTTP witness', () => {
     const tokenFile = join(directory, 'token');
     writeFileSync(tokenFile, 'secret\n');
     const [one, two] = [link(1, tokenFile), link(2, tokenFile)];
-    open[0]?.look(status(7, [1]));
-    open[1]?.look(status(8, [2]));
+    open[0]?.update(status(7, [1]));
+    open[1]?.update(status(8, [2]));
     await vi.waitFor(() => expect(two.votes).toContain('deny'), 20_000);
     expect(one.votes).toContain('grant');
     expect(two.votes).not.toContain('grant');
@@ -242,7 +242,7 @@ describe('an HTTP witness', () => {
   test('without compare-and-swap grants no vote', async () => {
     object = { etag: 'W/"1"', body: '{}' };
     const heard = link(1);
-    open[0]?.look(status(7, [1]));
+    open[0]?.update(status(7, [1]));
     await vi.waitFor(() => expect(heard.reasons.join()).toContain('no strong ETag'), 20_000);
     hasEtags = false;
     expect(heard.votes).not.toContain('grant');
@@ -251,7 +251,7 @@ describe('an HTTP witness', () => {
   test('that is unreachable grants no vote and reports why', async () => {
     const heard = link(1);
     server.close();
-    open[0]?.look(status(7, [1]));
+    open[0]?.update(status(7, [1]));
     await vi.waitFor(() => expect(heard.reasons.join()).toMatch(/ECONNREFUSED/), 3000);
     expect(heard.votes).not.toContain('grant');
   });

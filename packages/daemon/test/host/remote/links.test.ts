@@ -46,18 +46,18 @@ const dialer = (): RemoteDialer => {
 test('a node with the correct key is reachable and reports its holder', async () => {
   const port = await remote('r1');
 
-  expect(await dialer().look({ node: 'r1', server: '127.0.0.1', port })).toMatchObject({ holder: 'n2', heardMs: 7 });
+  expect(await dialer().probe({ node: 'r1', server: '127.0.0.1', port })).toMatchObject({ holder: 'n2', heardMs: 7 });
 });
 
 test('errors include a remedy', async () => {
   const other = await remote('r1', { id: 3, key: new Uint8Array(32).fill(9), primary: true });
   const stranger = await remote('r9');
   const ssh = await portOf(createServer((socket) => socket.end('SSH-2.0-OpenSSH\r\n')) as unknown as Server);
-  const look = async (port: number) => (await dialer().look({ node: 'r1', server: '127.0.0.1', port })).problem;
+  const probe = async (port: number) => (await dialer().probe({ node: 'r1', server: '127.0.0.1', port })).problem;
 
-  expect(await look(other)).toBe('r1 has a different key: run systole remote key r1, then copy the file to it');
-  expect(await look(stranger)).toBe(`127.0.0.1:${stranger} does not know r1 of this cluster with key 3`);
-  expect(await look(ssh)).toBe(`127.0.0.1:${ssh} is not a systole-remote service`);
+  expect(await probe(other)).toBe('r1 has a different key: run systole remote key r1, then copy the file to it');
+  expect(await probe(stranger)).toBe(`127.0.0.1:${stranger} does not know r1 of this cluster with key 3`);
+  expect(await probe(ssh)).toBe(`127.0.0.1:${ssh} is not a systole-remote service`);
   closing.splice(0).forEach((close) => close());
-  expect(await look(ssh)).toBe('connection refused');
+  expect(await probe(ssh)).toBe('connection refused');
 });

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 /** Runs a module's source under that limit, and returns its output. */
-export async function shortOfRoom(program: string): Promise<string> {
+export async function runWithFullDisk(program: string): Promise<string> {
   const script = 'ulimit -f 2; exec "$0" --input-type=module -e "$1"'; // blocks of 512 bytes
   const { stdout } = await promisify(execFile)('sh', ['-c', script, process.execPath, program]);
   return stdout;

@@ -10,7 +10,7 @@ afterEach(() => {
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
 
-function newFolder(): string {
+function newDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'systole-journal-'));
   directories.push(directory);
   return directory;
@@ -24,7 +24,7 @@ const fail = (error: Error): never => {
 };
 
 test('a restarted daemon continues the sequence numbers and events of the previous run', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   const first = new Journal(directory, fail);
   const before = await EventLog.open(first);
   before.add(event(1));
@@ -43,7 +43,7 @@ test('a restarted daemon continues the sequence numbers and events of the previo
 });
 
 test('the newest events are kept in two files of bounded size', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   const journal = new Journal(directory, fail, 2000);
   for (let number = 1; number <= 100; number += 1) journal.append({ ...event(number), number });
   await journal.close();
@@ -58,7 +58,7 @@ test('the newest events are kept in two files of bounded size', async () => {
 });
 
 test('a line torn by a power failure is skipped', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   const journal = new Journal(directory, fail);
   journal.append({ ...event(1), number: 1 });
   await journal.close();
@@ -67,7 +67,7 @@ test('a line torn by a power failure is skipped', async () => {
 });
 
 test('events older than those in memory are read from disk', async () => {
-  const directory = newFolder();
+  const directory = newDirectory();
   const journal = new Journal(directory, fail);
   for (let number = 1; number <= 20; number += 1) journal.append({ ...event(number * 100), number });
   await journal.close();
@@ -78,7 +78,7 @@ test('events older than those in memory are read from disk', async () => {
 
 test('an unwritable directory loses events, and is reported', async () => {
   const problems: string[] = [];
-  const directory = newFolder();
+  const directory = newDirectory();
   const journal = new Journal(directory, ({ message }) => problems.push(message));
   rmSync(directory, { recursive: true });
   journal.append({ ...event(1), number: 1 });

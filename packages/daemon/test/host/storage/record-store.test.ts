@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
-import { shortOfRoom } from './full-disk.ts';
+import { runWithFullDisk } from './full-disk.ts';
 
 describe('the record store', () => {
   let directory = '';
@@ -46,7 +46,7 @@ describe('the record store', () => {
 
   test('keeps the old record if only part of the new one fits on the disk', async () => {
     await store.save('cib', 'old');
-    const printed = await shortOfRoom(`
+    const printed = await runWithFullDisk(`
       import { RecordStore } from ${JSON.stringify(import.meta.resolve('../../../src/host/storage/record-store.ts'))};
       const store = await RecordStore.open(${JSON.stringify(join(directory, 'state'))}, console.log);
       await store.save('cib', 'x'.repeat(5000)).then(() => console.log('saved'), ({ code }) => console.log(code));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { SlotRecord } from '../../../src/host/storage/slot-record.ts';
-import { shortOfRoom } from './full-disk.ts';
+import { runWithFullDisk } from './full-disk.ts';
 
 let directory: string;
 beforeEach(async () => {
@@ -44,7 +44,7 @@ describe('a record in two slots', () => {
 
   test('keeps the last content through repeated write failures', async () => {
     await saved('one', 'two');
-    const printed = await shortOfRoom(`
+    const printed = await runWithFullDisk(`
       import { SlotRecord } from ${JSON.stringify(import.meta.resolve('../../../src/host/storage/slot-record.ts'))};
       const { record } = await SlotRecord.open(${JSON.stringify(directory)}, 'record');
       const attempt = () => record.save('x'.repeat(5000)).then(() => 'saved', ({ code }) => code);

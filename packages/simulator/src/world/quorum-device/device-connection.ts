@@ -30,7 +30,7 @@ export class SimulatedArbiterConnection implements DeviceConnection {
   }
 
   turn(status: EngineStatus | undefined, now: Instant): readonly NodeInput[] {
-    const effects = (status && this.#connection.look(status, now)) ?? [];
+    const effects = (status && this.#connection.update(status, now)) ?? [];
     return this.#toInputs([...effects, ...this.#connection.tick(now)]);
   }
 
@@ -77,7 +77,7 @@ export class SimulatedWitnessConnection<Request extends object, Answer> implemen
   }
 
   turn(status: EngineStatus | undefined, now: Instant): readonly NodeInput[] {
-    const effects = (status && this.#connection.look(status, now)) ?? [];
+    const effects = (status && this.#connection.update(status, now)) ?? [];
     return this.#toInputs([...effects, ...this.#connection.tick(now)]);
   }
 
