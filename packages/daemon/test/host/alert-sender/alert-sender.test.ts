@@ -52,7 +52,7 @@ test('any unsuccessful response is a failure, including a redirect', async () =>
   expect(await send(hook)).toBe('1: HTTP 503: answer 503');
   status = 302;
   expect(await send(hook)).toBe('1: HTTP 302: answer 302');
-  expect(await send({ ...hook, to: 'chat' })).toMatch(/^1: .*chat.* is no address/);
+  expect(await send({ ...hook, to: 'chat' })).toMatch(/^1: .*chat.* is not a URL/);
   expect(await send({ by: 'systole:pigeon', to: 'x' })).toBe(
     '1: unknown sender systole:pigeon; the built-in senders are systole:webhook and systole:mail',
   );
@@ -100,7 +100,7 @@ test('an email has a subject, a sender and the full text', async () => {
   expect(text).toMatch(/^Subject: =\?UTF-8\?/m);
   expect(text).toMatch(/Auto-Submitted: auto-generated/);
   expect(text).toContain('n1 is lost: heartbeat timeout');
-  expect(text).toContain('Told by n2 of cluster web.');
+  expect(text).toContain('Sent by n2 of cluster web.');
 }, 30_000);
 
 const { areMissing, note } = needs('aiosmtpd');
@@ -118,7 +118,7 @@ test.skipIf(areMissing)(
     const settings = { by: 'systole:mail', to: 'ops@example.com', from: 'cluster@example.com', server };
     await expect.poll(() => send(settings), { timeout: 30_000 }).toBe('');
     await expect.poll(() => printed, { timeout: 30_000 }).toContain('END MESSAGE');
-    expect(printed).toMatch(/^To: ops@example.com$.*heartbeat timeout\n\.\n.*Told by n2 of cluster web/ms);
+    expect(printed).toMatch(/^To: ops@example.com$.*heartbeat timeout\n\.\n.*Sent by n2 of cluster web/ms);
   },
   90_000,
 );
