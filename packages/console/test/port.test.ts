@@ -21,7 +21,9 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-port-'));
   const key = authorityKey({ id: 0, key: new Uint8Array(32).fill(7), primary: true });
   const made = (node: string) =>
-    ensureCertificate(join(directory, node), { cluster: 'shop', node, names: [host, node] }, () => Promise.resolve(key));
+    ensureCertificate(join(directory, node), { cluster: 'shop', node, names: [host, node] }, () =>
+      Promise.resolve(key),
+    );
   let pair: Awaited<ReturnType<typeof made>>;
   let said: string[] = [];
   let port: Port;

@@ -229,7 +229,8 @@ export class RemoteNode {
         this.#stepLrm(message.order);
         break;
       case 'ack':
-        for (const number of this.#unacknowledged.keys()) if (number <= message.number) this.#unacknowledged.delete(number);
+        for (const number of this.#unacknowledged.keys())
+          if (number <= message.number) this.#unacknowledged.delete(number);
         break;
       case 'said':
         if (this.#asked.delete(message.id))

@@ -81,7 +81,7 @@ describe.skipIf(process.getuid?.() !== 0)('the exit of a service', () => {
 
 /** Runs in a separate PID namespace, without permission to read other processes' marks. */
 const withoutMarkAccess = `
-  const from = (file) => import(${JSON.stringify(join(import.meta.dirname, '../../src/host/'))} + file);
+  const from = (file) => import(${JSON.stringify(join(import.meta.dirname, '../../../linux/src/'))} + file);
   const { ProcessRunner } = await from('processes/process-runner.ts');
   const { beginOf, mainProcesses, markedProcesses } = await from('processes/process-mark.ts');
   const start = JSON.parse(process.argv[1]);

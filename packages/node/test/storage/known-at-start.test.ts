@@ -30,7 +30,11 @@ describe('a node that starts', () => {
     ['its CIB is gone', { ...all, cib: missing, wasMember: false }, true],
     ['its membership record is damaged', { ...all, membership: damaged }, false],
     ['its membership record is gone', { ...all, membership: missing, wasMember: false }, false],
-    ['only the note next to its configuration file is left', { cib: missing, membership: missing, wasMember: true }, true],
+    [
+      'only the note next to its configuration file is left',
+      { cib: missing, membership: missing, wasMember: true },
+      true,
+    ],
     ['its records are from another machine', { ...all, isFromElsewhere: true }, false],
     ['all records are damaged', { cib: damaged, membership: damaged, wasMember: false }, true],
   ] as const)('reports lost state if %s', ([, found, hasLostCib]) => {

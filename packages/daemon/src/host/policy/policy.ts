@@ -86,7 +86,12 @@ export class Policy {
   /** Stores the input of the last request, whose transition is being executed. Nothing waits for the write. */
   keep(keep: KeepInput): void {
     if (this.#worker !== undefined) this.#worker.postMessage(keep);
-    else this.#parts.notStored({ type: 'notStored', transitionId: keep.transitionId, problem: 'the policy engine thread has died' });
+    else
+      this.#parts.notStored({
+        type: 'notStored',
+        transitionId: keep.transitionId,
+        problem: 'the policy engine thread has died',
+      });
   }
 
   async close(): Promise<void> {

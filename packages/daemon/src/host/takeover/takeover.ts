@@ -237,7 +237,8 @@ export class Takeover {
     const enabled = await enabledOf(atBoot);
     if (enabled.length > 0) await systemctl('disable', ...enabled);
     // sbd's unit counts as failed if it had no process left to stop.
-    if ((await systemctlOutput('is-active', 'sbd.service')) === 'failed') await systemctl('reset-failed', 'sbd.service');
+    if ((await systemctlOutput('is-active', 'sbd.service')) === 'failed')
+      await systemctl('reset-failed', 'sbd.service');
     // Turn an accidental start of Pacemaker into a no-op. `Conflicts=` would stop this daemon instead.
     const text = `# Systole runs this machine's services. systole takeover back gives them back.\n[Unit]\nConditionPathExists=!${this.#configuration}\n`;
     await addDropIn(this.#guard, text);
