@@ -39,20 +39,20 @@ export function upgradeItem(item: Item): Upgraded {
 function upgradeSet(
   set: AttributeSet,
   names: Readonly<Record<string, string>>,
-  tell: (text: string) => void,
+  report: (text: string) => void,
 ): AttributeSet {
   const present = new Set(set.pairs.map(({ name }) => name));
   const kept = set.pairs.filter(({ name = '' }) => {
     const now = names[name];
     if (now === undefined || !present.has(now)) return true;
-    tell(`${name} is removed, because ${now} is also set and takes precedence`);
+    report(`${name} is removed, because ${now} is also set and takes precedence`);
     return false;
   });
   const pairs = mapList(kept, (pair) => {
     const name = pair.name === undefined ? undefined : names[pair.name];
     const value = pair.name === 'target-role' ? roles[pair.value?.toLowerCase() ?? ''] : undefined;
-    if (name !== undefined) tell(`${pair.name} is renamed to ${name}`);
-    if (value !== undefined) tell(`${pair.value} is renamed to ${value}`);
+    if (name !== undefined) report(`${pair.name} is renamed to ${name}`);
+    if (value !== undefined) report(`${pair.value} is renamed to ${value}`);
     if (name === undefined && value === undefined) return pair;
     return { ...pair, ...(name === undefined ? {} : { name }), ...(value === undefined ? {} : { value }) };
   });

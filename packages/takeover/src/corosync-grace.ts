@@ -1,6 +1,6 @@
 /**
- * The fencing grace period that matches a Corosync cluster. Corosync declares a node lost after `token`, and forms the new
- * membership after `consensus`; a node that returns before then is not fenced.
+ * The fencing grace period that matches a Corosync cluster. Corosync declares a node lost after `token`, and forms the
+ * new membership after `consensus`; a node that returns before then is not fenced.
  */
 import type { Section } from './corosync-conf.ts';
 

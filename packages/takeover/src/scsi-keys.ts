@@ -1,6 +1,6 @@
 /**
- * Works out which reservation keys `fence_scsi` has on the disks of a cluster that is adopted. With the wrong keys, fencing would
- * report success while the lost node can still write, or would evict a healthy node.
+ * Works out which reservation keys `fence_scsi` has on the disks of a cluster that is adopted. With the wrong keys,
+ * fencing would report success while the lost node can still write, or would evict a healthy node.
  */
 import { allPrimitives, type Configuration, nodelistIndexOf } from '@systole/cib';
 import { fail, nodeIdOf, ok, type Result } from '@systole/kernel';

@@ -252,7 +252,7 @@ describe('a switch of cluster managers', () => {
     const world = await new VirtualCluster().poll([]);
     const busy = { ...world, old: { isInMaintenance: true, waitsFor: 'start of db on n2' } };
     expect(nextOfSwitch(busy, attempt)).toEqual({ type: 'wait', phase: 'freeze', reason: 'start of db on n2' });
-    const port = Object.assign(new VirtualCluster(), { look: () => Promise.resolve(busy) });
+    const port = Object.assign(new VirtualCluster(), { poll: () => Promise.resolve(busy) });
     expect(await switchOver(port, attempt)).toMatchObject({
       end: 'unchanged',
       reason: 'timed out after 60 s: start of db on n2',

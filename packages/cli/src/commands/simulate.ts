@@ -1,6 +1,6 @@
 /**
- * `systole simulate`: runs the policy engine without changing anything, on a file, the live cluster or a series of files
- * (`--batch`), optionally with injected events.
+ * `systole simulate`: runs the policy engine without changing anything, on a file, the live cluster or a series of
+ * files (`--batch`), optionally with injected events.
  */
 import process from 'node:process';
 import { createInterface } from 'node:readline';

@@ -55,7 +55,9 @@ export interface Command {
   readonly isHidden?: true;
   /** The command validates its own arguments and options. */
   readonly isRaw?: true;
-  /** The command runs even if `--help` is given. `complete` needs this: the line that it completes may contain `--help`. */
+  /**
+   * The command runs even if `--help` is given. `complete` needs this: the line that it completes may contain `--help`.
+   */
   readonly ignoresHelpOption?: true;
   /**
    * The command acts on the real cluster or machine even if the client is redirected, so it is refused while a copy is

@@ -58,14 +58,14 @@ function headline(report: StatusReport, paint: Paint): string {
 function findingLines(found: readonly StatusFinding[], paint: Paint, now: number): string {
   if (found.length === 0) return paint('green', 'Cluster is healthy.');
   return found
-    .map((trouble) => {
-      const { level } = trouble;
+    .map((finding) => {
+      const { level } = finding;
       const mark =
         level === 'error' ? paint('red', 'ERROR  ') : level === 'warning' ? paint('yellow', 'warning') : 'note   ';
-      const since = sinceText(trouble, now);
-      const output = (trouble.output ?? []).map((line) => `\n        | ${line}`);
-      const todo = remedies(trouble).map((line) => `\n        ${paint('dim', `→ ${line}`)}`);
-      return `${mark} ${findingText(trouble)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
+      const since = sinceText(finding, now);
+      const output = (finding.output ?? []).map((line) => `\n        | ${line}`);
+      const todo = remedies(finding).map((line) => `\n        ${paint('dim', `→ ${line}`)}`);
+      return `${mark} ${findingText(finding)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
     })
     .join('\n');
 }

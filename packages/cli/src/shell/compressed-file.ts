@@ -1,4 +1,6 @@
-/** Reads text files that may be compressed with gzip or bzip2, as the policy engine inputs of Systole and Pacemaker are. */
+/**
+ * Reads text files that may be compressed with gzip or bzip2, as the policy engine inputs of Systole and Pacemaker are.
+ */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';

@@ -1,7 +1,7 @@
 /**
- * Delays V8's optimizing compilers, which are tuned for long-running programs. A process that runs the policy engine once
- * calls hundreds of functions a few thousand times each and exits before optimization pays off, wasting a fifth of its
- * CPU time.
+ * Delays V8's optimizing compilers, which are tuned for long-running programs. A process that runs the policy engine
+ * once calls hundreds of functions a few thousand times each and exits before optimization pays off, wasting a fifth of
+ * its CPU time.
  */
 import process from 'node:process';
 import { setFlagsFromString } from 'node:v8';

@@ -8,7 +8,9 @@ const cloudGraceMs = 35_000;
 /** Snapshots and live migrations pause it for seconds. */
 const hypervisorGraceMs = 15_000;
 
-/** Matched against the DMI vendor, product and asset tag. Clouds come first, because they also name their hypervisor. */
+/**
+ * Matched against the DMI vendor, product and asset tag. Clouds come first, because they also name their hypervisor.
+ */
 const signatures: readonly (readonly [pattern: RegExp, name: string, graceMs: number])[] = [
   [/7783-7084-3265-9085-8269-3286-77/, 'Microsoft Azure', cloudGraceMs],
   [/Microsoft Corporation.*Virtual Machine/, 'Hyper-V or Microsoft Azure', cloudGraceMs],
@@ -26,7 +28,10 @@ const signatures: readonly (readonly [pattern: RegExp, name: string, graceMs: nu
   [/\bXen\b/, 'Xen', hypervisorGraceMs],
 ];
 
-/** Undefined on a physical machine. `SYSTOLE_SYSTEM_ROOT` names a directory to read `sys` and `proc` from instead of `/`. */
+/**
+ * Undefined on a physical machine. `SYSTOLE_SYSTEM_ROOT` names a directory to read `sys` and `proc` from instead of
+ * `/`.
+ */
 export function detectPlatform(root = process.env['SYSTOLE_SYSTEM_ROOT'] ?? '/'): Platform | undefined {
   const read = (path: string): string => {
     try {

@@ -7,8 +7,8 @@ import type { Context } from './context.ts';
 const warningsMax = 3;
 
 /**
- * The analysis is advisory, and must not make a command fail: the daemon may be of an earlier release, or the user may read only
- * part of the configuration. If the daemon is unavailable, the command's own request reports that.
+ * The analysis is advisory, and must not make a command fail: the daemon may be of an earlier release, or the user may
+ * read only part of the configuration. If the daemon is unavailable, the command's own request reports that.
  */
 async function ifOffered<T>(answer: Promise<T>): Promise<T | undefined> {
   try {

@@ -1,6 +1,6 @@
 /**
- * Everything needed to replay a policy engine run. The source is an input stored by the DC, a file saved from one, or a CIB
- * in Pacemaker XML.
+ * Everything needed to replay a policy engine run. The source is an input stored by the DC, a file saved from one, or a
+ * CIB in Pacemaker XML.
  */
 import type { StoredInput } from '@systole/api';
 import type { Cib } from '@systole/cib';

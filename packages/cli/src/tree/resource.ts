@@ -7,6 +7,8 @@ const valueCommands = () => import('../commands/resource/values.ts');
 
 export const resource: Level = {
   word: 'resource',
+  // Not a unique prefix, because of `resilience`, but common in scripts.
+  aliases: ['res'],
   summary: 'manage resources: start, stop, move, clean up',
   alone: async (context) => (await resourceCommands()).status(context, []),
   children: [

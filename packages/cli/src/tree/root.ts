@@ -1,6 +1,6 @@
 /**
- * The root of the command tree; each level has its own file in `tree/`. One-shot commands, scripts, the interactive shell,
- * help and completion all use this tree. A command's implementation is imported only when the command runs.
+ * The root of the command tree; each level has its own file in `tree/`. One-shot commands, scripts, the interactive
+ * shell, help and completion all use this tree. A command's implementation is imported only when the command runs.
  */
 import { maintenance, ra } from './agents.ts';
 import { alert } from './alerts.ts';

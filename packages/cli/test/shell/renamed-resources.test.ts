@@ -56,7 +56,7 @@ function refuseSecondNames(before: Cib, after: Cib): void {
 }
 
 test('refuses to rename a running resource, but not a stopped one', () => {
-  expect(() => refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip')).toThrow('vip runs on n1');
+  expect(() => refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip')).toThrow('vip is running on n1');
   expect(() => refuseRename(cibOf(address('vip')), 'vip', 'ip')).not.toThrow();
 });
 
@@ -67,7 +67,7 @@ test('allows renaming a group while its members run', () => {
 
 test('refuses an edit, file or shadow copy that amounts to a rename', () => {
   const before = cibOf(address('vip'), ['vip']);
-  expect(() => refuseSecondNames(before, cibOf(address('ip')))).toThrow('as ip it would be started a second time');
+  expect(() => refuseSecondNames(before, cibOf(address('ip')))).toThrow('renaming it to ip would start a second copy');
   expect(() => refuseSecondNames(before, cibOf(address('ip', '10.0.0.2')))).not.toThrow();
   expect(() => refuseSecondNames(before, cibOf(''))).not.toThrow();
 });
@@ -76,7 +76,7 @@ test('refuses to move an address from one resource to another in a single change
   const pair = (first: string, second: string): string => `${address('vip', first)}\n${address('ip', second)}`;
   const before = cibOf(pair('10.0.0.1', '10.0.0.2'), ['vip']);
   const swapped = cibOf(pair('10.0.0.2', '10.0.0.1'));
-  expect(() => refuseSecondNames(before, swapped)).toThrow('vip runs on n1: as ip it would be started');
+  expect(() => refuseSecondNames(before, swapped)).toThrow('vip is running on n1; renaming it to ip');
   expect(() => refuseSecondNames(cibOf(pair('10.0.0.1', '10.0.0.2')), swapped)).not.toThrow();
   expect(() => refuseSecondNames(before, cibOf(pair('10.0.0.3', '10.0.0.2')))).not.toThrow();
 });

@@ -82,6 +82,7 @@ function clusterOf(...worlds: readonly World[]) {
       )?.[0],
     status: () => Promise.resolve(report()),
     cib: () => Promise.resolve(cib),
+    previewResilience: () => Promise.resolve({ lowered: [] }),
     change: (change: Change) => {
       const applied = applyChange(cib, change);
       if (!applied.ok) throw new Error('the test made a change that does not fit');

@@ -12,8 +12,8 @@ const operationRecordBytes = 400;
 const messageOverheadBytes = 5 * 1024;
 
 /**
- * Growth that is admitted even above the limit, so that a full cluster can still be operated: stopping a resource or putting
- * a node in standby adds an attribute.
+ * Growth that is admitted even above the limit, so that a full cluster can still be operated: stopping a resource or
+ * putting a node in standby adds an attribute.
  */
 const operationalBytesMax = 1024;
 

@@ -95,7 +95,8 @@ function servicesIn(state: ClusterState, lostNode: string | undefined): Readonly
 
 /**
  * The policy engine treats a probe that reports "not installed" as "stopped", and finds out only when the start fails.
- * With a shared file system the software may be on a volume that is not mounted yet, so only a missing agent counts there.
+ * With a shared file system the software may be on a volume that is not mounted yet, so only a missing agent counts
+ * there.
  */
 function missingAgentBans({ configuration, status }: Cib): readonly Location[] {
   const primitives = allPrimitives(configuration.resources);

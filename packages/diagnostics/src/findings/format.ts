@@ -7,8 +7,8 @@ export const findingText = ({ text, cause }: Pick<StatusFinding, 'text' | 'cause
   cause === undefined ? text : `${text}${text.includes(': ') ? '; ' : ': '}${cause}`;
 
 /** The problem, followed by one line per remedy. */
-export const formatStatusFinding = (trouble: StatusFinding): string =>
-  [`${trouble.level}: ${findingText(trouble)}`, ...remedies(trouble)].join('\n  → ');
+export const formatStatusFinding = (finding: StatusFinding): string =>
+  [`${finding.level}: ${findingText(finding)}`, ...remedies(finding)].join('\n  → ');
 
 /**
  * Returns `since 03:07:40 (3min 2s)`, including the date if it is not today, or an empty string if the time is unknown.

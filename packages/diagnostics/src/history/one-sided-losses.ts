@@ -13,7 +13,7 @@ const withinMs = 30_000;
  * Removes losses that only the losing side of a partition reported, if the supposedly lost daemon kept running. `rows`
  * is sorted oldest first.
  */
-export function withoutOneSidedLosses<Told extends Row>(rows: readonly Told[]): readonly Told[] {
+export function withoutOneSidedLosses<T extends Row>(rows: readonly T[]): readonly T[] {
   const defeats = rows.filter(({ event }) => event === 'quorum.lost' || event === 'node.fenced');
   const hasLost = (node: string, around: number): boolean =>
     defeats.some(

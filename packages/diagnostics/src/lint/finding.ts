@@ -5,14 +5,14 @@ import type { Item } from '@systole/language/items';
 
 export type { Finding };
 
-interface Told {
+interface Printable {
   readonly level: string;
   readonly text: string;
   readonly advice?: string;
 }
 
 /** Formats a finding, with its advice on the following line. */
-export const formatLintFinding = ({ level, text, advice }: Told): string =>
+export const formatLintFinding = ({ level, text, advice }: Printable): string =>
   `${level}: ${text}${advice === undefined ? '' : `\n  → ${advice}`}`;
 
 /** Returns the findings of `after` that are not in `before`. */

@@ -1,4 +1,7 @@
-/** Limits on how many instances a clone or bundle may have. Each instance costs time in every decision of the policy engine. */
+/**
+ * Limits on how many instances a clone or bundle may have. Each instance costs time in every decision of the policy
+ * engine.
+ */
 import type { Bundle, Configuration, Resource } from '@systole/cib';
 import { clusterMembersMax } from '@systole/kernel';
 import { nearest } from '@systole/language/suggest';

@@ -1,4 +1,6 @@
-/** Rules for what a configuration refers to by name: id-refs, nodes, fence devices, utilization attributes and patterns. */
+/**
+ * Rules for what a configuration refers to by name: id-refs, nodes, fence devices, utilization attributes and patterns.
+ */
 import {
   allPrimitives,
   type AttributeSet,
@@ -33,8 +35,8 @@ export function patternViolations({ constraints, fencingLevels }: Configuration)
 }
 
 /**
- * Finds constraints with missing attributes. The shell cannot express these, but XML and JSON can; the policy engine would
- * ignore them.
+ * Finds constraints with missing attributes. The shell cannot express these, but XML and JSON can; the policy engine
+ * would ignore them.
  */
 export const incompleteConstraints = ({ constraints }: Configuration): readonly Violation[] =>
   constraints.flatMap((constraint) => {
@@ -163,7 +165,9 @@ export function unknownNodes(configuration: Configuration): readonly Violation[]
 const namesIn = (sets: readonly AttributeSet[]): readonly string[] =>
   sets.flatMap(({ pairs }) => pairs.flatMap(({ name, value }) => (name === undefined || value === '0' ? [] : name)));
 
-/** A node has a capacity of 0 for an attribute that it does not define, so a resource that needs one can run nowhere. */
+/**
+ * A node has a capacity of 0 for an attribute that it does not define, so a resource that needs one can run nowhere.
+ */
 export function unknownUtilization(configuration: Configuration): readonly Violation[] {
   const { nodes, resources } = configuration;
   if (nodes.length === 0 || clusterOption(configuration, 'placement-strategy') === 'default') return [];

@@ -1,6 +1,6 @@
 /**
- * Console queries that need the whole CIB and the policy engine. They run in a separate process, so that they do not slow
- * down the daemon.
+ * Console queries that need the whole CIB and the policy engine. They run in a separate process, so that they do not
+ * slow down the daemon.
  */
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
 import type { AclUser, Cib, Configuration } from '@systole/cib';

@@ -20,7 +20,7 @@ const fencing = (more: Partial<FencingRow> = {}): FencingRow => ({
   cause: 'the stop of db failed: timed out',
   ...more,
 });
-const said = (more: Partial<StatusReport>): string =>
+const output = (more: Partial<StatusReport>): string =>
   troubles(report(more), now)
     .map((each) => formatStatusFinding(each).replaceAll('\n ', ''))
     .join('\n');
@@ -28,16 +28,18 @@ const unclean = { nodes: [node('n1'), node('n2', { state: 'offline', unclean: tr
 
 describe('the status', () => {
   test('reports fencing only while it is in progress, with executor, reason and time', () => {
-    expect(said({ ...unclean, fencing: [fencing({ actsFrom: now })] })).toMatch(
+    expect(output({ ...unclean, fencing: [fencing({ actsFrom: now })] })).toMatch(
       /n2 is unclean.*fencing \(reboot\) is in progress, requested by the cluster on n1 at .*, because the stop of db failed: timed out; delayed until/,
     );
-    expect(said({ ...unclean })).toMatch(/no fencing is in progress.*clearstate n2/);
-    expect(said({ ...unclean, quorate: false })).toMatch(/it cannot be fenced without quorum/);
-    expect(said({ ...unclean, modes: ['maintenance'] })).toMatch(/in maintenance the cluster fences nobody/);
+    expect(output({ ...unclean })).toMatch(/no fencing is in progress.*clearstate n2/);
+    expect(output({ ...unclean, quorate: false })).toMatch(/it cannot be fenced without quorum/);
+    expect(output({ ...unclean, modes: ['maintenance'] })).toMatch(
+      /the cluster does not fence nodes in maintenance mode/,
+    );
     // If all devices fail, fencing is retried until an operator intervenes.
     const again = [fencing(), fencing({ id: 'f0', state: 'failed', reason: 'no answer' })];
-    expect(said({ ...unclean, fencing: again })).toMatch(/being fenced.*clearstate n2/);
-    expect(said({ fencing: [fencing()] })).toMatch(/warning: node n2 is to be fenced/);
+    expect(output({ ...unclean, fencing: again })).toMatch(/is in progress.*clearstate n2/);
+    expect(output({ fencing: [fencing()] })).toMatch(/warning: node n2 is to be fenced/);
   });
 
   test('warns that an unfenced lost node may still run services, until it is confirmed down', () => {
@@ -72,10 +74,10 @@ describe('the status', () => {
     const failure = { resource: 'g1', operation: 'start', intervalMs: 0, count: 1_000_000, last: now / 1000 } as const;
     const failures = ['n1', 'n2'].map((name) => ({ ...failure, node: name, reason: 'timed out (connection refused)' }));
     const guest = node('g1', { kind: 'guest', machine: 'vm', state: 'offline' });
-    expect(said({ nodes: [node('n1'), node('n2'), guest], failures })).toMatch(
+    expect(output({ nodes: [node('n1'), node('n2'), guest], failures })).toMatch(
       /error: the guest node g1 was unreachable on n1, n2, so its virtual machine vm was stopped there.*connection refused.*systole resource cleanup g1/,
     );
-    expect(said({ nodes: [node('n1'), node('n2'), guest] })).toBe('');
+    expect(output({ nodes: [node('n1'), node('n2'), guest] })).toBe('');
   });
 
   test('reports which part of a replica failed, and that its container is idle', () => {
@@ -86,7 +88,7 @@ describe('the status', () => {
       { ...failure, resource: 'web-podman-0', node: 'n2' },
       { ...failure, resource: 'www', node: 'web-0' },
     ];
-    expect(said({ resources, failures }).split('\n')).toEqual([
+    expect(output({ resources, failures }).split('\n')).toEqual([
       expect.stringMatching(/start of web-podman-0 failed on n2.*resource cleanup web-podman-0 n2/),
       expect.stringMatching(/start of www failed on web-0.*resource cleanup www web-0/),
       expect.stringMatching(/www is not running in web-0.*explain web$/),
@@ -95,14 +97,14 @@ describe('the status', () => {
 
   test('reports outdated DRBD replicas', () => {
     const outdatedCopies = [{ resource: 'copies', current: ['n1'], constraint: 'drbd-fence-by-handler-db-copies' }];
-    expect(said({ outdatedCopies })).toMatch(
+    expect(output({ outdatedCopies })).toMatch(
       /warning: DRBD allows copies to be promoted only on n1.*drbd-fence-by-handler-db/,
     );
   });
 
   test('reports which nodes shared locks are waiting for', () => {
     const waits = (what: 'proof' | 'quorum', ...nodes: readonly string[]): string =>
-      said({ lockspaces: [{ name: 'fs1', members: ['n1', 'n2'], waitsFor: { what, nodes, forMs: 4000 } }] });
+      output({ lockspaces: [{ name: 'fs1', members: ['n1', 'n2'], waitsFor: { what, nodes, forMs: 4000 } }] });
     expect(waits('proof', 'n2')).toMatch(
       /error: lockspace fs1 has been blocked for 4.0s: waiting until n2 is fenced or back online/,
     );
@@ -112,29 +114,29 @@ describe('the status', () => {
   test('reports failed fencing until the node returns, but not cancelled fencing', () => {
     const failed = fencing({ state: 'failed', reason: 'no answer' });
     const away = { nodes: [node('n1'), node('n2', { state: 'offline' })] };
-    expect(said({ ...away, fencing: [failed] })).toMatch(/error: fencing of n2 failed .*no answer/);
-    expect(said({ fencing: [failed] })).toBe('');
-    expect(said({ ...away, fencing: [fencing({ state: 'failed', outcome: 'refused' })] })).not.toMatch(/failed/);
+    expect(output({ ...away, fencing: [failed] })).toMatch(/error: fencing of n2 failed .*no answer/);
+    expect(output({ fencing: [failed] })).toBe('');
+    expect(output({ ...away, fencing: [fencing({ state: 'failed', outcome: 'refused' })] })).not.toMatch(/failed/);
   });
 
   test('reports why a node was fenced after the cluster has recovered', () => {
-    expect(said({ fencing: [fencing({ state: 'ok', endedAt: now - 60_000 })] })).toMatch(
+    expect(output({ fencing: [fencing({ state: 'ok', endedAt: now - 60_000 })] })).toMatch(
       /note: n2 was fenced .*: the stop of db failed: timed out/,
     );
   });
 
   test('names the attempts that failed before a device fenced the node', () => {
     const done = fencing({ state: 'ok', endedAt: now - 60_000, devices: ['p2'], setbacks: ['p1: no answer'] });
-    expect(said({ fencing: [done] })).toMatch(
+    expect(output({ fencing: [done] })).toMatch(
       /warning: n2 was fenced by p2: the stop of db failed: timed out; after failed attempts: p1: no answer/,
     );
     const { cause: _cause, ...unexplained } = done;
-    expect(said({ fencing: [unexplained] })).toMatch(/by p2: after failed attempts: p1/);
+    expect(output({ fencing: [unexplained] })).toMatch(/by p2: after failed attempts: p1/);
   });
 
   test('names unreachable alert recipients', () => {
     const failure = { alert: 'ops', recipient: 'anna', count: 4, at: now, problem: 'exit code 1' };
-    expect(said({ alertFailures: [failure] })).toMatch(/warning: alert ops from n1 to anna failed 4 times in a row/);
+    expect(output({ alertFailures: [failure] })).toMatch(/warning: alert ops from n1 to anna failed 4 times in a row/);
   });
 
   test('names what each waiting action waits for', () => {
@@ -145,7 +147,7 @@ describe('the status', () => {
       { operation: 'start', resource: 'web', node: 'n2', waitsFor: { operation: 'reboot', node: 'n3' } },
       { operation: 'migrate_to', resource: 'vm', node: 'n2', cause: 'limit' },
     ] as const;
-    const text = said({ transition: { state: 'busy', controller: 'following', waiting, waitingUnlisted: 7 } });
+    const text = output({ transition: { state: 'busy', controller: 'following', waiting, waitingUnlisted: 7 } });
     expect(text).toContain('note: waiting for the promotion of db on n1: start of vip on n1, shutdown of n1');
     expect(text).toContain('note: waiting for the fencing of n3: start of web on n2');
     expect(text).toMatch(/waiting for a free slot \(.*migration-limit\): migration of vm from n2/);
@@ -154,20 +156,20 @@ describe('the status', () => {
 
   test('reports an arbiter that is not voting, a harmful setting, and what the cluster is waiting for', () => {
     const quorum = { state: 'held', reason: '', device: { kind: 'arbiter', hasVoted: false } } as const;
-    expect(said({ quorum })).toMatch(/the arbiter is not voting.*systole-arbiter is running/);
-    expect(said({ quorum: { ...quorum, device: { kind: 'disk', hasVoted: false } } })).toBe('');
-    expect(said({ quorum: { state: 'held', reason: '', warnings: ['two_node without wait_for_all'] } })).toMatch(
+    expect(output({ quorum })).toMatch(/the arbiter is not voting.*systole-arbiter is running/);
+    expect(output({ quorum: { ...quorum, device: { kind: 'disk', hasVoted: false } } })).toBe('');
+    expect(output({ quorum: { state: 'held', reason: '', warnings: ['two_node without wait_for_all'] } })).toMatch(
       /warning: two_node without wait_for_all/,
     );
     const waitsFor = { reason: 'n2 may still be booting', until: now };
-    expect(said({ transition: { state: 'busy', controller: 'dc.integrating', waitsFor } })).toMatch(
+    expect(output({ transition: { state: 'busy', controller: 'dc.integrating', waitsFor } })).toMatch(
       /note: no actions will start before .*: n2 may still be booting/,
     );
   });
 
   test('offers a cleanup for a standby caused by a failure', () => {
     const failures = [{ resource: 'web', node: 'n1', operation: 'monitor', intervalMs: 1000, count: 1, last: 0 }];
-    const text = said({ nodes: [node('n1', { standby: true, standbyByFailure: true })], failures });
+    const text = output({ nodes: [node('n1', { standby: true, standbyByFailure: true })], failures });
     expect(text).toMatch(/n1 is in standby: an operation with on-fail=standby.*systole resource cleanup web n1/);
     expect(text).not.toContain('node online');
   });
@@ -175,7 +177,7 @@ describe('the status', () => {
   test('reports each failed instance with the failure on its own node', () => {
     const row = { id: 'db', rsc: 'db', within: 'dbs', role: 'Started', flags: ['failed'], managed: true, failed: true };
     const failure = { resource: 'db', operation: 'monitor', intervalMs: 1000, count: 1 };
-    const text = said({
+    const text = output({
       resources: ['n1', 'n2'].map((name) => ({ ...row, nodes: [name] })),
       failures: [
         { ...failure, node: 'n1', last: 1, reason: 'no space' },
@@ -189,28 +191,28 @@ describe('the status', () => {
   test('reports a promotable clone without a promoted instance, unless none is wanted', () => {
     const db = (role: string, flags: readonly string[] = []) =>
       ({ id: 'db', rsc: 'db', within: 'dbs', role, nodes: ['n1'], flags, managed: true, failed: false }) as const;
-    expect(said({ resources: [db('Unpromoted'), db('Unpromoted')] })).toMatch(
+    expect(output({ resources: [db('Unpromoted'), db('Unpromoted')] })).toMatch(
       /warning: dbs is running but has no promoted instance/,
     );
-    expect(said({ resources: [db('Unpromoted'), db('Promoted')] })).toBe('');
-    expect(said({ resources: [db('Unpromoted', ['target-unpromoted'])] })).toBe('');
-    expect(said({ resources: [db('Started')] })).toBe('');
+    expect(output({ resources: [db('Unpromoted'), db('Promoted')] })).toBe('');
+    expect(output({ resources: [db('Unpromoted', ['target-unpromoted'])] })).toBe('');
+    expect(output({ resources: [db('Started')] })).toBe('');
   });
 
   test('on an excluded node, reports that the others are running and does not advise confirming them down', () => {
     const others = ['n2', 'n3'].map((name) => node(name, { state: 'offline', unclean: true, keepsOut: true }));
-    const text = said({ quorate: false, nodes: [node('n1'), ...others] });
+    const text = output({ quorate: false, nodes: [node('n1'), ...others] });
     expect(text).toMatch(/has quorum on n2.* n3 and is not admitting n1.*systole node readmit n1/);
     expect(text).not.toMatch(/unclean|clearstate|missing/);
   });
 
   test('distinguishes an excluded node from an offline node and from a duplicate name', () => {
     const kept = node('n2', { state: 'offline', keptOutMs: 25_000 });
-    expect(said({ nodes: [node('n1'), kept] })).toMatch(/n2 is running but is quarantined.*25s.*node readmit n2/);
-    expect(said({ nodes: [node('n1'), node('n2', { state: 'offline', release: 'earlier' })] })).toMatch(
+    expect(output({ nodes: [node('n1'), kept] })).toMatch(/n2 is running but is quarantined.*25s.*node readmit n2/);
+    expect(output({ nodes: [node('n1'), node('n2', { state: 'offline', release: 'earlier' })] })).toMatch(
       /n2 is running but cannot join: its older release.*install this release on n2/,
     );
-    expect(said({ nodes: [node('n1'), node('n2', { claimedFrom: '10.0.0.4' })] })).toMatch(
+    expect(output({ nodes: [node('n1'), node('n2', { claimedFrom: '10.0.0.4' })] })).toMatch(
       /another machine, 10.0.0.4, is using the node name n2 and cannot join/,
     );
   });

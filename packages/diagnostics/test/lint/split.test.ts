@@ -10,7 +10,7 @@ const each = (first = '', second = ''): string =>
   `primitive p1 stonith:fence_ipmilan params pcmk_host_list=n1 ${first}\n` +
   `primitive p2 stonith:fence_ipmilan params pcmk_host_list=n2 ${second}\n`;
 
-function said(text: string, facts: QuorumFacts = { isTwoNode: true, hasDevice: false }): string {
+function output(text: string, facts: QuorumFacts = { isTwoNode: true, hasDevice: false }): string {
   return lint(configured(nodes + text), 0, facts)
     .filter((finding) => /in a split brain/.test(finding.text))
     .map(({ text: what, advice }) => `${what} → ${advice}`)
@@ -31,21 +31,21 @@ describe('two nodes in a split brain', () => {
       /both nodes run a resource with priority 5.*"n1:5s;n2:0s"/,
     ],
   ] as const)('are reported to be at risk with %s', ([, text, expected]) => {
-    expect(said(text)).toMatch(expected);
+    expect(output(text)).toMatch(expected);
   });
 
   test('are safe with a fencing delay for one node, or with priorities and a priority fencing delay', () => {
-    expect(said(one('pcmk_delay_base="n1:15s;n2:0s"'))).toBe('');
-    expect(said(each('pcmk_delay_base=15s'))).toBe('');
+    expect(output(one('pcmk_delay_base="n1:15s;n2:0s"'))).toBe('');
+    expect(output(each('pcmk_delay_base=15s'))).toBe('');
     const important = 'primitive main ocf:systole:dummy meta priority=10 op monitor interval=10s\n';
-    expect(said(`${one()}${important}property priority-fencing-delay=15`)).toBe('');
-    expect(said(`${one()}${important}property priority-fencing-delay=1s`)).toMatch(/must exceed/);
-    expect(said(`${one()}${important}`)).toMatch(/priority-fencing-delay=15s/);
+    expect(output(`${one()}${important}property priority-fencing-delay=15`)).toBe('');
+    expect(output(`${one()}${important}property priority-fencing-delay=1s`)).toMatch(/must exceed/);
+    expect(output(`${one()}${important}`)).toMatch(/priority-fencing-delay=15s/);
   });
 
   test('need no advice if there is a third vote, or if neither may act alone', () => {
-    expect(said(one(), { isTwoNode: false, hasDevice: true })).toBe('');
-    expect(said(one(), { isTwoNode: false, hasDevice: false })).toBe('');
-    expect(said(one(), {})).not.toBe('');
+    expect(output(one(), { isTwoNode: false, hasDevice: true })).toBe('');
+    expect(output(one(), { isTwoNode: false, hasDevice: false })).toBe('');
+    expect(output(one(), {})).not.toBe('');
   });
 });

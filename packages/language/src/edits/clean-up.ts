@@ -7,7 +7,10 @@ export interface CleanUpTarget {
   readonly node?: string;
 }
 
-/** The primitives behind some rows of the status. For a bundle replica these include its container, its address and what runs inside. */
+/**
+ * The primitives behind some rows of the status. For a bundle replica these include its container, its address and what
+ * runs inside.
+ */
 export function cleanUpTargets(rows: readonly ResourceRow[], node: string | undefined): readonly CleanUpTarget[] {
   const where = node === undefined ? {} : { node };
   return [

@@ -32,8 +32,8 @@ export function findPairs(
 }
 
 /**
- * Sets a value, or removes it if `value` is undefined. An existing pair is changed where it is. A new one goes into the addressed
- * set, else into a set that always applies, else into a new set `defaultSetId`.
+ * Sets a value, or removes it if `value` is undefined. An existing pair is changed where it is. A new one goes into the
+ * addressed set, else into a set that always applies, else into a new set `defaultSetId`.
  */
 export function withPair(
   sets: readonly AttributeSet[],

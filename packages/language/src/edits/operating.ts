@@ -13,7 +13,10 @@ const free: Readonly<Partial<Record<SetKind, readonly string[]>>> = {
   options: ['maintenance-mode', 'stop-all-resources'],
 };
 
-/** The IPVS agent's `drain` parameter takes real servers out of service, which is operating, as long as it only lists addresses. */
+/**
+ * The IPVS agent's `drain` parameter takes real servers out of service, which is operating, as long as it only lists
+ * addresses.
+ */
 const isDrainList = ({ kind, value: resource }: Item, { name, value = '' }: AttributeSet['pairs'][number]): boolean =>
   kind === 'primitive' &&
   resource.agent?.provider === 'systole' &&

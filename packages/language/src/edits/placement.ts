@@ -67,7 +67,9 @@ export function clearPlacement(draft: Draft, id: string, node?: string): void {
   if (ids.length > 0) draft.remove(ids);
 }
 
-/** The ids of the constraints that moves and bans of this one resource created; with a node, only those about that node. */
+/**
+ * The ids of the constraints that moves and bans of this one resource created; with a node, only those about that node.
+ */
 export const placementsOf = (draft: Draft, id: string, node?: string): readonly string[] =>
   temporary(draft, id).filter(
     (each) => node === undefined || each === banId(id, node) || (each === preferId(id) && nodeOf(draft, each) === node),
@@ -118,7 +120,10 @@ const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
     ? { role: 'Promoted' }
     : {};
 
-/** A preference or a ban. One that expires has a rule, whose ids are those that Pacemaker's `crm_resource --clear` looks for. */
+/**
+ * A preference or a ban. One that expires has a rule, whose ids are those that Pacemaker's `crm_resource --clear` looks
+ * for.
+ */
 function locationOf(item: Item, node: string, score: number, { until, role }: Placement): Constraint {
   const resource = item.id;
   const id = score > 0 ? preferId(resource) : banId(resource, node);

@@ -6,8 +6,9 @@ import { findResource } from './find.ts';
 import { findPairs, type PairAddress } from './named-values.ts';
 
 /**
- * A value on a member overrides that of its group or clone, so members that have one are included, before their container. A
- * clone and its direct member count as one resource: the value is changed on the member if it has one, else on the clone.
+ * A value on a member overrides that of its group or clone, so members that have one are included, before their
+ * container. A clone and its direct member count as one resource: the value is changed on the member if it has one,
+ * else on the clone.
  */
 export function metaOwners(draft: Draft, id: string, address: PairAddress): readonly string[] {
   const item = findResource(draft, id);

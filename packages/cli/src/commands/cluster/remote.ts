@@ -132,7 +132,7 @@ export async function checkRemotes(context: Context, [node, address]: readonly s
 export async function addRemote(context: Context, [node = '', given = '']: readonly string[]): Promise<void> {
   const address = readAddress(node, given);
   const rows = await checkRemote(context, address);
-  for (const { member, text: said, isReached } of rows) if (!isReached) context.remark(`from ${member}: ${said}`);
+  for (const { member, text: detail, isReached } of rows) if (!isReached) context.remark(`from ${member}: ${detail}`);
   if (!rows.some(({ isReached }) => isReached) && !context.options.isForced) {
     const { cluster } = await context.client.remoteKey(node);
     throw new SystoleError(

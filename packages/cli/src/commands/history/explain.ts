@@ -53,8 +53,8 @@ export async function explain(context: Context, args: readonly string[]): Promis
 }
 
 /**
- * Adds DLM lock waits as obstacles. They can block a resource regardless of the policy engine's decision, and only the live
- * cluster reports them.
+ * Adds DLM lock waits as obstacles. They can block a resource regardless of the policy engine's decision, and only the
+ * live cluster reports them.
  */
 async function withLockWaits(
   context: Context,

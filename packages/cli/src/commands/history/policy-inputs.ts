@@ -1,6 +1,6 @@
 /**
- * Lists the policy engine inputs that the nodes have stored (`systole history peinputs`), and loads one by transition or
- * file.
+ * Lists the policy engine inputs that the nodes have stored (`systole history peinputs`), and loads one by transition
+ * or file.
  */
 import { existsSync } from 'node:fs';
 import type { GatheredPart, InputRow } from '@systole/api';

@@ -1,6 +1,6 @@
 /**
- * `systole history transition`: inspects one transition. The command fetches the stored policy engine input and runs the
- * policy engine again locally, which yields complete reasons, unlike the log.
+ * `systole history transition`: inspects one transition. The command fetches the stored policy engine input and runs
+ * the policy engine again locally, which yields complete reasons, unlike the log.
  */
 import { gzipSync } from 'node:zlib';
 import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
@@ -108,7 +108,8 @@ async function show(context: Context, words: readonly string[]): Promise<void> {
 }
 
 /**
- * Shows an input on which the policy engine failed. Runs the policy engine again, because this release may have fixed the bug.
+ * Shows an input on which the policy engine failed. Runs the policy engine again, because this release may have fixed
+ * the bug.
  */
 function showFailure(context: Context, input: StoredDecision, failure: string): void {
   const [facts, text] = decidedNow(input);
@@ -146,12 +147,12 @@ const originOf = ({ cib, at, origin }: StoredDecision): string => {
 
 /** Lists the warnings and errors logged during the transition, and points to the full log. */
 function findingIn(during: readonly TimelineRow[], all: number, { number }: TransitionRecord): string {
-  const trouble = during.filter(({ level }) => level !== 'info');
+  const problems = during.filter(({ level }) => level !== 'info');
   const lines =
-    trouble.length === 0
+    problems.length === 0
       ? ''
       : `Warnings and errors:\n${table(
-          trouble.map((row) => eventCells(row, all)),
+          problems.map((row) => eventCells(row, all)),
           '  ',
         )}\n`;
   return `${lines}To see all ${during.length} events: systole history transition log ${number}`;

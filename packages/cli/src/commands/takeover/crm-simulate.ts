@@ -1,6 +1,6 @@
 /**
- * Runs the locally installed Pacemaker policy engine. Scenarios are applied with Pacemaker's own tools to a copy of its own
- * CIB, so that Systole's import and export cannot influence the result.
+ * Runs the locally installed Pacemaker policy engine. Scenarios are applied with Pacemaker's own tools to a copy of its
+ * own CIB, so that Systole's import and export cannot influence the result.
  */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';

@@ -37,7 +37,7 @@ export class LivePort implements Port {
   #isInterrupted = false;
   #hasAdopted = false;
   #isRestored = false;
-  #hasToldCorosync = false;
+  #hasChangedCorosync = false;
   /** The result of probing the resources after adoption. */
   report: AdoptionReport | undefined;
 
@@ -67,9 +67,9 @@ export class LivePort implements Port {
     const running = [...machines].filter(([, facts]) => facts?.units.pacemaker === 'running').map(([name]) => name);
     const old = running.includes(status.node) ? await inspectOldCluster(running) : undefined;
     // After a start or stop command, Corosync may be unresponsive even though its unit is active.
-    this.#hasToldCorosync ||= orders.some(({ act }) => act.type === 'unit' && act.unit === 'corosync');
+    this.#hasChangedCorosync ||= orders.some(({ act }) => act.type === 'unit' && act.unit === 'corosync');
     const isStopped = [...machines.values()].every((facts) => (facts?.units.pacemaker ?? 'stopped') === 'stopped');
-    const mayAsk = isStopped && !this.#hasToldCorosync && machines.get(status.node)?.units.corosync === 'running';
+    const mayAsk = isStopped && !this.#hasChangedCorosync && machines.get(status.node)?.units.corosync === 'running';
     return {
       machines,
       hasStrayController: mayAsk && (await hasController()),

@@ -66,9 +66,9 @@ function agents({ configuration }: Cib): readonly TakeoverFinding[] {
   );
 }
 
-const filesIn = (folder: string): readonly string[] => {
+const filesIn = (parent: string): readonly string[] => {
   try {
-    return readdirSync(folder);
+    return readdirSync(parent);
   } catch {
     return []; // missing, or not readable by this user
   }

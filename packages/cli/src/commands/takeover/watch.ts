@@ -1,4 +1,6 @@
-/** `systole takeover watch`: compares both policy engines whenever Pacemaker's CIB changes, and reports new differences. */
+/**
+ * `systole takeover watch`: compares both policy engines whenever Pacemaker's CIB changes, and reports new differences.
+ */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseDuration } from '@systole/kernel';

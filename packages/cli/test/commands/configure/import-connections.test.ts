@@ -37,6 +37,7 @@ function terminal(options: { isForced?: boolean; answer?: string } = {}) {
     options: { isForced: options.isForced === true },
     client: {
       cib: () => Promise.resolve(live),
+      previewResilience: () => Promise.resolve({ lowered: [] }),
       status: () => Promise.resolve({ quorate: true }),
       change: (change: Change) => {
         changes.push(change);
