@@ -1,7 +1,7 @@
 /**
- * Configuration and status of the cluster: the model, versions, changes, and Pacemaker's XML. What checks a
- * CIB from outside against the schemas is at `@systole/cib/schema`: loading the schemas takes longer than everything
- * else together, and most programs check nothing.
+ * The cluster's configuration and status: the model, versions, changes, and Pacemaker's XML. Schema validation of
+ * external input is exported separately as `@systole/cib/schema`, because the schemas take longer to load than
+ * everything else and most programs do not need them.
  */
 export { type AccessRequest, checkAccess, isAclEnabled, refusalText } from './acl/check-access.ts';
 export type { AclUser } from './acl/rights.ts';

@@ -1,19 +1,19 @@
 /**
- * Who may read and write which element of the CIB. Permissions point into the document as Pacemaker writes it, so that
- * roles written for Pacemaker mean here what they meant there.
+ * Computes a user's read and write access to each element of the CIB. Permissions are evaluated on the document in
+ * Pacemaker's format, so that ACL roles written for Pacemaker keep their meaning.
  *
- * The nearest permission decides: what selects an element itself counts before what selects the element around it. On
- * one element deny wins over write, and write over read; write includes read; read says nothing about a write that a
- * wider permission grants. What no permission reaches is denied.
+ * The nearest permission wins: one on the element itself overrides one on an ancestor. On the same element, deny
+ * overrides write, and write overrides read. Write implies read, and read does not revoke a write that is granted on an
+ * ancestor. Access is denied by default.
  *
- * Whatever cannot be understood gives nothing: a read or write with such a path grants nothing, and a deny with such a
- * path denies everything, since it is unknown what that was to protect.
+ * A permission that cannot be evaluated fails closed. Such a read or write grants nothing, and such a deny denies
+ * everything, because its intended scope is unknown.
  */
 import type { AclPermission, Acls } from '../model/configuration.ts';
 import type { Output } from '../xml/writer.ts';
 import { selectorFor } from '../xml/xpath.ts';
 
-/** The user who made a request, by the names of the operating system. */
+/** The user who made a request, identified by operating system user and group names. */
 export interface AclUser {
   readonly user: string;
   readonly groups: readonly string[];
@@ -21,15 +21,15 @@ export interface AclUser {
 
 export type Right = 'read' | 'write';
 
-/** What a user may do with one element. */
+/** A user's access to one element. */
 export type Rights = Readonly<Record<Right, boolean>>;
 
 const none: Rights = { read: false, write: false };
 
-/** Elements that only mention another one by its id: a permission on that id is not about them. */
+/** Elements whose id refers to another element. A permission on that id does not apply to them. */
 export const mentions: ReadonlySet<string> = new Set(['obj_ref', 'resource_ref', 'role']);
 
-/** The ids of the roles that a user has, by name and groups. */
+/** The ids of the roles that a user has, directly or through groups. */
 export function rolesOf({ targets, groups }: Acls, user: AclUser): ReadonlySet<string> {
   const own = targets.filter(({ id, name }) => (name ?? id) === user.user);
   const shared = groups.filter(({ id, name }) => user.groups.includes(name ?? id));
@@ -39,7 +39,7 @@ export function rolesOf({ targets, groups }: Acls, user: AclUser): ReadonlySet<s
 export const permissionsOf = ({ roles }: Acls, held: ReadonlySet<string>): readonly AclPermission[] =>
   roles.filter(({ id }) => held.has(id)).flatMap(({ permissions }) => permissions);
 
-/** The rights on every element of a document. */
+/** Computes the access to every element of a document. */
 export function rightsIn(root: Output, permissions: readonly AclPermission[]): ReadonlyMap<Output, Rights> {
   const marks = new Map<Output, Set<AclPermission['kind']>>();
   const query = selectorFor(root);
@@ -68,7 +68,7 @@ function rightsBy(kinds: ReadonlySet<AclPermission['kind']> | undefined, around:
   return { read: true, write: kinds.has('write') || around.write };
 }
 
-/** Undefined if what the permission is about cannot be understood. */
+/** The elements that a permission applies to; undefined if it cannot be evaluated. */
 function select(
   root: Output,
   query: ReturnType<typeof selectorFor<Output>>,
