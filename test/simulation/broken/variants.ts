@@ -108,8 +108,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'no member announces the alerts that it has sent',
     file: 'alerts/src/message-sender.ts',
-    find: 'if (this.#members.length > 1) this.#context.emit({',
-    replace: 'if (this.#members.length > 100) this.#context.emit({',
+    find: 'if (this.#members.length > 1)\n',
+    replace: 'if (this.#members.length > 100)\n',
     seeds: 600,
     took: 4,
     with: alerts,
