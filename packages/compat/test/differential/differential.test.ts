@@ -13,9 +13,10 @@ import { likeVersion } from '../../src/call/command-context.ts';
 import { startingCib } from './cluster.ts';
 import { describeDifference, differenceOf, pacemakerVersion, runPacemaker, runSystole } from './compare.ts';
 import { editingTools } from './editing-tools.ts';
+import { reportingTools } from './reporting-tools.ts';
 import type { Choices, Tool } from './tool.ts';
 
-const tools: readonly Tool[] = [...editingTools];
+const tools: readonly Tool[] = [...editingTools, ...reportingTools];
 
 const seed = process.env['DIFFERENTIAL_SEED'] ?? '1';
 const count = Number(process.env['DIFFERENTIAL_COUNT'] ?? 20);
