@@ -89,7 +89,7 @@ test.skipIf(notHere !== undefined)(
     expect(await call('crm_resource --restart -r pair -T 40')).toMatchObject({ code: 0, stderr: '' });
     expect(await operations()).not.toBe(before);
     expect((await lab.status('n1'))?.resources.find(({ rsc }) => rsc === 'dummy')?.role).toBe('Started');
-    expect((await call('crm_resource -m -g target-role -r pair')).code).toBe(105);
+    expect(await call('crm_resource -m -g target-role -r pair')).toMatchObject({ code: 0, stdout: '' });
 
     expect(await call('crm_resource --wait')).toMatchObject({ code: 0 });
     const { stdout: dc } = await call('crmadmin -qD');

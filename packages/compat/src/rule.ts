@@ -68,7 +68,7 @@ function check(
   if (date === undefined) return unsupported('Rule does not have a date expression');
   if (others.length > 0) return unsupported('Rule has more than one date expression');
   // Without a year, a date specification recurs forever: it neither expires nor waits for its first day.
-  if (date.operation === 'date_spec' && (date.dateSpec?.['years'] === undefined || 'moon' in date.dateSpec)) {
+  if (date.operation === 'date_spec' && date.dateSpec?.['years'] === undefined) {
     return unsupported('Rule must either not use date_spec, or use date_spec with years= but not moon=');
   }
   const verdict = verdictOf(date, context);

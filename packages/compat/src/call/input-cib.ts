@@ -3,7 +3,8 @@ import { type Cib, emptyCib, factOf, importCib, parseTree, withClusterFacts, wit
 import { type CommandContext, type CommandOutput, exitCodes, failure } from './command-context.ts';
 
 /** Whether the command runs in the caller's own process, on files, rather than in the daemon. */
-export const isOffline = ({ readFile }: CommandContext): boolean => readFile !== undefined;
+export const isOffline = ({ readFile, saveFile }: CommandContext): boolean =>
+  readFile !== undefined || saveFile !== undefined;
 
 /** The content of a file, or of standard input for `-`. The daemon's answer makes the helper script run the command offline. */
 export function inputText(path: string, { readFile }: CommandContext): string | CommandOutput {

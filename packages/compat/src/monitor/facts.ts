@@ -223,12 +223,12 @@ interface ShownTicket {
   readonly lastGranted?: number;
 }
 
-/** Tickets that have a state, followed by those that only appear in a constraint. */
+/** Tickets that have a state or appear in a constraint, sorted by id. */
 export const ticketsIn = (state: ClusterState): readonly ShownTicket[] => {
   const mentioned = readConstraints(state).tickets.map(({ ticket }) => ticket);
-  return [...new Set([...state.tickets.keys(), ...mentioned])].map(
-    (id) => state.tickets.get(id) ?? { id, isGranted: false, isStandby: false },
-  );
+  return [...new Set([...state.tickets.keys(), ...mentioned])]
+    .toSorted()
+    .map((id) => state.tickets.get(id) ?? { id, isGranted: false, isStandby: false });
 };
 
 /** Location constraints with their negative scores. */

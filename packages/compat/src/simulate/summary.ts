@@ -8,13 +8,15 @@ export const summaryTitle = 'Transition Summary';
 export function summarySection(decision: Decision): ReportSection {
   const changes = summarize(decision);
   const resourceChanges = changes.filter(({ change }) => change !== 'fence');
-  // The columns only ever grow, from one line to the next.
   const widths = { resource: 5, detail: 5 };
+  for (const change of resourceChanges) {
+    const { length } = change.rsc ?? '';
+    if (length > widths.resource) widths.resource = length + 2;
+    widths.detail = Math.max(widths.detail, placesOf(change)[0].length);
+  }
   const resourceEntries = resourceChanges.map((change): Entry => {
     const { rsc = '', reason, blocked } = change;
     const [detail, attributes] = placesOf(change);
-    if (rsc.length > widths.resource) widths.resource = rsc.length + 2;
-    widths.detail = Math.max(widths.detail, detail.length);
     const verb = `${change.change.charAt(0).toUpperCase()}${change.change.slice(1)}`.padEnd(8);
     const cause =
       reason === undefined ? (blocked ? '  blocked' : '') : `  due to ${reason}${blocked ? ' (blocked)' : ''}`;

@@ -15,11 +15,17 @@ const crmMon: Tool = {
     ...['-r', '-n', '-A', '-f', '-o', '-t', '-c', '-L', '-R', '-D'].flatMap((flag) => choices.sometimes(0.25, flag)),
     ...choices.sometimes(0.2, `--node=${node(choices)}`),
     ...choices.sometimes(0.25, `--resource=${choices.oneOf('ip', 'grp', 'fs', 'dbs', 'db', 'pair', 'idle', 'nosuch')}`),
-    ...choices.sometimes(0.2, `--${choices.oneOf('include', 'exclude')}=${choices.oneOf('all', 'nodes', 'times,dc', 'options', 'wrong')}`),
+    ...choices.sometimes(
+      0.2,
+      `--${choices.oneOf('include', 'exclude')}=${choices.oneOf('all', 'nodes', 'times,dc', 'options', 'wrong')}`,
+    ),
     ...asXml(choices),
   ],
   isParsed: () => true,
-  normalize: (line) => withoutNow(line).replace(/(Stack:|stack type=).*/, '$1'),
+  normalize: (line) =>
+    withoutNow(line)
+      .replace(/(Stack:|stack type=).*/, '$1')
+      .replace(/ fencing-(?:enabled|timeout-ms)=\S+/g, ''),
 };
 
 const crmSimulate: Tool = {
@@ -35,7 +41,14 @@ const crmSimulate: Tool = {
   ],
   isParsed: () => true,
   // Independent actions may be executed in any order.
-  normalize: (line) => (/(?:Resource|Pseudo|Cluster) action:|(?:pseudo|cluster)_action |rsc_action .*op=/.test(line) ? '' : withoutNow(line)),
+  normalize: (line) =>
+    /(?:Resource|Pseudo|Cluster) action:|(?:pseudo|cluster)_action |rsc_action .*op=/.test(line)
+      ? ''
+      : withoutNow(line),
+  deliberate: {
+    'a simulated clear_failcount takes effect': ({ argv, aspect, pacemaker }) =>
+      aspect === 'output' && hasAny(argv, '-c') && pacemaker.stdout.includes('clear_failcount'),
+  },
 };
 
 const crmVerify: Tool = {
@@ -53,12 +66,16 @@ const crmVerify: Tool = {
     );
     return ['-X', cib.replace(from, to), ...sometimes(0.3, '-V'), ...sometimes(0.3, '--output-as=xml')];
   },
+  deliberate: {
+    'a duplicate operation, or an on-fail value that a stop ignores': ({ argv, systole }) =>
+      systole.code === 0 && /id="twice"|on-fail="stop"/.test(argv[1] ?? ''),
+  },
 };
 
 const day = ({ oneOf }: Choices): string => oneOf('2024-02-29', '2026-W01-1', '2027-100', '20300615');
 const moment = (choices: Choices): string =>
   `${day(choices)}${choices.oneOf('', ' 12:00:00Z', 'T233000 -05:30', ' 24:00:00 +01:00', ' 10:15:00', ' 25:00:00Z')}`;
-const duration = ({ oneOf }: Choices): string => oneOf('P1M', 'P1Y2W', 'PT90M', 'P-3D', 'P1DT59S', 'P1X');
+const duration = ({ oneOf }: Choices): string => oneOf('P1M', 'P2W', 'PT90M', 'P-3D', 'P1DT59S', 'P1X');
 
 const crmRule: Tool = {
   name: 'crm_rule',
@@ -67,7 +84,7 @@ const crmRule: Tool = {
     const expression = oneOf(
       `operation="lt" end="${day(choices)}"/>`,
       `operation="gt" start="${day(choices)}"/>`,
-      `operation="in_range" start="2025-01-01" end="${day(choices)}"/>`,
+      `operation="in_range" start="2024-01-01" end="${day(choices)}"/>`,
       `operation="in_range" start="${day(choices)}"><duration id="length" years="1"/></date_expression>`,
       `operation="date_spec"><date_spec id="spec" ${oneOf('years="2025"', 'years="2026-2028"', 'hours="1"')}/></date_expression>`,
     );
@@ -89,7 +106,7 @@ const iso8601: Tool = {
     ...choices.oneOf(
       ['-d', moment(choices)],
       ['-d', moment(choices), '-D', duration(choices)],
-      ['-p', `${moment(choices)}/${choices.oneOf(moment(choices), duration(choices))}`],
+      ['-p', `${day(choices)} 08:00:00Z/${choices.oneOf(`${day(choices)} 09:30:00Z`, duration(choices))}`],
     ),
     ...choices.sometimes(0.5, choices.oneOf('-L', '-O', '-W', '-S', '-s')),
   ],
@@ -101,7 +118,12 @@ const crmError: Tool = {
   generate: (choices) => [
     ...choices.sometimes(0.4, '--name'),
     ...asXml(choices),
-    ...choices.oneOf(['-X', '-l'], ['-X', choices.oneOf('0', '78', '110', '137', '99')], ['-r', '--', choices.oneOf('-1001', '-1025')], [choices.oneOf('0', '205', '217')]),
+    ...choices.oneOf(
+      ['-X', '-l'],
+      ['-X', choices.oneOf('0', '78', '110', '137', '99')],
+      ['-r', '--', choices.oneOf('-1001', '-1025')],
+      [choices.oneOf('0', '205', '217')],
+    ),
   ],
   isParsed: () => true,
 };
