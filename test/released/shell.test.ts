@@ -94,7 +94,7 @@ async function describeOption(program: string, option: string): Promise<'flag' |
   } catch {
     return 'value'; // the program consumed both words and continued
   }
-  if (errors.includes(`there is no ${program} here`)) return undefined; // this program does not use the daemon
+  if (errors.includes(`the command ${program} is not supported`)) return undefined; // this program does not use the daemon
   if (!errors.includes('unknown option')) return 'value';
   return errors.includes(`unknown option ${unknown}`) ? 'flag' : undefined;
 }

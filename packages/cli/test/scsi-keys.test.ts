@@ -43,7 +43,10 @@ test.each([
   ['another agent', configuration({ type: 'fence_mpath' })],
   ['keys from node names', configuration({ parameter: 'name="key_value" value="hash"' })],
   ['a cluster that Systole created', configuration({ ids: ['n1', 'n2', 'n3'] })],
-  ["the output of Systole's cibadmin", configuration({ ids: ['n1', 'n2', 'n3'].map((name) => String(nodeIdOf(name))) })],
+  [
+    "the output of Systole's cibadmin",
+    configuration({ ids: ['n1', 'n2', 'n3'].map((name) => String(nodeIdOf(name))) }),
+  ],
   ['a cluster that was adopted before', withNodelistIndexes(configuration(), ['n1', 'n2', 'n3'])],
 ])('nothing is recorded for %s', (_case, saved) => {
   expect(scsiNodelist(saved, { ...nothing, ownKey: 'f966abcd' })).toEqual({ ok: true, value: [] });

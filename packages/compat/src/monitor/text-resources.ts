@@ -95,7 +95,8 @@ const inBrackets = (words: readonly string[]): string => (words.length === 0 ? '
 function group(facts: MonitorFacts, instance: GroupInstance, options: ListOptions): readonly Item[] {
   const { hasInactive, isBrief } = options;
   // A member that is selected by name is listed even if it is inactive, except in the instances of a clone.
-  const isSelected = (member: Instance): boolean => instance.parent === undefined && options.scope.isWhole(member) && !options.scope.isWhole(instance);
+  const isSelected = (member: Instance): boolean =>
+    instance.parent === undefined && options.scope.isWhole(member) && !options.scope.isWhole(instance);
   const members = instance.children.filter((member) => hasInactive || isActive(member, false) || isSelected(member));
   const inactive = instance.children.filter((member) => !isActive(member, true)).length;
   const marks = [
