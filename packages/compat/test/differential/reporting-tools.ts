@@ -91,9 +91,12 @@ const crmRule: Tool = {
     const constraint = `<rsc_location id="timed" rsc="ip"><rule id="when" score="1"><date_expression id="date" ${expression}</rule></rsc_location>`;
     return [
       ...sometimes(0.95, '--check'),
-      ...['--rule', oneOf('when', 'when', 'when', 'web-beta-rule', 'nosuch')],
-      ...['--date', oneOf(day(choices), day(choices), day(choices), 'never')],
-      ...['-X', cib.replace('<constraints>', `<constraints>${constraint}`)],
+      '--rule',
+      oneOf('when', 'when', 'when', 'web-beta-rule', 'nosuch'),
+      '--date',
+      oneOf(day(choices), day(choices), day(choices), 'never'),
+      '-X',
+      cib.replace('<constraints>', `<constraints>${constraint}`),
       ...asXml(choices),
     ];
   },
