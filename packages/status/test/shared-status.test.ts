@@ -1,4 +1,4 @@
-/** What the daemon knows of troubles that the status alone does not say. */
+/** The facts that the daemon adds to findings, beyond the status itself. */
 import type { EventRow, StatusReport, StatusFinding } from '@systole/api';
 import { expect, test } from 'vitest';
 import { ChangeTimes } from '../src/change-times.ts';
@@ -17,7 +17,7 @@ const troublesOf = async (one: OneNode, user = 'root'): Promise<readonly StatusF
   return ((await response.json()) as StatusReport).troubles ?? [];
 };
 
-test('who put a node in standby is told with it, and how to bring it back', async () => {
+test('a standby node is reported with who put it in standby and how to bring it back', async () => {
   const one = new OneNode();
   const standby = { id: 'nodes-n1', pairs: [pair('standby', 'on')] };
   await change(one, ['nodes', { id: 'n1' }, 'attributes'], standby, 'node standby n1');
@@ -33,7 +33,7 @@ test('who put a node in standby is told with it, and how to bring it back', asyn
   });
 });
 
-test('what a move has left behind is a note, with the command that ends it', async () => {
+test('a constraint left by a move is a note, with the command that clears it', async () => {
   const one = new OneNode();
   const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
   const lists = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
@@ -46,7 +46,7 @@ test('what a move has left behind is a note, with the command that ends it', asy
   );
 });
 
-test('an absent node is absent since it was last heard, until it is back', () => {
+test('an absent node is dated from its last heartbeat, until it returns', () => {
   const listeners: ((row: EventRow) => void)[] = [];
   const row = (at: number, event: string, fields: EventRow['fields']): EventRow => ({
     number: at,
@@ -76,7 +76,7 @@ test('an absent node is absent since it was last heard, until it is back', () =>
   expect(beginnings.facts.departures.size).toBe(0);
 });
 
-test('a device that is made from a template can switch a node on like any other', async () => {
+test('a device based on a template can power a node on like any other', async () => {
   const one = new OneNode();
   const lists = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
   const parameters = [{ id: 'power-p', pairs: [pair('pcmk_host_list', 'n2')] }];
@@ -88,7 +88,7 @@ test('a device that is made from a template can switch a node on like any other'
   expect(offline?.cures).toMatchObject([{ draft: { act: 'fence', node: 'n2', action: 'on' } }]);
 });
 
-test('a clone that runs nowhere has a row, and is a trouble unless it was stopped on purpose', async () => {
+test('a clone without running instances has a row, and is a finding unless it was stopped deliberately', async () => {
   const one = new OneNode();
   const agent = { class: 'ocf', provider: 'systole', type: 'dummy' };
   const lists = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
@@ -111,7 +111,7 @@ test('a clone that runs nowhere has a row, and is a trouble unless it was stoppe
   expect(nowhere).toMatchObject([{ text: 'web is not running' }]);
 });
 
-test('that nothing can fence is a warning where every fence device is stopped', async () => {
+test('a warning is given if every fence device is stopped', async () => {
   const one = new OneNode();
   const agent = { class: 'stonith', type: 'fence_dummy' };
   const add = (id: string, pairs: readonly object[]): Promise<void> => {

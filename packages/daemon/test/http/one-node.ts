@@ -1,4 +1,4 @@
-/** A cluster of one node with virtual time, and the interface on top of it: real decisions, no sockets. */
+/** A one-node cluster in virtual time with the API on top. It makes real decisions but uses no sockets. */
 import { createApp } from '../../src/http/app.ts';
 import { createConsoleApp } from '../../src/http/console-app.ts';
 import { SignIn } from '../../src/http/sessions/sign-in.ts';
@@ -28,12 +28,12 @@ export class OneNode {
   readonly backend: Backend;
   readonly events = new EventLog();
   readonly app: ReturnType<typeof createApp>;
-  /** What anybody may do over the network. */
+  /** The upper limit on what console users may do. */
   may: ConsoleCeiling = 'operate';
   #codes = 0;
-  /** The time of day is set forward by so much. */
+  /** Offset added to the wall clock. */
   clockAheadMs = 0;
-  /** What the network may ask. */
+  /** The API that is reachable from the network. */
   readonly consoleApp: ReturnType<typeof createConsoleApp>;
   #now = 1000;
   readonly #answers = new Map<string, (answer: Answer) => void>();
@@ -41,15 +41,15 @@ export class OneNode {
   #requests = 0;
   isShutDown = false;
   isBesidePacemaker = false;
-  /** Where its inputs of the policy engine would be. */
+  /** The directory of saved policy engine inputs. */
   inputs = '/nowhere/policy-inputs';
-  /** Its state folder. */
+  /** The state directory. */
   state = '/nowhere/state';
-  /** Users that permissions bind; all others are as root. */
+  /** Users who are subject to ACLs. All others are privileged. */
   readonly bound = new Set<string>();
-  /** Users who are not in the group of the socket. */
+  /** Users who are not in the socket's group. */
   readonly outsiders = new Set<string>();
-  /** Programs that were started. Probes find nothing; a stop never ends. */
+  /** The processes started so far. Probes find nothing, and a stop never completes. */
   readonly processes: Extract<NodeEffect, { type: 'startProcess' }>[] = [];
   stopped: Extract<NodeEffect, { type: 'stop' }> | undefined;
 
@@ -184,7 +184,7 @@ export class OneNode {
     this.run(50);
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   run(ms: number): void {
     const end = this.#now + ms;
     for (; this.#now <= end; this.#now += 5) {
@@ -245,7 +245,7 @@ export class OneNode {
     this.#carryOut(this.node.step({ ...ended, startedAt, durationMs: 1 }, this.#instant()));
   }
 
-  /** The interface as the shell uses it, for a user. */
+  /** The API client that the shell would use for this user. */
   client(user: string): Client {
     return new Client({
       request: async ({ method, path, body }) => {

@@ -46,33 +46,33 @@ export class Answers {
   }
 
   /** `shell` is the equivalent shell command, which has no time limit. It is suggested if the query times out. */
-  async ask<Asked extends Question>(
-    question: Asked,
+  async ask<Query extends Question>(
+    question: Query,
     cib: Cib,
     present: Present,
     shell: string,
-  ): Promise<QuestionOutcome<AnswerTo<Asked>>> {
+  ): Promise<QuestionOutcome<AnswerTo<Query>>> {
     const outcome = await this.#inTurn(() => {
       const message = { question, present, ...(cib === this.#cib ? {} : { cib }) };
       this.#cib = cib;
       return message;
     }, shell);
-    return outcome as QuestionOutcome<AnswerTo<Asked>>;
+    return outcome as QuestionOutcome<AnswerTo<Query>>;
   }
 
   /** Pass the same history object until the members are queried again, so that it is sent only once. */
-  async askHistory<Asked extends TimelineQuestion>(
-    story: Asked,
+  async askHistory<Query extends TimelineQuestion>(
+    story: Query,
     history: PackedHistory,
     now: HistoryContext,
     shell: string,
-  ): Promise<QuestionOutcome<TimelineAnswerTo<Asked>>> {
+  ): Promise<QuestionOutcome<TimelineAnswerTo<Query>>> {
     const outcome = await this.#inTurn(() => {
       const message = { story, ...now, ...(history === this.#history ? {} : { history }) };
       this.#history = history;
       return message;
     }, shell);
-    return outcome as QuestionOutcome<TimelineAnswerTo<Asked>>;
+    return outcome as QuestionOutcome<TimelineAnswerTo<Query>>;
   }
 
   /**
@@ -86,8 +86,8 @@ export class Answers {
     }
     this.#waiting += 1;
     const answered = this.#turn.then(async () => {
-      const restMs = this.#throttledUntil - performance.now();
-      if (restMs > 0) await sleep(restMs);
+      const waitMs = this.#throttledUntil - performance.now();
+      if (waitMs > 0) await sleep(waitMs);
       return await this.#askNow(prepare, shell);
     });
     this.#turn = answered.catch(() => undefined);
