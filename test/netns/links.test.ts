@@ -53,7 +53,7 @@ describe.skipIf(notHere !== undefined)('the link of a node', () => {
 
       const missing = await lab.trySystole('n1', ['net', 'link', 'add', ...addresses]);
       expect(missing.code).toBe(1);
-      expect(missing.stderr).toContain('n2: 10.88.0.2 is no address of this machine');
+      expect(missing.stderr).toContain('n2: 10.88.0.2 is not an address of this machine');
 
       for (const [index, node] of nodes.entries())
         await lab.machine(node).run('ip', 'address', 'add', `10.88.0.${index + 1}/24`, 'dev', 'eth0');

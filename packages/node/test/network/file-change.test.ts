@@ -90,11 +90,11 @@ describe('a network change', () => {
 
   test('that one node rejects is applied by none', () => {
     const three = new Three();
-    three.problems.set('n3 check', '10.1.0.3 is no address of this machine');
+    three.problems.set('n3 check', '10.1.0.3 is not an address of this machine');
     three.request('n1');
     three.settle();
     expect(three.answers).toMatchObject([
-      { ok: false, code: 'refused', message: 'n3: 10.1.0.3 is no address of this machine' },
+      { ok: false, code: 'refused', message: 'n3: 10.1.0.3 is not an address of this machine' },
     ]);
     expect(three.steps.filter((step) => !step.endsWith('check'))).toEqual([]);
     three.problems.clear();

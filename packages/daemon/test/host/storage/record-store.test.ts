@@ -64,7 +64,7 @@ describe('the record store', () => {
       bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
       await writeFile(path, bytes);
     },
-    'is an old one again': async (path: string) => copyFile(join(directory, 'state', 'cib.previous'), path),
+    'is replaced by an old copy': async (path: string) => copyFile(join(directory, 'state', 'cib.previous'), path),
   };
 
   test.for(['cib', 'cib.copy'].flatMap((file) => Object.keys(harms).map((harm) => [file, harm] as const)))(
