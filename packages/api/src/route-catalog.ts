@@ -3,8 +3,46 @@
  * texts from `routeCatalog`, and the JSON schemas from the type `RouteBodies`.
  */
 import type { Cib, Configuration } from '@systole/cib';
-import type * as api from './index.ts';
-import { monitoringRoutes, routes } from './index.ts';
+import type { Versioned } from './client.ts';
+import {
+  monitoringRoutes,
+  type ConsoleAccess,
+  type ConsoleLink,
+  type ConsoleRequest,
+  type LinkRequest,
+  type MetricsAccess,
+  type MetricsRequest,
+  type RevokeSessionsRequest,
+  type SessionsRevoked,
+} from './console-settings.ts';
+import type { ConfigurationRow } from './history.ts';
+import type {
+  AttributesRequest,
+  ChangeRequest,
+  CleanUpRequest,
+  ConfirmRequest,
+  DeviceRequest,
+  FenceRequest,
+  NetworkRequest,
+  ReplaceRequest,
+  RotateKeyRequest,
+  TestAlertsRequest,
+  UndoRequest,
+} from './requests.ts';
+import type { Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
+import { routes, type ErrorBody } from './routes.ts';
+import type {
+  AlertTestRow,
+  EventRow,
+  FencingRow,
+  Gathered,
+  KeyReport,
+  NetworkReport,
+  RemoteKey,
+  StatusReport,
+  TransitionRow,
+} from './status.ts';
+import type { TakeoverRequest } from './takeover.ts';
 
 type Empty = Readonly<Record<string, never>>;
 /** Internal state for diagnosis, whose fields are not specified. */
@@ -13,48 +51,48 @@ type Fenced = { target: string; reason: string; devices: readonly string[] };
 
 /** The JSON bodies of each route. Routes that exchange plain text have none. */
 export interface RouteBodies {
-  getStatus: { response: api.StatusReport };
-  getResilience: { response: api.Resilience };
-  previewResilience: { request: api.ResiliencePreviewRequest; response: api.ResiliencePreview };
+  getStatus: { response: StatusReport };
+  getResilience: { response: Resilience };
+  previewResilience: { request: ResiliencePreviewRequest; response: ResiliencePreview };
   waitUntilIdle: { response: { isIdle: boolean } };
-  readmitNode: { request: api.ConfirmRequest; response: api.Versioned };
+  readmitNode: { request: ConfirmRequest; response: Versioned };
   shutDown: { response: Empty };
   getCib: { response: { cib: Cib } };
-  changeConfiguration: { request: api.ChangeRequest; response: api.Versioned };
-  replaceConfiguration: { request: api.ReplaceRequest; response: api.Versioned };
-  listConfigurations: { response: { configurations: readonly api.ConfigurationRow[] } };
+  changeConfiguration: { request: ChangeRequest; response: Versioned };
+  replaceConfiguration: { request: ReplaceRequest; response: Versioned };
+  listConfigurations: { response: { configurations: readonly ConfigurationRow[] } };
   getConfiguration: { response: { configuration: Configuration } };
-  restoreConfiguration: { request: api.UndoRequest; response: api.Versioned };
-  setAttributes: { request: api.AttributesRequest; response: api.Versioned };
-  cleanUp: { request: api.CleanUpRequest; response: api.Versioned };
-  fence: { request: api.FenceRequest; response: Fenced };
-  confirmDown: { request: api.ConfirmRequest; response: Fenced };
-  getFencingHistory: { response: { history: readonly api.FencingRow[] } };
+  restoreConfiguration: { request: UndoRequest; response: Versioned };
+  setAttributes: { request: AttributesRequest; response: Versioned };
+  cleanUp: { request: CleanUpRequest; response: Versioned };
+  fence: { request: FenceRequest; response: Fenced };
+  confirmDown: { request: ConfirmRequest; response: Fenced };
+  getFencingHistory: { response: { history: readonly FencingRow[] } };
   clearFencingHistory: { response: Empty };
-  queryDevice: { request: api.DeviceRequest; response: { isOk: boolean; reason: string; targets?: readonly string[] } };
+  queryDevice: { request: DeviceRequest; response: { isOk: boolean; reason: string; targets?: readonly string[] } };
   listDevices: { response: { devices: readonly string[] } };
   getQuorum: { response: Diagnostics };
   proceedWithoutNodes: { response: Empty };
   forceQuorum: { response: Empty };
   getMessaging: { response: Diagnostics };
   recordMessaging: { response: { path: string } };
-  getNetwork: { response: api.NetworkReport };
-  changeNetwork: { request: api.NetworkRequest; response: Empty };
-  getKeys: { response: api.KeyReport };
-  rotateKey: { request: api.RotateKeyRequest; response: { to: number } };
-  getRemoteKey: { response: api.RemoteKey };
-  listEvents: { response: { events: readonly api.EventRow[] } };
+  getNetwork: { response: NetworkReport };
+  changeNetwork: { request: NetworkRequest; response: Empty };
+  getKeys: { response: KeyReport };
+  rotateKey: { request: RotateKeyRequest; response: { to: number } };
+  getRemoteKey: { response: RemoteKey };
+  listEvents: { response: { events: readonly EventRow[] } };
   streamEvents: object;
-  listTransitions: { response: { transitions: readonly api.TransitionRow[] } };
-  queryMembers: { response: api.Gathered };
-  testAlerts: { request: api.TestAlertsRequest; response: { recipients: readonly api.AlertTestRow[] } };
-  enableMetrics: { request: api.MetricsRequest; response: api.MetricsAccess };
+  listTransitions: { response: { transitions: readonly TransitionRow[] } };
+  queryMembers: { response: Gathered };
+  testAlerts: { request: TestAlertsRequest; response: { recipients: readonly AlertTestRow[] } };
+  enableMetrics: { request: MetricsRequest; response: MetricsAccess };
   disableMetrics: { request: Empty; response: Empty };
-  enableConsole: { request: api.ConsoleRequest; response: api.ConsoleAccess };
+  enableConsole: { request: ConsoleRequest; response: ConsoleAccess };
   disableConsole: { request: Empty; response: Empty };
-  createConsoleLink: { request: api.LinkRequest; response: api.ConsoleLink };
-  endConsoleSessions: { request: api.RevokeSessionsRequest; response: api.SessionsRevoked };
-  takeOver: { request: api.TakeoverRequest; response: api.Gathered };
+  createConsoleLink: { request: LinkRequest; response: ConsoleLink };
+  endConsoleSessions: { request: RevokeSessionsRequest; response: SessionsRevoked };
+  takeOver: { request: TakeoverRequest; response: Gathered };
   runTool: object;
   getMetrics: object;
   getHealth: object;
@@ -185,7 +223,7 @@ export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
   }),
 };
 
-export const errorCatalog: Readonly<Record<api.ErrorBody['error']['code'], string>> = {
+export const errorCatalog: Readonly<Record<ErrorBody['error']['code'], string>> = {
   invalid: 'The request is malformed, or the change is invalid.',
   signIn: 'The web console requires a sign-in.',
   permission: 'The caller does not have permission.',

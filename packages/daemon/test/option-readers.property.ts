@@ -124,7 +124,7 @@ test('the policy engine, controller, fencer, sites, access control, shell and ve
 
       const findings = lint(configuration, now).map(({ text }) => text);
       const reports = (text: string): boolean => findings.some((finding) => finding.toLowerCase().includes(text));
-      expect(reports('fencing is off')).toBe(isFencing === false);
+      expect(reports('fencing is disabled: a node')).toBe(isFencing === false);
       expect(reports('no-quorum-policy=ignore:')).toBe(policy === 'ignore');
       expect(reports('=nonsense')).toBe(
         sets.some(({ pairs }) => pairs.some((one) => one.value?.toLowerCase() === 'nonsense')),

@@ -3,7 +3,6 @@
  * with a failover. A small cluster is analyzed in this thread, one node per turn of the event loop. A large one is analyzed in
  * the low-priority query process, with one bounded question per node.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
 import { applyChange, type Cib, withQuorum } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
@@ -14,6 +13,11 @@ import type { StatusSources } from './status-sources.ts';
 import { memberFacts } from './finding-facts.ts';
 import { analyzeLosses, type LossFacts, type Predict } from './resilience/losses.ts';
 import { loweredLosses, summarizeLosses, unknownResilience } from './resilience/summary.ts';
+
+const nextTurn = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(resolve);
+  });
 
 /** Resources times nodes. Up to this size the policy engine needs a few tens of milliseconds for one loss. */
 const smallClusterMax = 300;

@@ -3,17 +3,15 @@ import { execFile } from 'node:child_process';
 import process from 'node:process';
 import { promisify } from 'node:util';
 import type { DirectorReport } from '@systole/api';
-import { allPrimitives, type Configuration, type Primitive } from '@systole/cib';
+import type { Configuration } from '@systole/cib';
 import { type AgentPlaces, exitCode, exitReason } from '@systole/ra';
+import { loadBalancersIn } from '@systole/status/load-balancers';
 
 const runFile = promisify(execFile);
 
 /** Shorter than the timeout of a cluster query, so that the caller learns the reason. */
 const timeoutMs = 4000;
 const outputBytesMax = 16 * 1024 * 1024;
-
-export const loadBalancersIn = ({ resources }: Configuration): readonly Primitive[] =>
-  allPrimitives(resources).filter(({ agent }) => agent?.provider === 'systole' && agent.type === 'ipvs');
 
 export async function directorReports(
   configuration: Configuration,

@@ -3,7 +3,7 @@ import { consoleRoutes, type Gathered, type LoadBalancers } from '@systole/api';
 import { dependenciesOf } from '@systole/diagnostics/decision/dependencies';
 import { SystoleError } from '@systole/kernel';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
-import { loadBalancersIn } from '../../host/cluster-query/director-reports.ts';
+import { loadBalancersIn } from '@systole/status/load-balancers';
 import type { Backend } from '../request/backend.ts';
 import { type App, readers } from '../request/respond.ts';
 
