@@ -39,7 +39,7 @@ describe('the status', () => {
     // If all devices fail, fencing is retried until an operator intervenes.
     const again = [fencing(), fencing({ id: 'f0', state: 'failed', reason: 'no answer' })];
     expect(output({ ...unclean, fencing: again })).toMatch(/is in progress.*clearstate n2/);
-    expect(output({ fencing: [fencing()] })).toMatch(/warning: node n2 is to be fenced/);
+    expect(output({ fencing: [fencing()] })).toMatch(/warning: node n2 is about to be fenced/);
   });
 
   test('warns that an unfenced lost node may still run services, until it is confirmed down', () => {
