@@ -177,7 +177,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('configure tag tag1 t1 dummy'),
   of('configure alert al1 /bin/true'),
   asks('alert test', /al1 +delivered in/),
-  fails('alert test nosuch', 3, /there is no alert "nosuch"/),
+  fails('alert test nosuch', 3, /alert "nosuch" does not exist/),
   of('configure role r1 read cib'),
   of('configure acl_target joe r1'),
   of('configure acl_group adm r1'),

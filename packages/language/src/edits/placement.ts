@@ -7,7 +7,7 @@ import { readValue } from '../values.ts';
 import { findResource, namesWithin } from './find.ts';
 
 /** The same IDs as crmsh and pcs use, so that each tool can clear the others' constraints. */
-export const preferId = (resource: string): string => `cli-prefer-${resource}`;
+const preferId = (resource: string): string => `cli-prefer-${resource}`;
 export const banId = (resource: string, node: string): string => `cli-ban-${resource}-on-${node}`;
 
 export interface Placement {
@@ -86,7 +86,7 @@ function nodeOf(draft: Draft, id: string): string | undefined {
 }
 
 /** Returns the node that a move or ban constraint refers to. */
-export function nodeNamedBy(constraint: Constraint): string | undefined {
+function nodeNamedBy(constraint: Constraint): string | undefined {
   if (constraint.kind !== 'location') return undefined;
   const expression = constraint.rules[0]?.expressions.find((each) => each.type === 'attribute');
   return constraint.node ?? (expression?.type === 'attribute' ? expression.value : undefined);
