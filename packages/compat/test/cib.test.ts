@@ -139,3 +139,18 @@ test('Puppet sees the cluster as ready, and can increment admin_epoch', async ()
   expect(text(await run(context, 'crm_attribute', '-Gq', '-n', 'dc-version'))).toBe('2.1.5-systole');
   expect(await run(context, 'cibadmin', '-M', '-X', '<cib admin_epoch="admin_epoch++"/>')).toMatchObject({ code: 0 });
 });
+
+test('CIB_user applies the roles of a user to a file', async () => {
+  const acls = `<acls><acl_role id="viewer"><acl_permission id="p" kind="read" reference="web"/></acl_role>
+    <acl_target id="ann"><role id="viewer"/></acl_target></acls>`;
+  const context = new VirtualContext();
+  await run(context, 'cibadmin', '-M', '-o', 'acls', '-X', acls);
+  await run(context, 'crm_attribute', '-n', 'enable-acl', '-v', 'true');
+  const file = text(await run(context, 'cibadmin', '-Q'));
+  const as = (aclUser: string, ...argv: readonly string[]): Promise<CommandOutput> =>
+    run(Object.assign(new VirtualContext(), { aclUser }), 'crm_resource', '--edit-cib-text', file, ...argv);
+  expect((await as('ann', '-l')).out).toEqual(['web']);
+  expect(await as('ann', '-r', 'web', '-p', 'delay', '-v', '1')).toMatchObject({ code: 4 });
+  expect(await as('bob', '-l')).toMatchObject({ code: 4 });
+  expect((await as('root', '-r', 'web', '-p', 'delay', '-v', '1')).files?.cib).toContain('name="delay" value="1"');
+});

@@ -31,6 +31,7 @@ const context = offlineContext({
   timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   wall: Date.now(),
   readFile,
+  aclUser: process.env['CIB_user'],
   agents: localAgents(join(import.meta.dirname, '..', '..')),
 });
 const output = call.ok ? await runAgentCommand(call.value, context) : failure(exitCodes.usage, call.error);

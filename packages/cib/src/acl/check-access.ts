@@ -104,7 +104,7 @@ function historiesToCheck(
 
 /** All history elements have names that start with `lrm`. Any other path that can reach them contains `*` or `..`. */
 const maySelectAnyHistory = ({ xpath, reference, objectType }: AclPermission): boolean =>
-  /lrm|\*|\.\./.test(xpath ?? (reference === undefined ? (objectType ?? '*') : ''));
+  /lrm|\*|\.\.|\/@|\/\.|\b(?:node|id)\s*\(/.test(xpath ?? (reference === undefined ? (objectType ?? '*') : ''));
 
 function refusedTo(
   held: ReadonlySet<string>,

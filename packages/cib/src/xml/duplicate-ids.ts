@@ -3,7 +3,7 @@ import { findSection } from './sections.ts';
 import type { Output } from './writer.ts';
 
 /** Their `id` refers to another element, or is a name from outside the CIB. */
-const exempt: ReadonlySet<string> = new Set(['node', 'obj_ref', 'resource_ref', 'role', 'acl_target']);
+const exempt: ReadonlySet<string> = new Set(['node', 'obj_ref', 'resource_ref', 'role', 'role_ref', 'acl_target', 'acl_user']);
 
 function duplicateIds(root: Output): ReadonlySet<string> {
   const [seen, duplicates] = [new Set<string>(), new Set<string>()];

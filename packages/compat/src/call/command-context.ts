@@ -22,6 +22,8 @@ export interface CommandContext {
   readonly readFile?: (path: string) => Result<string, string>;
   /** Present if `cib` is a file (`CIB_file`): replaces its content. */
   readonly saveFile?: (cib: Cib, override?: Override) => CommandOutput;
+  /** The value of `CIB_user`, for commands on a file. */
+  readonly aclUser?: string | undefined;
   readonly agents?: LocalAgents;
   /** The time zone for dates in rules and in output. */
   readonly timeZone: string;

@@ -1,6 +1,6 @@
 /** Contexts for commands that work on a CIB file (`CIB_file`) instead of the cluster. */
 import type { Override } from '@systole/api';
-import { applyChange, type Cib, diff, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
+import { type AclUser, applyChange, checkAccess, isAclEnabled, readableCib, refusalText, type Cib, diff, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
 import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type ClusterState, readClusterState } from '@systole/pe';
@@ -47,7 +47,7 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
 
 /** The context of a command that runs without a daemon: an empty cluster, which the command replaces with its file. */
 export function offlineContext(
-  place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile' | 'agents'>,
+  place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile' | 'agents' | 'aclUser'>,
 ): CommandContext {
   return {
     ...place,
@@ -75,19 +75,34 @@ export function offlineContext(
   };
 }
 
+/** `CIB_user` applies a user's roles to a file, so that an administrator can try them out. */
+function restrictedUser({ aclUser }: CommandContext, { configuration }: Cib): AclUser | undefined {
+  const isPrivileged = aclUser === undefined || ['', 'root', 'hacluster'].includes(aclUser);
+  return isPrivileged || !isAclEnabled(configuration) ? undefined : { user: aclUser, groups: [] };
+}
+
 /** Runs a command whose changes go into the file. The output has the new content if anything changed. */
 export async function editCibFile(
   live: CommandContext,
   text: string,
   run: (context: CommandContext) => CommandOutput | Promise<CommandOutput>,
 ): Promise<CommandOutput> {
-  const given = withCibFile(live, text);
+  const file = withCibFile(live, text);
+  if (!file.ok) return failure(exitCodes.unreadable, file.error);
+  const original = file.value.cib;
+  const user = restrictedUser(live, original);
+  const visible = (whole: Cib): Cib => (user === undefined ? whole : readableCib(whole, user));
+  let [cib, shown] = [original, visible(original)];
+  if (user !== undefined && diff(shown, emptyCib).edits.length === 0) return failure(exitCodes.denied, `${user.user} may not read any part of the CIB`);
+  const given = user === undefined ? file : withCibFile(live, exportCib(shown));
   if (!given.ok) return failure(exitCodes.unreadable, given.error);
-  let { cib } = given.value;
   let hasRequested = false;
   const saveFile = (edited: Cib, override: Override = 'force'): CommandOutput => {
-    const applied = applyChange(cib, diff(cib, edited));
+    const applied = applyChange(cib, diff(shown, edited));
+    // A replacement of the whole CIB also contains what the user may not read.
     const after = applied.ok ? applied.value : edited;
+    const refusal = user && checkAccess(cib, user, { type: 'change', after });
+    if (user !== undefined && refusal !== undefined) return failure(exitCodes.denied, refusalText(user, refusal));
     // A value that is only suspicious, such as an unknown node, may become valid by a later edit of the file.
     const { errors } = admitChange(cib, after, { now: live.wall, override });
     if (errors.length > 0)
@@ -99,12 +114,13 @@ export async function editCibFile(
         header: edited.header,
         version: edited.version === cib.version ? after.version : edited.version,
       };
+    shown = visible(cib);
     return success();
   };
   const output = await run({
     ...given.value,
     get cib() {
-      return cib;
+      return shown;
     },
     saveFile,
     request: (request) => {
@@ -113,5 +129,5 @@ export async function editCibFile(
     },
   });
   if (hasRequested) return needsCluster;
-  return cib === given.value.cib ? output : { ...output, files: { ...output.files, cib: exportCib(cib) } };
+  return cib === original ? output : { ...output, files: { ...output.files, cib: exportCib(cib) } };
 }

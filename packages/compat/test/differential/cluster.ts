@@ -55,6 +55,9 @@ export const startingCib = `<cib crm_feature_set="3.16.1" validate-with="pacemak
     <clone id="pings">${primitive('ping', meta('ping', { 'is-managed': 'true' }))}${meta('pings', { interleave: 'true' })}</clone>
     <clone id="dbs">${primitive('db')}${meta('dbs', { promotable: 'true' })}</clone>
     <clone id="pairs"><group id="pair">${primitive('left', meta('left', { priority: '2' }))}${primitive('right')}</group></clone>
+    <clone id="uniques">${primitive('unique')}${meta('uniques', { 'globally-unique': 'true', 'clone-max': '2' })}</clone>
+    <primitive id="far" class="ocf" provider="pacemaker" type="remote"/>
+    <bundle id="box"><podman image="box" replicas="2"/><network control-port="3121"/>${primitive('boxed')}</bundle>
   </resources>
   <constraints>
     <rsc_location id="ip-on-alpha" rsc="ip" node="alpha" score="50"/>
@@ -68,7 +71,7 @@ export const startingCib = `<cib crm_feature_set="3.16.1" validate-with="pacemak
 <status>
   ${nodeState('1', 'alpha', { ip: 'start', web: 'start', ping: 'start', db: 'start', left: 'start', right: 'start', idle: 'stop' }, { 'master-db': '5', 'fail-count-ip#monitor_10000': '2', 'fail-count-ip#start_0': '1' })}
   ${nodeState('2', 'beta', { fs: 'start', app: 'start', ping: 'start', db: 'promote', ip: 'monitor' }, { 'master-db': '10', weight: '1' })}
-  ${nodeState('3', 'gamma', { copy: 'start' }, { standby: 'off' })}
+  ${nodeState('3', 'gamma', { copy: 'start', 'unique:1': 'start' }, { standby: 'off' })}
   <tickets><ticket_state id="silver" granted="true" last-granted="1700000000"/></tickets>
 </status>
 </cib>`;

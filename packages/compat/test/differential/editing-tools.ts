@@ -2,7 +2,7 @@
 import { cibLines } from './compare.ts';
 import { type Choices, type Comparison, hasAny, type Tool } from './tool.ts';
 
-const node = ({ oneOf }: Choices): string => oneOf('alpha', 'alpha', 'beta', 'beta', 'gamma', 'BETA', 'nosuch');
+const node = ({ oneOf }: Choices): string => oneOf('alpha', 'alpha', 'beta', 'beta', 'gamma', 'BETA', 'far', 'nosuch');
 const asXml = ({ sometimes }: Choices): readonly string[] => sometimes(0.3, '--output-as=xml');
 
 /** The CIBs are equal except for the set that holds each pair. */
@@ -68,6 +68,7 @@ function resourceCommand(choices: Choices): readonly string[] {
       ['--digests', ...where(0.9), ...sometimes(0.3, 'fake=9')],
       [oneOf('-O', '-o'), ...where(0.5)],
       ['-l'],
+      [oneOf('-w', '-L'), '--output-as=xml'],
     ),
     oneOf(
       ['--delete', ...sometimes(0.9, '-t', oneOf('primitive', 'primitive', 'group'))],
@@ -93,6 +94,13 @@ const resources = [
   'pairs',
   'pair',
   'left',
+  'uniques',
+  'unique',
+  'unique:1',
+  'far',
+  'box',
+  'boxed',
+  'model',
   'nosuch',
 ];
 
@@ -224,13 +232,14 @@ const crmTicket: Tool = {
       ['-a'],
       ['-C'],
       ['-w'],
+      [oneOf('-l', '-q', '-c')],
       ['-G', oneOf('granted', 'standby', 'owner'), ...sometimes(0.3, '-d', 'none')],
       ['-S', 'owner', '-v', '1'],
       ['-D', oneOf('owner', 'granted', 'standby')],
     ),
     ...sometimes(0.5, '--force'),
   ],
-  isParsed: (argv) => hasAny(argv, '-G'),
+  isParsed: (argv) => hasAny(argv, '-G', '-l', '-q', '-c'),
 };
 
 /** Each with the section that it belongs to. */
