@@ -1,4 +1,5 @@
 /** `crm_resource`: selects the command, and checks the resource and the node that it names. */
+import { topOf } from '@systole/pe';
 import { type CommandContext, exitCodes, failure } from '../call/command-context.ts';
 import { withCibFile } from '../call/offline-cib.ts';
 import { type Call, defineProgram } from '../call/program.ts';
@@ -82,6 +83,12 @@ const commands: Readonly<Record<CommandName, Command>> = {
 /** These also work on the history of a resource that is no longer configured. */
 const historyCommands: ReadonlySet<CommandName> = new Set(['activeOperations', 'allOperations', 'cleanup', 'refresh']);
 
+/** These work on the definition of a resource, which all instances of a clone share, or do not look the resource up. */
+const definitionCommands: ReadonlySet<CommandName> = new Set([
+  ...historyCommands,
+  ...(['expandedXml', 'rawXml', 'get', 'set', 'unset', 'getProperty', 'setProperty', 'delete', 'list', 'listIds'] as const),
+]);
+
 function run(call: Call<keyof typeof resourceOptions>, live: CommandContext): Output {
   const { args } = call;
   const command = args.last(Object.keys(commandOptions) as CommandName[]) ?? 'list';
@@ -103,6 +110,7 @@ function run(call: Call<keyof typeof resourceOptions>, live: CommandContext): Ou
   const isAgent = call.instance !== '';
   const name = args.value('resource') ?? '';
   const resource = (isAgent ? findForAgent : findInstance)(state, name);
+  if (command === 'digests' && !args.has('node')) return usage('specify the node with --node');
   const isOptional = command === 'list' || command === 'listIds' || command === 'wait' || historyCommands.has(command);
   if (args.has('resource') && resource === undefined && !isOptional)
     return failure(exitCodes.noSuch, `resource ${name} does not exist`);
@@ -111,6 +119,9 @@ function run(call: Call<keyof typeof resourceOptions>, live: CommandContext): Ou
       exitCodes.invalidArgument,
       `${name} is an instance of a clone; specify the clone, and the node with --node`,
     );
+  const top = resource && topOf(resource, false);
+  if (top?.kind === 'clone' && top.isUnique && name !== resource?.id && !isAgent && !definitionCommands.has(command))
+    return failure(exitCodes.noSuch, `${name} has distinct instances; specify ${top.id}, or an instance such as ${name}:0`);
   const nodeName = args.value('node');
   const node = state.nodes.find((one) => one.name.toLowerCase() === nodeName?.toLowerCase());
   if (nodeName !== undefined && node === undefined) return failure(exitCodes.noSuch, `node ${nodeName} does not exist`);

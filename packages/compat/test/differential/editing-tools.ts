@@ -1,4 +1,5 @@
 /** Command lines for the tools that change the CIB. */
+import { selectXml } from '@systole/cib';
 import { cibLines } from './compare.ts';
 import { type Choices, type Comparison, hasAny, type Tool } from './tool.ts';
 
@@ -113,19 +114,34 @@ const crmResource: Tool = {
     ...asXml(choices),
   ],
   isParsed: (argv) => hasAny(argv, '-g', '-G', '--locate', '-l', '-O', '-o', '--constraints', '--stack', '--digests'),
+  // Pacemaker prints its internal copy of a cloned resource.
+  normalize: (line) => line.replaceAll(/ clone="\d+"/g, ''),
   deliberate: {
     ...valueRules,
     '--delete with the wrong type or an instance is an error': refuses(
       /confirm that with --resource-type|is an instance/,
     ),
-    '--digests finds the history of an anonymous clone': ({ argv, aspect }) =>
-      aspect === 'output' && hasAny(argv, '--digests') && hasAny(argv, 'db', 'db:0', 'ping', 'left'),
+    '--digests and --why cover every instance of an anonymous clone': ({ argv, aspect }) =>
+      aspect === 'output' && hasAny(argv, '--digests', '--why') && hasAny(argv, 'db', 'db:0', 'ping', 'left', 'pair', 'boxed'),
+    // Pacemaker redirects these to the clone, which cannot hold them.
+    'utilization of a cloned primitive and meta attributes of a bundled one can be set': ({ argv, pacemaker, systole }) =>
+      hasAny(argv, '-p') && hasAny(argv, '--utilization', 'boxed') && pacemaker.code !== 0 && systole.code === 0,
   },
 };
 
 const action = ({ oneOf }: Choices, ...values: readonly string[]): readonly string[] =>
   oneOf(['-G'], [], ['-D'], ['-v', oneOf(...values)], ['-v', oneOf(...values)]);
 const isQuery = (argv: readonly string[]): boolean => !hasAny(argv, '-v', '-D');
+
+/** The number of attributes in the section and on the node that a command line names. */
+function attributeCount(cib: string, argv: readonly string[]): number {
+  const name = argv[argv.indexOf('-N') + 1]?.toLowerCase() ?? '';
+  const sets = hasAny(argv, 'reboot', 'status')
+    ? `//node_state[@uname='${name}']/transient_attributes`
+    : `//node[@uname='${name}']/${hasAny(argv, '-z') ? 'utilization' : 'instance_attributes'}`;
+  const found = selectXml(cib, `${sets}//nvpair`);
+  return found.ok ? found.value.length : 0;
+}
 
 const crmAttribute: Tool = {
   name: 'crm_attribute',
@@ -171,8 +187,8 @@ const crmAttribute: Tool = {
   deliberate: {
     ...valueRules,
     // Pacemaker skips the match if the node has one attribute, and searches for a set name in the wrong element.
-    '--pattern and --set-name apply to transient attributes as to others': ({ argv, pacemaker, systole }) =>
-      (hasAny(argv, '-P') && isQuery(argv) && pacemaker.code === 0 && systole.code === 105) ||
+    '--pattern and --set-name apply to transient attributes as to others': ({ argv, before }) =>
+      (hasAny(argv, '-P') && attributeCount(before, argv) <= 1) ||
       (hasAny(argv, '-s') && hasAny(argv, 'reboot', 'status', '-p')),
   },
 };
@@ -232,7 +248,7 @@ const crmTicket: Tool = {
       ['-a'],
       ['-C'],
       ['-w'],
-      [oneOf('-l', '-q', '-c')],
+      [oneOf('-l', '-q', '-c'), '-t', oneOf('gold', 'silver', 'bronze')],
       ['-G', oneOf('granted', 'standby', 'owner'), ...sometimes(0.3, '-d', 'none')],
       ['-S', 'owner', '-v', '1'],
       ['-D', oneOf('owner', 'granted', 'standby')],
@@ -240,6 +256,8 @@ const crmTicket: Tool = {
     ...sometimes(0.5, '--force'),
   ],
   isParsed: (argv) => hasAny(argv, '-G', '-l', '-q', '-c'),
+  // The order of XML attributes has no meaning.
+  normalize: (line) => line.replace('/>', '').split(' ').toSorted().join(' '),
 };
 
 /** Each with the section that it belongs to. */
