@@ -188,7 +188,7 @@ export { editCib, editCibTree, expandIncrement, type XmlEdit, type XmlEditProble
 export { exportCib, exportConfiguration, pacemakerFeatureSet, schemaWritten, treeOf } from './xml/export.ts';
 export { importCib, type Imported, lossesOf } from './xml/import.ts';
 export { parseRole } from './xml/reading.ts';
-export { newDuplicateId } from './xml/duplicate-ids.ts';
+export { newStrictViolation } from './xml/strict-rules.ts';
 export { applyPatch, patchChanges } from './xml/patch.ts';
 export { findSection, sectionPath, unknownSection } from './xml/sections.ts';
 export { pathsIn, selectXml } from './xml/select.ts';

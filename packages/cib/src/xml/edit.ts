@@ -8,11 +8,11 @@ import type { Cib } from '../model/cib.ts';
 import { INFINITY, parseScore } from '../model/score.ts';
 import { withFencingAlias } from '../options/fencing-alias.ts';
 import type { Element } from './element.ts';
-import { newDuplicateId } from './duplicate-ids.ts';
+import { newStrictViolation } from './strict-rules.ts';
 import { exportCib, treeOf } from './export.ts';
 import { importCib, lossesOf } from './import.ts';
 import { describe } from './reading.ts';
-import { findSection, sectionOf, sectionPath, unknownSection } from './sections.ts';
+import { sectionOf, sectionPath, unknownSection } from './sections.ts';
 import { makeElement, parseTree } from './tree.ts';
 import { writeXml } from './writer.ts';
 import { selectNodes } from './xpath.ts';
@@ -87,8 +87,8 @@ export function editCibTree<Problem>(
   if (!tree.ok) return invalid(tree.error.message);
   const problem = edit(tree.value);
   if (problem !== undefined) return fail(problem);
-  const misplaced = structureProblem(tree.value) ?? newDuplicateId(() => treeOf(cib), tree.value);
-  if (misplaced !== undefined) return invalid(misplaced);
+  const violation = newStrictViolation(() => treeOf(cib), tree.value);
+  if (violation !== undefined) return invalid(violation);
   // Both sides are imported, so that a mere difference in notation is not a change.
   const [before, after] = [importCib(original), importCib(writeXml(tree.value))];
   if (!before.ok) return invalid(before.error.message);
@@ -104,23 +104,6 @@ export function editCibTree<Problem>(
   const isSame = (part: 'header' | 'version'): boolean => JSON.stringify(old[part]) === JSON.stringify(edited[part]);
   const withHeader = isSame('header') ? applied.value : { ...applied.value, header: edited.header };
   return ok(isSame('version') ? withHeader : { ...withHeader, version: edited.version });
-}
-
-/** Mistakes that the importer tolerates in a whole document, but that an edit must not introduce. */
-function structureProblem(root: Element): string | undefined {
-  const required = ['configuration', 'crm_config', 'nodes', 'resources', 'constraints'];
-  const missing = required.find((name) => findSection(root, name) === undefined);
-  if (missing !== undefined) return `the CIB must have a <${missing}> section`;
-  const ambiguous = descendants(findSection(root, 'resources') ?? root).find(
-    ({ name, attributes }) =>
-      name === 'primitive' &&
-      'template' in attributes &&
-      ['class', 'provider', 'type'].some((key) => key in attributes),
-  );
-  if (ambiguous !== undefined) return `${describe(ambiguous)} cannot have both a template and an agent`;
-  const names = [...root.children, ...(findSection(root, 'configuration')?.children ?? [])].map(({ name }) => name);
-  const repeated = names.find((name, index) => names.indexOf(name) !== index);
-  return repeated === undefined ? undefined : `the CIB would have two <${repeated}> sections`;
 }
 
 function editSection(root: Element, edit: XmlEdit, input: Element): XmlEditProblem | undefined {

@@ -7,7 +7,7 @@ import {
   expandIncrement,
   maskValue,
   metaAttribute,
-  newDuplicateId,
+  newStrictViolation,
   nodesOutside,
   resourceIdOf,
   treeOf,
@@ -101,8 +101,8 @@ export async function writeAt(
       withPair(sets, withTable(place, address), expanded, defaultSetId),
     );
     const hasNewId = matches.length === 0 && (address.setId ?? address.pairId) !== undefined;
-    const duplicate = hasNewId && !('code' in after) ? newDuplicateId(() => treeOf(cib), treeOf(after)) : undefined;
-    return duplicate === undefined ? after : failure(exitCodes.invalidConfiguration, duplicate);
+    const violation = hasNewId && !('code' in after) ? newStrictViolation(() => treeOf(cib), treeOf(after)) : undefined;
+    return violation === undefined ? after : failure(exitCodes.invalidConfiguration, violation);
   });
   const isWarned = output.code === exitCodes.ok && value !== undefined && found !== undefined;
   return isWarned ? { ...output, errors: ruleWarnings(name, [found]) } : output;

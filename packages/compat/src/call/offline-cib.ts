@@ -1,6 +1,19 @@
 /** Contexts for commands that work on a CIB file (`CIB_file`) instead of the cluster. */
 import type { Override } from '@systole/api';
-import { type AclUser, applyChange, checkAccess, isAclEnabled, readableCib, refusalText, type Cib, diff, emptyCib, exportCib, formatVersion, importCib } from '@systole/cib';
+import {
+  type AclUser,
+  applyChange,
+  checkAccess,
+  isAclEnabled,
+  readableCib,
+  refusalText,
+  type Cib,
+  diff,
+  emptyCib,
+  exportCib,
+  formatVersion,
+  importCib,
+} from '@systole/cib';
 import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type ClusterState, readClusterState } from '@systole/pe';
@@ -93,7 +106,8 @@ export async function editCibFile(
   const user = restrictedUser(live, original);
   const visible = (whole: Cib): Cib => (user === undefined ? whole : readableCib(whole, user));
   let [cib, shown] = [original, visible(original)];
-  if (user !== undefined && diff(shown, emptyCib).edits.length === 0) return failure(exitCodes.denied, `${user.user} may not read any part of the CIB`);
+  if (user !== undefined && diff(shown, emptyCib).edits.length === 0)
+    return failure(exitCodes.denied, `${user.user} may not read any part of the CIB`);
   const given = user === undefined ? file : withCibFile(live, exportCib(shown));
   if (!given.ok) return failure(exitCodes.unreadable, given.error);
   let hasRequested = false;

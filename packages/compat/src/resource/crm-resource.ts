@@ -86,7 +86,18 @@ const historyCommands: ReadonlySet<CommandName> = new Set(['activeOperations', '
 /** These work on the definition of a resource, which all instances of a clone share, or do not look the resource up. */
 const definitionCommands: ReadonlySet<CommandName> = new Set([
   ...historyCommands,
-  ...(['expandedXml', 'rawXml', 'get', 'set', 'unset', 'getProperty', 'setProperty', 'delete', 'list', 'listIds'] as const),
+  ...([
+    'expandedXml',
+    'rawXml',
+    'get',
+    'set',
+    'unset',
+    'getProperty',
+    'setProperty',
+    'delete',
+    'list',
+    'listIds',
+  ] as const),
 ]);
 
 function run(call: Call<keyof typeof resourceOptions>, live: CommandContext): Output {
@@ -121,7 +132,10 @@ function run(call: Call<keyof typeof resourceOptions>, live: CommandContext): Ou
     );
   const top = resource && topOf(resource, false);
   if (top?.kind === 'clone' && top.isUnique && name !== resource?.id && !isAgent && !definitionCommands.has(command))
-    return failure(exitCodes.noSuch, `${name} has distinct instances; specify ${top.id}, or an instance such as ${name}:0`);
+    return failure(
+      exitCodes.noSuch,
+      `${name} has distinct instances; specify ${top.id}, or an instance such as ${name}:0`,
+    );
   const nodeName = args.value('node');
   const node = state.nodes.find((one) => one.name.toLowerCase() === nodeName?.toLowerCase());
   if (nodeName !== undefined && node === undefined) return failure(exitCodes.noSuch, `node ${nodeName} does not exist`);

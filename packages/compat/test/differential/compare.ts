@@ -51,6 +51,8 @@ const rankOf = ({ name }: Element): number =>
 
 /** One line for each element, with sorted attributes. */
 function outline({ name, attributes, children, text }: Element, depth = 0): readonly string[] {
+  const embedded = text.startsWith('<') ? parseTree(text) : undefined;
+  if (embedded?.ok === true) return outline(embedded.value, depth);
   const pairs = Object.entries(attributes).filter(([key]) => !incidental.test(key));
   const own = `${' '.repeat(depth)}${name} ${pairs
     .map(([key, value]) => `${key}=${value}`)

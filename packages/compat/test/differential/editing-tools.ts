@@ -115,17 +115,22 @@ const crmResource: Tool = {
   ],
   isParsed: (argv) => hasAny(argv, '-g', '-G', '--locate', '-l', '-O', '-o', '--constraints', '--stack', '--digests'),
   // Pacemaker prints its internal copy of a cloned resource.
-  normalize: (line) => line.replaceAll(/ clone="\d+"/g, ''),
+  normalize: (line) => line.replaceAll(/ clone=\d+/g, ''),
   deliberate: {
     ...valueRules,
     '--delete with the wrong type or an instance is an error': refuses(
       /confirm that with --resource-type|is an instance/,
     ),
     '--digests and --why cover every instance of an anonymous clone': ({ argv, aspect }) =>
-      aspect === 'output' && hasAny(argv, '--digests', '--why') && hasAny(argv, 'db', 'db:0', 'ping', 'left', 'pair', 'boxed'),
+      aspect === 'output' &&
+      hasAny(argv, '--digests', '--why') &&
+      hasAny(argv, 'db', 'db:0', 'ping', 'left', 'pair', 'boxed'),
     // Pacemaker redirects these to the clone, which cannot hold them.
-    'utilization of a cloned primitive and meta attributes of a bundled one can be set': ({ argv, pacemaker, systole }) =>
-      hasAny(argv, '-p') && hasAny(argv, '--utilization', 'boxed') && pacemaker.code !== 0 && systole.code === 0,
+    'utilization of a cloned primitive and meta attributes of a bundled one can be set': ({
+      argv,
+      pacemaker,
+      systole,
+    }) => hasAny(argv, '-p') && hasAny(argv, '--utilization', 'boxed') && pacemaker.code !== 0 && systole.code === 0,
   },
 };
 
@@ -306,6 +311,42 @@ function fragment({ oneOf }: Choices): readonly [section: string, xml: string] {
   );
 }
 
+const validElements: readonly (readonly [section: string, xml: string])[] = [
+  [
+    'resources',
+    '<primitive id="n" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="n-op" name="monitor" interval="5s" role="Started" on-fail="restart" enabled="true"/></operations></primitive>',
+  ],
+  [
+    'resources',
+    '<group id="n"><meta_attributes id="n-m" score="1"><nvpair id="n-p" name="note" value="x"/></meta_attributes><primitive id="n-1" class="lsb" type="cron"/></group>',
+  ],
+  [
+    'constraints',
+    '<rsc_location id="n" rsc="ip" resource-discovery="never"><rule id="n-r" score="5" boolean-op="or"><expression id="n-e" attribute="site" operation="eq" value="east" type="string"/></rule></rsc_location>',
+  ],
+  [
+    'constraints',
+    '<rsc_location id="n" rsc="ip" role="Started"><rule id="n-r" score="5"><date_expression id="n-e" operation="gt" start="2020-01-01"/></rule></rsc_location>',
+  ],
+  ['constraints', '<rsc_colocation id="n" rsc="ip" with-rsc="dbs" with-rsc-role="Promoted" score="5"/>'],
+  [
+    'constraints',
+    '<rsc_order id="n" kind="Optional" symmetrical="false"><resource_set id="n-s" sequential="true" action="start"><resource_ref id="ip"/><resource_ref id="grp"/></resource_set></rsc_order>',
+  ],
+  ['constraints', '<rsc_ticket id="n" rsc="ip" ticket="gold" loss-policy="stop"/>'],
+  ['nodes', '<node id="8" uname="theta" type="member"/>'],
+  ['configuration', '<tags><tag id="n"><obj_ref id="ip"/></tag></tags>'],
+  ['configuration', '<alerts><alert id="n" path="/bin/true"><recipient id="n-r" value="root"/></alert></alerts>'],
+];
+
+/** A valid element with one attribute removed, misspelt or given a nonsensical value. */
+function damagedElement({ oneOf }: Choices): readonly string[] {
+  const [section, xml] = oneOf(...validElements);
+  const { 0: attribute, 1: name = '', index } = oneOf(...xml.matchAll(/ ([\w-]+)="[^"]*"/g));
+  const damaged = oneOf('', ` ${name}="1 x"`, attribute.replace(name, `${name}x`), attribute);
+  return ['-C', '-o', section, '-X', xml.slice(0, index) + damaged + xml.slice(index + attribute.length)];
+}
+
 const xpaths = [
   '//primitive',
   "//primitive[@id='app']",
@@ -337,6 +378,8 @@ const cibadmin: Tool = {
       ['-Q', ...target, ...oneOf([], [], ['--no-children'], target[0] === '-A' ? ['--node-path'] : [])],
       [...edit, '-o', section, ...sometimes(0.3, '--allow-create')],
       [...edit, '-o', section],
+      damagedElement(choices),
+      damagedElement(choices),
       [...edit, ...sometimes(0.4, '-A', oneOf(...xpaths))],
       oneOf(
         [oneOf('-D', '-d'), '-A', oneOf(...xpaths), ...sometimes(0.8, '--force')],
@@ -346,8 +389,14 @@ const cibadmin: Tool = {
     );
   },
   isParsed: (argv) => hasAny(argv, '-Q', '-5', '-6'),
+  // We always export these containers, even if they are empty.
+  normalize: (line) => line.replace(/^ *lrm(?: id=\S+|_resources)$/, ''),
   deliberate: {
     'a usage error exits with 64': isUsageError,
+    'an invalid value is refused': refuses(/invalid agent|not a valid node name|<resource_ref> is missing/),
+    'empty elements of the status are not stored': refuses(/<transient_attributes id="\d"> does not exist/),
+    '--create works with --xpath': ({ argv, pacemaker }) =>
+      hasAny(argv, '-C') && hasAny(argv, '-A') && pacemaker.code === 78,
     'XML that is not well-formed is refused': refuses(/not well-formed/),
     'the status section is validated too': refuses(
       /is not allowed inside <(?:status|node_state|instance_attributes|lrm\w*)>/,
