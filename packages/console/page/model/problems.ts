@@ -49,7 +49,8 @@ export function problemsOf(
       level,
       ...(impact === undefined ? {} : { impact }),
       findings: own,
-      remedies: remediesOf(own),
+      // Dismissing a note would not resolve the problem that it is part of.
+      remedies: remediesOf(own.filter((one) => level === 'note' || one.level !== 'note')),
     };
   });
 }

@@ -22,13 +22,13 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
         ...[...new Set([id, baseOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
         ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
       ];
-      if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => withheldFinding(row, own));
+      if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => ({ ...withheldFinding(row, own), ...outputOf(own.filter(({ node }) => node === row.node).toSorted((a, b) => b.last - a.last)[0], facts) }));
       // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
-      const found = findingsForResource(resource, own, instances.get(baseOf(id)) ?? []).filter(
+      const found = findingsForResource(resource, own, instances.get(baseOf(id)) ?? [], facts).filter(
         ({ text }) => !seen.has(text),
       );
       for (const { text } of found) seen.add(text);
-      return found.map((finding) => withOutput(finding, own, facts));
+      return found;
     }),
     ...unplacedFindings(report, facts),
     ...unpromotedFindings(report),
@@ -36,17 +36,9 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
   ];
 }
 
-/** Adds the output of the failure that a finding is about. */
-function withOutput(
-  finding: StatusFinding,
-  failures: readonly FailureRow[],
-  { outputOf }: FindingFacts,
-): StatusFinding {
-  const outputs = failures
-    .filter(({ node, last }) => node === finding.about.node && last * 1000 === finding.since)
-    .flatMap((failure) => outputOf?.(failure) ?? []);
-  const [output] = outputs;
-  return output === undefined ? finding : { ...finding, output: output.split('\n') };
+function outputOf(failure: FailureRow | undefined, facts: FindingFacts): Pick<StatusFinding, 'output'> {
+  const output = failure === undefined ? undefined : facts.outputOf?.(failure);
+  return output === undefined ? {} : { output: output.split('\n') };
 }
 
 function withheldFinding(
@@ -73,6 +65,7 @@ function findingsForResource(
   resource: ResourceRow,
   failures: readonly FailureRow[],
   instances: readonly ResourceRow[],
+  facts: FindingFacts,
 ): readonly StatusFinding[] {
   const { id, flags, nodes, role } = resource;
   const name = baseOf(id);
@@ -94,6 +87,7 @@ function findingsForResource(
     level: 'error' as const,
     ...(latest?.reason === undefined ? {} : { cause: `${latest.operation} failed: ${latest.reason}` }),
     ...sinceOf(latest),
+    ...outputOf(latest, facts),
     about: { resource: name, ...(node === undefined ? {} : { node }) },
     cures: [
       resource.parts === undefined || latest === undefined
@@ -118,7 +112,7 @@ function findingsForResource(
   }
   if (resource.failed)
     return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: logAdvice(resource, node) }];
-  return failures.map((failure) => failureFinding(resource, failure, instances));
+  return failures.map((failure) => ({ ...failureFinding(resource, failure, instances), ...outputOf(failure, facts) }));
 }
 
 const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> =>
