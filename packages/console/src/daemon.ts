@@ -8,14 +8,14 @@ export interface DaemonAnswer {
 }
 
 /** @throws Error if the daemon is not running or does not respond in time. */
-export type AskDaemon = (path: string) => Promise<DaemonAnswer>;
+export type DaemonClient = (path: string) => Promise<DaemonAnswer>;
 
 const answerTimeoutMs = 8000;
 /** Maximum number of concurrent requests to the daemon; further ones are queued here. */
-const atOnce = 8;
+const concurrentMax = 8;
 
-export function daemonAt(socketPath: string): AskDaemon {
-  const agent = new Agent({ keepAlive: true, maxSockets: atOnce });
+export function daemonAt(socketPath: string): DaemonClient {
+  const agent = new Agent({ keepAlive: true, maxSockets: concurrentMax });
   return (path) =>
     new Promise((resolve, reject) => {
       const outgoing = request({ socketPath, path, agent, timeout: answerTimeoutMs }, (incoming) => {

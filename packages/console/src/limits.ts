@@ -8,14 +8,14 @@
 export const streamsMax = 64;
 export const streamsOfOneMax = 8;
 /** Maximum number of requests that the daemon processes concurrently. */
-const atOnceMax = 40;
-const inASecondMax = 20;
+const concurrentMax = 40;
+const perSecondMax = 20;
 /** Maximum number of session tokens and addresses that are tracked. */
-const rememberedMax = 1000;
+const trackedMax = 1000;
 
-export interface Visit {
+export interface ClientRequest {
   /** The session token from the cookie; empty if there is none. */
-  readonly pass: string;
+  readonly token: string;
   readonly from: string;
   /** Whether the response is a stream that stays open. */
   readonly isStream: boolean;
@@ -33,7 +33,7 @@ interface Admitted {
   readonly leave: () => void;
 }
 
-interface Visitor {
+interface ClientUsage {
   streams: number;
   /** Token bucket: the number of requests that may still be sent immediately. */
   left: number;
@@ -42,10 +42,10 @@ interface Visitor {
 
 export class Limits {
   readonly #now: () => number;
-  readonly #visitors = new Map<string, Visitor>();
+  readonly #visitors = new Map<string, ClientUsage>();
   readonly #accepted = new Set<string>();
   #streams = 0;
-  #atOnce = 0;
+  #concurrent = 0;
 
   /** `now` returns monotonic milliseconds. */
   constructor(now: () => number) {
@@ -57,12 +57,12 @@ export class Limits {
     return this.#streams;
   }
 
-  enter({ pass, from, isStream }: Visit): Refused | Admitted {
-    const visitor = this.#visitor(this.#accepted.has(pass) ? `pass ${pass}` : `from ${from}`);
+  enter({ token, from, isStream }: ClientRequest): Refused | Admitted {
+    const visitor = this.#visitor(this.#accepted.has(token) ? `pass ${token}` : `from ${from}`);
     if (visitor.left < 1)
       return {
         message: 'too many requests from this client; try again shortly',
-        retryMs: Math.ceil((1000 * (1 - visitor.left)) / inASecondMax),
+        retryMs: Math.ceil((1000 * (1 - visitor.left)) / perSecondMax),
       };
     visitor.left -= 1;
     if (isStream && visitor.streams >= streamsOfOneMax)
@@ -75,12 +75,12 @@ export class Limits {
         message: `${streamsMax} console pages are already open on this node; close some, or use another node`,
         retryMs: 10_000,
       };
-    if (!isStream && this.#atOnce >= atOnceMax)
+    if (!isStream && this.#concurrent >= concurrentMax)
       return { message: 'the console is busy; try again shortly', retryMs: 1000 };
     this.#count(visitor, isStream, 1);
     let isHere = true;
     return {
-      accepted: () => remember(this.#accepted, pass),
+      accepted: () => remember(this.#accepted, token),
       leave: () => {
         if (isHere) this.#count(visitor, isStream, -1);
         isHere = false;
@@ -88,22 +88,22 @@ export class Limits {
     };
   }
 
-  #count(visitor: Visitor, isStream: boolean, one: 1 | -1): void {
+  #count(visitor: ClientUsage, isStream: boolean, one: 1 | -1): void {
     if (isStream) {
       visitor.streams += one;
       this.#streams += one;
-    } else this.#atOnce += one;
+    } else this.#concurrent += one;
   }
 
-  #visitor(name: string): Visitor {
+  #visitor(name: string): ClientUsage {
     const now = this.#now();
-    const known = this.#visitors.get(name) ?? { streams: 0, left: inASecondMax, at: now };
-    known.left = Math.min(inASecondMax, known.left + ((now - known.at) * inASecondMax) / 1000);
+    const known = this.#visitors.get(name) ?? { streams: 0, left: perSecondMax, at: now };
+    known.left = Math.min(perSecondMax, known.left + ((now - known.at) * perSecondMax) / 1000);
     known.at = now;
     // Re-inserts the entry, so that the least recently seen client is evicted first.
     this.#visitors.delete(name);
     this.#visitors.set(name, known);
-    if (this.#visitors.size > rememberedMax) {
+    if (this.#visitors.size > trackedMax) {
       const oldest = [...this.#visitors].find(([, { streams }]) => streams === 0);
       if (oldest !== undefined) this.#visitors.delete(oldest[0]);
     }
@@ -115,5 +115,5 @@ function remember(names: Set<string>, name: string): void {
   names.delete(name);
   names.add(name);
   const [oldest] = names;
-  if (names.size > rememberedMax && oldest !== undefined) names.delete(oldest);
+  if (names.size > trackedMax && oldest !== undefined) names.delete(oldest);
 }

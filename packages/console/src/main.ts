@@ -17,7 +17,7 @@ import { Rate } from './rate.ts';
 import { type Published, readPublished, watchPublished } from './settings.ts';
 
 /** Sign-in attempts per minute from one address, and in total. */
-const signInsOfOne = 10;
+const signInsPerAddress = 10;
 const signIns = 60;
 
 const say = (text: string): void => void process.stderr.write(`systole-console: ${text}\n`);
@@ -27,8 +27,8 @@ async function main(): Promise<void> {
   if (process.getuid?.() === 0) {
     throw new Error('refusing to run as root; use systemctl start systole-console');
   }
-  const { folder } = values;
-  const first = await readPublished(folder);
+  const { folder: directory } = values;
+  const first = await readPublished(directory);
   if (first === undefined)
     throw new Error(
       'neither the console nor metrics are enabled; run systole console enable or systole metrics enable',
@@ -44,7 +44,7 @@ async function main(): Promise<void> {
       say,
       app: monitoringApp({
         settings: () => now.settings,
-        ask: daemonAt(join(folder, consoleFiles.socket)),
+        ask: daemonAt(join(directory, consoleFiles.socket)),
         own: () => ownMetrics.text(now, limits.streams),
         now: () => performance.now(),
       }),
@@ -58,20 +58,20 @@ async function main(): Promise<void> {
       minVersion: 'TLSv1.3',
       say,
       app: pagesApp({
-        socketPath: join(folder, consoleFiles.socket),
+        socketPath: join(directory, consoleFiles.socket),
         files: readPageFiles(),
         certificate: () => now.certificate,
         limits,
         answered: (status) => ownMetrics.answered(status),
-        signingIn: new Rate(signInsOfOne, signIns, () => performance.now()),
+        signingIn: new Rate(signInsPerAddress, signIns, () => performance.now()),
       }),
     },
     first,
   );
   pages.listen(first.settings.pages?.listen);
 
-  watchPublished(folder, () => {
-    readPublished(folder).then(
+  watchPublished(directory, () => {
+    readPublished(directory).then(
       (next) => {
         if (next === undefined) {
           say('the console and metrics are disabled; exiting');

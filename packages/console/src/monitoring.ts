@@ -2,11 +2,11 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { type ConsoleSettings, monitoringRoutes as paths, type OpenToAll, selectMetrics } from '@systole/api';
 import { type Context, Hono } from 'hono';
-import type { AskDaemon, DaemonAnswer } from './daemon.ts';
+import type { DaemonClient, DaemonAnswer } from './daemon.ts';
 
 interface Sources {
   readonly settings: () => ConsoleSettings;
-  readonly ask: AskDaemon;
+  readonly ask: DaemonClient;
   /** Metrics of this process. */
   readonly own: () => string;
   /** Monotonic milliseconds. */

@@ -8,7 +8,7 @@ export interface PageFile {
   readonly type: string;
   readonly body: Uint8Array<ArrayBuffer>;
   /** The body compressed with Brotli; absent for formats that are already compressed. */
-  readonly packed?: Uint8Array<ArrayBuffer>;
+  readonly compressed?: Uint8Array<ArrayBuffer>;
   /** Whether the file name contains a content hash. */
   readonly isImmutable: boolean;
 }
@@ -26,24 +26,26 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /** Next to the built program or, when running from source, in `dist/`. */
-const places = ['../page/', '../../../dist/packages/console/page/'];
+const candidates = ['../page/', '../../../dist/packages/console/page/'];
 
 /** The directory of the built page, or undefined if it has not been built. */
 function builtPage(): string | undefined {
-  const folders = places.map((place) => fileURLToPath(new URL(place, import.meta.url)));
-  return folders.find((folder) => existsSync(join(folder, 'index.html')) && !existsSync(join(folder, 'main.tsx')));
+  const directories = candidates.map((place) => fileURLToPath(new URL(place, import.meta.url)));
+  return directories.find(
+    (directory) => existsSync(join(directory, 'index.html')) && !existsSync(join(directory, 'main.tsx')),
+  );
 }
 
 /** The files by URL path; the HTML document is `/`. Empty if the page has not been built. */
-export function readPageFiles(folder = builtPage()): ReadonlyMap<string, PageFile> {
-  if (folder === undefined) return new Map();
+export function readPageFiles(directory = builtPage()): ReadonlyMap<string, PageFile> {
+  if (directory === undefined) return new Map();
   return new Map(
-    readdirSync(folder).map((name) => {
-      const body = Uint8Array.from(readFileSync(join(folder, name)));
+    readdirSync(directory).map((name) => {
+      const body = Uint8Array.from(readFileSync(join(directory, name)));
       const file: PageFile = {
         type: types[extname(name)] ?? 'application/octet-stream',
         body,
-        ...(extname(name) === '.woff2' ? {} : { packed: Uint8Array.from(brotliCompressSync(body, compression)) }),
+        ...(extname(name) === '.woff2' ? {} : { compressed: Uint8Array.from(brotliCompressSync(body, compression)) }),
         isImmutable: /-[\w-]{8}\.\w+$/.test(name),
       };
       return [name === 'index.html' ? '/' : `/${name}`, file] as const;

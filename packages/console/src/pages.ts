@@ -37,7 +37,7 @@ const answerTimeoutMs = 15_000;
 /**
  * Timeout for the client to read a response. A slow client would otherwise hold one of the concurrent request slots.
  */
-const takingTimeoutMs = 60_000;
+const readTimeoutMs = 60_000;
 
 const paths = new Set<string>(Object.values(consoleRoutes));
 
@@ -80,8 +80,8 @@ export function pagesApp(sources: Sources): Hono {
       return refuse(context, 403, 'permission', 'the request does not come from the console page');
     // A dual-stack socket reports IPv4 clients as IPv4-mapped IPv6 addresses.
     const from = (getConnInfo(context).remote.address ?? '').replace(/^::ffff:(?=\d+\.)/, '');
-    const pass = passIn(context);
-    const visit = sources.limits.enter({ pass, from: networkOf(from), isStream: path === consoleRoutes.now });
+    const token = sessionTokenOf(context);
+    const visit = sources.limits.enter({ token, from: networkOf(from), isStream: path === consoleRoutes.now });
     if ('retryMs' in visit) return refuse(context, 429, 'tooMany', visit.message, { retryMs: visit.retryMs });
     if (path === consoleRoutes.signIn) {
       const retryMs = sources.signingIn.take(networkOf(from));
@@ -93,7 +93,7 @@ export function pagesApp(sources: Sources): Hono {
       }
     }
     try {
-      const answer = await forward(context, sources.socketPath, { method, from, pass, over: visit.leave });
+      const answer = await forward(context, sources.socketPath, { method, from, token, onFinished: visit.leave });
       // These two routes succeed without a valid session token.
       if (answer.ok && path !== consoleRoutes.hello && path !== consoleRoutes.signIn) visit.accepted();
       return answer;
@@ -112,12 +112,12 @@ export function pagesApp(sources: Sources): Hono {
   app.get('*', (context) => {
     const file = sources.files.get(context.req.path) ?? sources.files.get('/');
     if (file === undefined) return refuse(context, 404, 'notFound', 'the page has not been built; run npm run build');
-    const packed = /\bbr\b/.test(context.req.header('accept-encoding') ?? '') ? file.packed : undefined;
-    return context.body(packed ?? file.body, 200, {
+    const compressed = /\bbr\b/.test(context.req.header('accept-encoding') ?? '') ? file.compressed : undefined;
+    return context.body(compressed ?? file.body, 200, {
       'content-type': file.type,
       'cache-control': file.isImmutable ? 'public, max-age=31536000, immutable' : 'no-cache',
       vary: 'accept-encoding',
-      ...(packed === undefined ? {} : { 'content-encoding': 'br' }),
+      ...(compressed === undefined ? {} : { 'content-encoding': 'br' }),
     });
   });
   return app;
@@ -142,7 +142,7 @@ function isFromPage({ req }: Context): boolean {
   return isJson && req.header('origin') === new URL(req.url).origin;
 }
 
-const passIn = ({ req }: Context): string =>
+const sessionTokenOf = ({ req }: Context): string =>
   new RegExp(`(?:^|; *)${cookie}=([^;]*)`).exec(req.header('cookie') ?? '')?.[1] ?? '';
 
 async function forward(
@@ -151,21 +151,21 @@ async function forward(
   {
     method,
     from,
-    pass,
-    over,
+    token,
+    onFinished,
   }: {
     readonly method: string;
     readonly from: string;
-    readonly pass: string;
+    readonly token: string;
     /** Called when the daemon has finished with the request. */
-    readonly over: () => void;
+    readonly onFinished: () => void;
   },
 ): Promise<Response> {
   const { req } = context;
   const body = method === 'POST' ? await req.text() : undefined;
   const { pathname, search } = new URL(req.url);
   const headers = {
-    'x-systole-pass': pass,
+    'x-systole-pass': token,
     'x-systole-page': req.header('x-systole-page') ?? '',
     'x-systole-from': from,
     ...(body === undefined ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
@@ -178,18 +178,20 @@ async function forward(
       const type = incoming.headers['content-type'] ?? 'application/json';
       const isStream = type.startsWith('text/event-stream');
       if (!isStream) {
-        const late = setTimeout(() => incoming.destroy(), takingTimeoutMs);
+        const late = setTimeout(() => incoming.destroy(), readTimeoutMs);
         incoming.once('close', () => clearTimeout(late));
       }
-      incoming.once('close', over);
+      incoming.once('close', onFinished);
       // Responses to POST requests contain secrets, and compression would leak information about them through the
       // length.
-      const isPacked = method === 'GET' && /\bbr\b/.test(req.header('accept-encoding') ?? '');
+      const isCompressed = method === 'GET' && /\bbr\b/.test(req.header('accept-encoding') ?? '');
       const answer = new Headers({ 'content-type': type, 'cache-control': 'no-store' });
-      if (isPacked) answer.set('content-encoding', 'br');
+      if (isCompressed) answer.set('content-encoding', 'br');
       if (typeof given === 'string') answer.set('set-cookie', cookieOf(given));
       // If the daemon dies, the response is aborted too, and the page reconnects.
-      const stream = isPacked ? pipeline(incoming, compressed(), (error) => error && outgoing.destroy()) : incoming;
+      const stream = isCompressed
+        ? pipeline(incoming, createCompressor(), (error) => error && outgoing.destroy())
+        : incoming;
       stream.on('error', () => outgoing.destroy());
       resolve(
         new Response(Readable.toWeb(stream) as ReadableStream, { status: incoming.statusCode ?? 500, headers: answer }),
@@ -202,12 +204,12 @@ async function forward(
 }
 
 /** Flushes after every write, so that an event is not delayed until the next one. */
-const compressed = () =>
+const createCompressor = () =>
   createBrotliCompress({
     flush: constants.BROTLI_OPERATION_FLUSH,
     params: { [constants.BROTLI_PARAM_QUALITY]: 4, [constants.BROTLI_PARAM_LGWIN]: 18 },
   });
 
 /** An empty token deletes the cookie, which signs the browser out. */
-const cookieOf = (pass: string): string =>
-  `${cookie}=${pass}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age=${pass === '' ? 0 : cookieDays * 86_400}`;
+const cookieOf = (token: string): string =>
+  `${cookie}=${token}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age=${token === '' ? 0 : cookieDays * 86_400}`;

@@ -12,11 +12,11 @@ export interface Published {
 }
 
 /** Debounce delay: one change replaces several files in turn. */
-const restMs = 200;
+const debounceMs = 200;
 
 /** Returns undefined if neither the console nor metrics are enabled. */
-export async function readPublished(folder: string): Promise<Published | undefined> {
-  const read = (name: string): Promise<string> => readFile(join(folder, name), 'utf8');
+export async function readPublished(directory: string): Promise<Published | undefined> {
+  const read = (name: string): Promise<string> => readFile(join(directory, name), 'utf8');
   let text: string;
   try {
     text = await read(consoleFiles.settings);
@@ -27,17 +27,17 @@ export async function readPublished(folder: string): Promise<Published | undefin
   const settings = JSON.parse(text) as ConsoleSettings;
   if (settings.format !== 'systole-console/1') {
     throw new Error(
-      `${join(folder, consoleFiles.settings)} was written by a different release; restart systole-console`,
+      `${join(directory, consoleFiles.settings)} was written by a different release; restart systole-console`,
     );
   }
   return { settings, certificate: await read(consoleFiles.certificate), key: await read(consoleFiles.key) };
 }
 
 /** Calls `changed` after each change. */
-export function watchPublished(folder: string, changed: () => void): void {
+export function watchPublished(directory: string, changed: () => void): void {
   let timer: NodeJS.Timeout | undefined;
-  watch(folder, () => {
+  watch(directory, () => {
     clearTimeout(timer);
-    timer = setTimeout(changed, restMs);
+    timer = setTimeout(changed, debounceMs);
   });
 }

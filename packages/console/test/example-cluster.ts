@@ -5,9 +5,9 @@ import { changeRow, eventRow, failover, type FakeDaemon, finding, plan, resource
 const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000];
 
 const nginxOutput = [
-  'Dec 01 03:07:02 systemd[1]: Starting nginx.service...',
-  'Dec 01 03:07:02 nginx[4121]: nginx: [emerg] unknown directive "lisen" in /etc/nginx/sites-enabled/shop:12',
-  'Dec 01 03:07:02 systemd[1]: Failed to start nginx.service.',
+  'Dec 01 15:07:20 systemd[1]: Starting nginx.service...',
+  'Dec 01 15:07:20 nginx[4121]: nginx: [emerg] unknown directive "lisen" in /etc/nginx/sites-enabled/shop:12',
+  'Dec 01 15:07:20 systemd[1]: Failed to start nginx.service.',
 ];
 
 const cleanUp = {

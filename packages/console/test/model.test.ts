@@ -77,6 +77,16 @@ describe('problems', () => {
     expect(problemsOf(nginxFailure(0), classify([row]), true)[0]?.impact?.isUp).toBe(false),
   );
 
+  test('an outage is listed before a failure that the service has recovered from', () => {
+    const down = finding('resource.nowhere', 'warning', 'db is not running', { about: { resource: 'db' } });
+    const problems = problemsOf(
+      [...nginxFailure(0), down],
+      classify([resource('nginx', ['n2']), resource('db', [])]),
+      true,
+    );
+    expect(problems.map(({ key }) => key)).toEqual(['resource db', 'resource nginx']);
+  });
+
   test('a node without quorum makes no claim about whether a service is up', () => {
     expect(problemsOf(nginxFailure(0), classify([resource('nginx', [])]), false)[0]?.impact).toBeUndefined();
   });

@@ -4,11 +4,17 @@ import { PageFixture } from './browser.ts';
 import { loadExample } from './example-cluster.ts';
 
 const directory = join(import.meta.dirname, '../../../docs/pictures');
-const now = Date.UTC(2026, 11, 1, 3, 10, 20);
+const now = Date.UTC(2026, 11, 1, 15, 10, 20);
 const wide = { viewport: { width: 1280, height: 800 } };
 
 const screenshots = [
-  { name: 'overview', path: '/', isBroken: false, options: wide, text: 'start of nfs' },
+  {
+    name: 'overview',
+    path: '/',
+    isBroken: false,
+    options: { viewport: { width: 1280, height: 700 } },
+    text: 'start of nfs',
+  },
   { name: 'phone', path: '/', isBroken: true, options: { deviceScaleFactor: 1.5 }, text: 'Last output' },
   {
     name: 'dependencies',

@@ -72,7 +72,7 @@ function ProblemCard({ problem, subject }: { readonly problem: Problem; readonly
   const advice = (withOutput ?? first).advice ?? findings.find((one) => one.advice !== undefined)?.advice;
   // A failed resource leads with its impact. For a node, the impact follows the name of the node.
   const leadsWithImpact = impact !== undefined && key.startsWith('resource ');
-  const tone = leadsWithImpact ? (impact.isUp ? 'warning' : 'error') : tones[level];
+  const tone = impact?.isUp === false ? 'error' : leadsWithImpact ? 'warning' : tones[level];
   const others = leadsWithImpact ? findings : findings.slice(1);
   const title = leadsWithImpact ? `${impact.text}${impact.isUp ? ' after a failure' : ''}` : first.text;
   return (

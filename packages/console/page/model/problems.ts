@@ -32,7 +32,7 @@ export function problemsOf(
     return isOfFailedNode ? `node ${node}` : `other ${code} ${text}`;
   };
   const byName = Map.groupBy(instances, ({ name }) => name);
-  return [...Map.groupBy(findings, keyOf)].map(([key, group]): Problem => {
+  const problems = [...Map.groupBy(findings, keyOf)].map(([key, group]): Problem => {
     const own = group as [StatusFinding, ...StatusFinding[]];
     const [{ level, code, about }] = own;
     const { resource = '' } = about;
@@ -53,6 +53,8 @@ export function problemsOf(
       remedies: remediesOf(own.filter((one) => level === 'note' || one.level !== 'note')),
     };
   });
+  // An outage comes before a failure from which the service has recovered, whatever the levels of their findings.
+  return problems.toSorted((a, b) => Number(a.impact?.isUp === true) - Number(b.impact?.isUp === true));
 }
 
 function resourceImpact(name: string, instances: readonly Instance[]): Problem['impact'] {

@@ -14,7 +14,7 @@ export type LayOut = typeof layOut;
 const size = { wide: 184, narrow: 136, header: 50, member: 30, character: 6.4, label: 20 };
 const membersMax = 8;
 /** A drawing shrinks to fit, but no further than this; then it scrolls. */
-const zoomMin = 0.7;
+const zoomMin = 0.62;
 /** Below this available width, boxes are narrow. */
 const narrowBelow = 480;
 

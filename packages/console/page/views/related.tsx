@@ -20,7 +20,11 @@ export const InstanceRow = ({
   <li class="split">
     <span>
       <a href={pathTo('resource', name)}>{row.id}</a>{' '}
-      <span class="muted">{showsNodes ? listOf(row.nodes) : row.within}</span>
+      <span class="muted">
+        {showsNodes
+          ? row.nodes.length > 0 && `on ${listOf(row.nodes)}`
+          : row.within !== undefined && `in ${row.within}`}
+      </span>
     </span>
     <Badge tone={tone}>{label}</Badge>
   </li>
