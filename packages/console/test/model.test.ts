@@ -198,10 +198,11 @@ describe('history charts', () => {
     const rangeOf = (...ages: readonly number[]): string =>
       rangeFor(
         ages.map((age) => ({ from: -age })),
+        -9 * day,
         0,
       ).name;
     expect([rangeOf(), rangeOf(minute), rangeOf(minute, 2 * hour, 3 * day), rangeOf(3 * day)]).toEqual([
-      '1h',
+      '1d',
       '5m',
       '6h',
       '7d',

@@ -15,10 +15,18 @@ export const ranges = [
   { name: '30d', label: 'Last 30 days', ms: 30 * day, tickMs: 7 * day },
 ] as const;
 
-/** The shortest range that includes the newest incident, and up to four more from the last day. `incidents` are newest first. */
-export function rangeFor(incidents: readonly Pick<Failover, 'from'>[], now: number): (typeof ranges)[number] {
+/**
+ * The shortest range that includes the newest incident, and up to four more from the last day. `incidents` are newest first.
+ * Without incidents, it includes the recorded history of the last day.
+ */
+export function rangeFor(
+  incidents: readonly Pick<Failover, 'from'>[],
+  historyStart: number,
+  now: number,
+): (typeof ranges)[number] {
   const oldest = incidents.slice(0, 5).findLast(({ from }, index) => index === 0 || now - from < 0.9 * day);
-  return oldest === undefined ? ranges[1] : (ranges.find(({ ms }) => now - oldest.from < 0.9 * ms) ?? ranges[5]);
+  const ageMs = oldest === undefined ? Math.min(now - historyStart, day / 2) : now - oldest.from;
+  return ranges.find(({ ms }) => ageMs < 0.9 * ms) ?? ranges[5];
 }
 
 /** Round times in the browser's time zone, except those too close to an end for their label to fit. */

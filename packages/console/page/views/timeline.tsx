@@ -39,8 +39,12 @@ export function Timeline({ query }: { readonly query: URLSearchParams }): JSX.El
       cause.split(/[\s,:()]+/).some((word) => subjects.has(word)),
   );
   const selected = incidentAt(all, moment);
+  const historyStart = Math.min(now, ...(availability.data?.nodes ?? []).map(({ since }) => since));
   // The range must not change when the user selects another incident.
-  const automatic = useMemo(() => rangeFor(selected === undefined ? all : [selected], now), [all.length === 0, about]);
+  const automatic = useMemo(
+    () => rangeFor(selected === undefined ? all : [selected], historyStart, now),
+    [all.length === 0, availability.data === undefined, about],
+  );
   const range = ranges.find(({ name }) => name === query.get('range')) ?? automatic;
   // The chart ends when the data was measured, or an ongoing outage would appear to be over.
   const end = availability.data?.at ?? now;
