@@ -22,7 +22,11 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
         ...[...new Set([id, baseOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
         ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
       ];
-      if (withheld !== undefined && withheld.length > 0) return withheld.map((row) => ({ ...withheldFinding(row, own), ...outputOf(own.filter(({ node }) => node === row.node).toSorted((a, b) => b.last - a.last)[0], facts) }));
+      if (withheld !== undefined && withheld.length > 0)
+        return withheld.map((row) => ({
+          ...withheldFinding(row, own),
+          ...outputOf(own.filter(({ node }) => node === row.node).toSorted((a, b) => b.last - a.last)[0], facts),
+        }));
       // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
       const found = findingsForResource(resource, own, instances.get(baseOf(id)) ?? [], facts).filter(
         ({ text }) => !seen.has(text),
