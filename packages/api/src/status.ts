@@ -40,7 +40,13 @@ export interface StatusReport {
    * Resources that were found active on several nodes at once. Listed until acknowledged with `cleanup`. Times are
    * seconds since the Unix epoch.
    */
-  readonly ranTwice?: readonly { readonly resource: string; readonly nodes: readonly string[]; readonly at: number }[];
+  readonly ranTwice?: readonly {
+    readonly resource: string;
+    readonly nodes: readonly string[];
+    readonly at: number;
+    /** The resource is an IP address or allows duplicates. It is listed for an hour. */
+    readonly isHarmless?: true;
+  }[];
   /** Resources that are blocked on a node that was not fenced, because their failure is caused by the configuration. */
   readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
   /**

@@ -198,3 +198,13 @@ export { insteadOfOption, presentOptionName } from './xml/upgrade.ts';
 export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
+export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';
+export {
+  describeLinkProblem,
+  formatLinkProblem,
+  isAddressAgent,
+  isHarmlessTwice,
+  type LinkProblem,
+  linkProblemPrefix,
+  parseLinkProblem,
+} from './configuration/floating-addresses.ts';

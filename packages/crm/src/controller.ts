@@ -18,6 +18,7 @@ import {
   sendsFailureOutput,
   sharesAlerts,
   supportsFencingGrace,
+  tracksLinks,
 } from './contract/feature-set.ts';
 import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
 import { memberDeparted, report } from './contract/reports.ts';
@@ -168,8 +169,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   /** The reason, if any, why an operation must not start on this node now. */
-  refusalOf(operation: string): string | undefined {
-    return this.#executor.refusalOf(operation);
+  refusalOf(operation: string, resource: string): string | undefined {
+    return this.#executor.refusalOf(operation, resource);
   }
 
   get cib(): Cib {
@@ -225,6 +226,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Whether all members can run a primitive inside a bundle. */
   get knowsBundles(): boolean {
     return this.#agreement.commonFeatureSet >= knowsBundles;
+  }
+
+  get tracksLinks(): boolean {
+    return this.#agreement.commonFeatureSet >= tracksLinks;
   }
 
   get reportsDirectors(): boolean {

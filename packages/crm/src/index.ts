@@ -32,7 +32,8 @@ export {
 export { observedRows } from './status/observed-rows.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
-export { notedCopies } from './status/second-copies.ts';
+export { failureAttributes } from './status/operations.ts';
+export { notedCopies, secondCopies } from './status/second-copies.ts';
 export { isUnguarded, mayLeaveServices, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';

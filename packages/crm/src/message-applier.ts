@@ -5,7 +5,7 @@
  * All members apply the same messages in the same order. A message's effect on the CIB must therefore depend only on the
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
-import type { Cib, Replica } from '@systole/cib';
+import { type Cib, isHarmlessTwice, type Replica } from '@systole/cib';
 import { type Epoch, describeOutcome, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions, Report } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
@@ -352,7 +352,7 @@ export class MessageApplier {
   /** Every member logs a resource that is running twice, and the DC records it in the status. */
   #noteSecondCopies(node: string, resource?: string): void {
     for (const copy of secondCopies(this.#cib, node, resource)) {
-      this.#context.emit(ranTwice(copy));
+      this.#context.emit(ranTwice(copy, isHarmlessTwice(this.#cib.configuration, copy.resource)));
       if (this.#deps.loop.dcName !== this.#deps.options.self) continue;
       const values = noteOf(copy, Math.floor(this.#deps.options.wallClock() / 1000));
       for (const { name } of this.#deps.agreement.view?.members ?? [])

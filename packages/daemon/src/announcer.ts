@@ -9,6 +9,7 @@
  * Exit codes: 0 if announced, or if another host was found; 1 if no other host has the address; 2 on an error, which is
  * printed.
  */
+import { once } from 'node:events';
 import { closeSync, openSync, watch } from 'node:fs';
 import process from 'node:process';
 import { Announcer } from './host/announcer/announcer.ts';
@@ -23,22 +24,29 @@ function letGo(): void {
   }
 }
 
+/** The agent reads problems from the `.finding` file. */
+const ignore = (): undefined => undefined;
+
 async function main([action, ...args]: readonly string[]): Promise<number> {
   const { calls: sockets, problem } = await packetSockets();
   if (sockets === undefined) throw new Error(problem);
-  const announcer = new Announcer('agent', sockets, () => undefined);
+  const announcer = new Announcer('agent', sockets, {
+    problem: ignore,
+    restored: ignore,
+    failed: () => process.exit(2),
+  });
   if (action === 'look') {
     const [name = '', address = ''] = args;
-    const other = await announcer.otherHolder(name, address);
+    const other = await announcer.otherHolder({ interface: name, address });
     if (other !== undefined) process.stdout.write(`${other}\n`);
     return other === undefined ? 1 : 0;
   }
   const [file = ''] = args;
-  const done = announcer.follow(file);
+  // Exit when the file is emptied or deleted, or rewritten by another start, which runs its own announcer.
+  const changed = once(watch(file), 'change');
+  const isFollowing = announcer.follow(file);
   letGo();
-  // Exit if the file is emptied, or rewritten by another start, which runs its own announcer.
-  watch(file, () => process.exit(0));
-  await done;
+  if (isFollowing) await changed;
   return 0;
 }
 

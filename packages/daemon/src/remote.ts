@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { SystoleError } from '@systole/kernel';
 import { readKeys } from './configuration/key-file.ts';
-import { agentPlaces } from './host/agent-places.ts';
+import { agentPlaces, startAnnouncer } from './host/agent-places.ts';
 import { readRemoteFile } from './host/remote/remote-file.ts';
 import { listenForMembers } from './host/remote/remote-listener.ts';
 import { runExecutor } from './host/remote/run-executor.ts';
@@ -38,7 +38,7 @@ async function main(): Promise<number> {
   const log = createLogger(settings.logLevel, node, cluster);
   await runExecutor({
     settings,
-    places: await agentPlaces(settings, packages, log),
+    places: agentPlaces(settings, packages, await startAnnouncer(log)),
     log,
     listen: async (executor) => {
       const server = await listenForMembers(executor, settings, keys, log);

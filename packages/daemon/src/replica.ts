@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import process from 'node:process';
-import { agentPlaces } from './host/agent-places.ts';
+import { agentPlaces, startAnnouncer } from './host/agent-places.ts';
 import { listenOnPath } from './host/remote/agent-socket.ts';
 import { runExecutor } from './host/remote/run-executor.ts';
 import { linkSocket, nodeInside, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
@@ -30,10 +30,10 @@ for (const name of readdirSync(boots)) if (name !== boot) rmSync(join(boots, nam
 const node = process.env[nodeVariable] ?? '';
 const log = createLogger('info', node, '');
 const socket = join(sharedInside, 'systole.sock');
-const places = await agentPlaces(
+const places = agentPlaces(
   { agents: [], environment: containerEnvironment(), socket },
   join(runtimeInside, 'packages'),
-  log,
+  await startAnnouncer(log),
 );
 await runExecutor({
   settings: { node, run, state: join(run, 'state'), socket, onLost: 'keep', lostAfterMs: 0 },

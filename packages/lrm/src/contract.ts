@@ -394,7 +394,7 @@ export interface LrmOptions {
    * Returns the reason, if any, why an operation must not start now. Checked at the last moment, because it may have
    * been queued for long.
    */
-  readonly refusalOf?: (operation: string) => string | undefined;
+  readonly refusalOf?: (operation: string, resource: string) => string | undefined;
   /** The wall clock, for the history. */
   readonly wallClock: () => Epoch;
 }

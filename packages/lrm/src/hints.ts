@@ -69,7 +69,9 @@ export class Hints {
   judge(state: ResourceState, { request, hint: own, begunAt }: Current, result: AgentResult): AgentResult {
     if (!isRecurringMonitor(request)) return result;
     if (hasSucceeded(result, request.expectedExitCode)) {
-      if (own !== undefined) state.hints = noteFalse(state.hints);
+      // A successful monitor that gives a reason has found the problem and dealt with it, such as a deleted address.
+      if (own !== undefined)
+        state.hints = (result.exitReason ?? '') === '' ? noteFalse(state.hints) : noteTrue(state.hints);
       return result;
     }
     const hint = own ?? state.hint; // the hint may have arrived while the agent was running

@@ -84,7 +84,7 @@ export class Runner {
 
   /** Starts the operation at the head of the queue: reads its secrets, then runs the agent. */
   begin(state: ResourceState, current: Current): void {
-    const exitReason = this.#context.options.refusalOf?.(current.run.operation);
+    const exitReason = this.#context.options.refusalOf?.(current.run.operation, state.name);
     if (exitReason !== undefined) {
       this.#ended(state, current, withoutRun({ ...cancelled, exitReason }));
       return;

@@ -166,7 +166,7 @@ export class ClusterNode {
       places,
       probesAtOnce,
       firstExisting,
-      refusalOf: (operation) => this.#crm.refusalOf(operation),
+      refusalOf: (operation, resource) => this.#crm.refusalOf(operation, resource),
       wallClock,
     });
     this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting });

@@ -127,7 +127,8 @@ run() {
 	*)
 		for more in $2; do
 			[ "$1" = "$more" ] || continue
-			agent_"$(echo "$more" | tr - _)"
+			case $more in *-*) more=${more%%-*}_${more#*-} ;; esac
+			agent_"$more"
 			exit $?
 		done
 		usage "$(echo "$2" | tr ' ' '|')"

@@ -196,7 +196,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     test('start and monitor say that it is not announced if there is no arping either', () => {
       const real = (name: string): string => execFileSync('which', [name], { encoding: 'utf8' }).trim();
       for (const name of ['ip', 'cat', 'mkdir', 'setsid']) symlinkSync(real(name), join(programs(), name));
-      const said = '10.77.7.100 is not announced, neighbours learn late that it has moved: there is no koffi';
+      const said = '10.77.7.100 is not announced, so neighbours will be slow to notice the move: there is no koffi';
       expect(act('vip', 'start', vip, 'other', programs())).toEqual({ code: 0, said });
       expect(act('vip', 'monitor', vip, 'other', programs())).toEqual({ code: 190, said });
       expect(act('vip', 'stop', vip, 'other', programs()).code).toBe(0);
@@ -209,7 +209,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     writeFileSync(join(programs, 'ip'), '#!/bin/sh\necho out of memory >&2; exit 1\n', { mode: 0o755 });
     const path = `${programs}:${process.env['PATH'] ?? ''}`;
     const said = (ip: string): string =>
-      `${ip} is on this node, but the program ip (package iproute2) fails: out of memory`;
+      `${ip} is on this node, but the ip command (package iproute2) failed: out of memory`;
     for (const parameters of [vip, { ip: '10.77.7.100' }, { ip: 'fd77::100', nic: 'eth0' }, { ip: 'FD77:0::100' }]) {
       const failure = { code: 1, said: said(parameters.ip) };
       expect(act('vip', 'stop', parameters, 'x', path).code).toBe(0);
@@ -218,6 +218,68 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
       for (const action of ['stop', 'monitor']) expect(act('vip', action, parameters, 'x', path)).toEqual(failure);
       expect(act('vip', 'stop', parameters).code).toBe(0);
     }
+  });
+
+  describe('with additional addresses, routes and rules', () => {
+    const many = {
+      ...vip,
+      arp_count: '0',
+      check_duplicates: 'never',
+      additional_ips: '10.77.7.101/24 10.77.8.1@eth0:b\n FD77:0::101/64',
+      routes: '192.0.2.0/24 via 10.77.7.2 table 7; default via 10.77.7.2 ;',
+      rules: 'from 10.77.7.100 table 7; from fd77::101 table 7',
+    };
+    const all = ['10.77.7.100/24', '10.77.7.101/24', '10.77.8.1/32', 'fd77::1/64', 'fd77::101/64'];
+    const routing = (): string =>
+      run(here, 'sh', '-c', 'ip rule; ip -6 rule; ip route show table all | grep via || :')
+        .split('\n')
+        .filter((line) => /via|lookup 7/u.test(line))
+        .map((line) => line.replace(/^\d+:\s+/u, '').trim())
+        .join('; ');
+    const routed =
+      'from 10.77.7.100 lookup 7; from fd77::101 lookup 7; 192.0.2.0/24 via 10.77.7.2 dev eth0 table 7; default via 10.77.7.2 dev eth0';
+    afterEach(() => rmSync(join(work, 'vip.tracked'), { force: true }));
+
+    test('starts and stops them together, and repeating either changes nothing', () => {
+      for (const action of ['start', 'migrate_from', 'monitor'])
+        expect(act('vip', action, many)).toEqual({ code: 0, said: '' });
+      expect([addresses().toSorted(), routing()]).toEqual([all, routed]);
+      expect(run(here, 'ip', '-o', 'address', 'show', 'label', 'eth0:b')).toContain('10.77.8.1/32');
+      expect(['migrate_to', 'stop', 'stop', 'monitor'].map((action) => act('vip', action, many).code)).toEqual([
+        0, 0, 0, 7,
+      ]);
+      expect([addresses(), routing()]).toEqual([['fd77::1/64'], '']);
+    });
+
+    test("a reload removes what is no longer configured, and leaves the host's own default route", () => {
+      run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
+      run(here, 'ip', 'route', 'add', 'default', 'via', '10.77.7.254');
+      expect(act('vip', 'start', many).code).toBe(0);
+      const fewer = { ...many, additional_ips: '10.77.8.1@eth0:b 10.77.8.2', routes: '', rules: '' };
+      expect(act('vip', 'reload-agent', fewer).code).toBe(0);
+      expect(addresses().toSorted()).toEqual([
+        '10.77.7.1/24',
+        '10.77.7.100/24',
+        '10.77.8.1/32',
+        '10.77.8.2/32',
+        'fd77::1/64',
+      ]);
+      expect(routing()).toBe('default via 10.77.7.254 dev eth0');
+      expect(act('vip', 'stop', vip).code).toBe(0);
+      expect(addresses()).toEqual(['10.77.7.1/24', 'fd77::1/64']);
+    });
+
+    test('the monitor restores what was deleted, but only if the daemon tracks the resource', () => {
+      expect(act('vip', 'start', many).code).toBe(0);
+      run(here, 'ip', '-4', 'address', 'flush', 'dev', 'eth0');
+      run(here, 'ip', 'rule', 'del', 'from', '10.77.7.100');
+      writeFileSync(join(work, 'vip.tracked'), ' trial2 \n');
+      expect(act('vip', 'monitor', many)).toEqual({ code: 1, said: '10.77.7.100 (and 2 more) is not on this node' });
+      writeFileSync(join(work, 'vip.tracked'), ' other trial \n');
+      expect(act('vip', 'monitor', many).code).toBe(0);
+      expect([addresses().toSorted(), routing().split('; ').toSorted()]).toEqual([all, routed.split('; ').toSorted()]);
+      expect(act('vip', 'stop', many).code).toBe(0);
+    });
   });
 
   test('has the label and the lifetime that it is told to have', () => {
@@ -229,19 +291,27 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
 
   test.for([
     [{}, 'parameter ip is missing'],
-    [{ ip: '10.77.7.100; reboot' }, 'parameter ip: "10.77.7.100; reboot" is no address'],
-    [{ ...vip, cidr_netmask: '33' }, 'parameter cidr_netmask: "33" is no prefix length from 0 to 32'],
-    [{ ...vip, nic: '../lo' }, 'parameter nic: "../lo" is no name of an interface'],
+    [{ ip: '10.77.7.100; reboot' }, 'parameter ip: "10.77.7.100; reboot" is not an IP address'],
+    [{ ...vip, cidr_netmask: '33' }, 'parameter cidr_netmask: "33" is not a prefix length from 0 to 32'],
+    [{ ...vip, nic: '../lo' }, 'parameter nic: "../lo" is not an interface name'],
     [
       { ...vip, nic: 'an-interface-with-a-long-name' },
-      'parameter nic: "an-interface-with-a-long-name" is no name of an interface',
+      'parameter nic: "an-interface-with-a-long-name" is not an interface name',
     ],
     [
       { ...vip, label: 'eth0:$(reboot)' },
-      'parameter label: "eth0:$(reboot)" is no label for an address of IPv4 (15 characters at most)',
+      'parameter label: "eth0:$(reboot)" is not a valid label (IPv4 only, at most 15 characters)',
     ],
-    [{ ...vip, arp_refresh: 'often' }, 'parameters arp_count, arp_interval and arp_refresh are whole numbers'],
-    [{ ...vip, preferred_lft: '5' }, 'parameter preferred_lft: "5" is neither forever nor 0'],
+    [{ ...vip, arp_refresh: 'often' }, 'parameters arp_count, arp_interval and arp_refresh must be integers'],
+    [
+      { ...vip, additional_ips: '10.77.7.101 10.77.7.102/33' },
+      'parameter additional_ips: "10.77.7.102/33" is invalid; expected ADDRESS[/PREFIX][@INTERFACE[:LABEL]]',
+    ],
+    [
+      { ...vip, routes: 'default via $(reboot)' },
+      'parameter routes: "default via $(reboot)" is invalid; expected the arguments of "ip route add"',
+    ],
+    [{ ...vip, preferred_lft: '5' }, 'parameter preferred_lft: "5" must be forever or 0'],
   ] as const)('is refused with the reason: %o', ([parameters, said]) => {
     expect(act('vip', 'start', parameters)).toEqual({ code: 6, said });
     expect(act('vip', 'stop', parameters).code).toBe(0);

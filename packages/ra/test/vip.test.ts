@@ -22,8 +22,8 @@ test.for([
   '192.0.2.',
   '192.0.2.1.1',
   '192.0.2.x',
-])('%s is no address', (ip) => expect(refusal(ip)).toContain(`"${ip}" is no address`));
+])('%s is not an IP address', (ip) => expect(refusal(ip)).toContain(`"${ip}" is no address`));
 
 test.for(['192.0.2.255', '10.0.0.1', '249.199.25.6'])('%s is an address', (ip) =>
-  expect(refusal(ip)).toContain('is no prefix length'),
+  expect(refusal(ip)).toContain('is not a prefix length'),
 );

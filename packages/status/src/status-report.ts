@@ -1,6 +1,16 @@
 /** Builds the response to `GET /v1/status` from the node's state and the policy engine's evaluation of the CIB. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, connectedNodes, parseBoolean, withClusterFacts, withQuorum } from '@systole/cib';
+import {
+  type Cib,
+  connectedNodes,
+  describeLinkProblem,
+  isHarmlessTwice,
+  linkProblemPrefix,
+  parseBoolean,
+  parseLinkProblem,
+  withClusterFacts,
+  withQuorum,
+} from '@systole/cib';
 import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { sh } from '@systole/kernel';
@@ -53,19 +63,43 @@ export function readCib(
         };
       }),
     ),
-    ranTwice: notedCopies(cib),
+    ranTwice: splitBrains(cib, at),
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
     messages: [
       ...clusterState.messages,
       ...stoppedDevices(clusterState),
+      ...linkProblems(clusterState),
       ...ticketMessages({ clusterState, cib, at }),
       ...policyMessages(cib, dc),
     ],
     ...withheldFencing(clusterState),
   };
 }
+
+/** How long a harmless second copy is listed. Nobody has to acknowledge it. */
+const harmlessListedMs = 3_600_000;
+
+const splitBrains = (cib: Cib, now: number): NonNullable<StatusReport['ranTwice']> =>
+  notedCopies(cib).flatMap((copy) => {
+    if (!isHarmlessTwice(cib.configuration, copy.resource)) return [copy];
+    return now - copy.at * 1000 < harmlessListedMs ? [{ ...copy, isHarmless: true }] : [];
+  });
+
+/** One warning for each interface, however many floating addresses use it. */
+const linkProblems = ({ nodes }: ClusterState): StatusReport['messages'] =>
+  nodes.flatMap((node) => {
+    const reported = [...node.attributes].filter(([name]) => node.isOnline && name.startsWith(linkProblemPrefix));
+    return [...Map.groupBy(reported, ([, value]) => value)].flatMap(([value, attributes]) => {
+      const problem = parseLinkProblem(value);
+      if (problem === undefined) return [];
+      const [first, ...others] = attributes.map(([name]) => name.slice(linkProblemPrefix.length));
+      const what = `${first}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+      const text = `${node.name} cannot serve ${what}: ${describeLinkProblem(problem)}; this clears when the link is back`;
+      return [{ level: 'warning', text } as const];
+    });
+  });
 
 /** Warns if all fence devices are stopped. Stopped devices are not used, so a lost node would block all recovery. */
 function stoppedDevices({ options, instances }: ClusterState): StatusReport['messages'] {

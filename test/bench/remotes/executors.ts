@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import process from 'node:process';
 import { readKeys } from '../../../packages/daemon/src/configuration/key-file.ts';
-import { agentPlaces } from '../../../packages/daemon/src/host/agent-places.ts';
+import { agentPlaces, startAnnouncer } from '../../../packages/daemon/src/host/agent-places.ts';
 import { readRemoteFile } from '../../../packages/daemon/src/host/remote/remote-file.ts';
 import { listenForMembers } from '../../../packages/daemon/src/host/remote/remote-listener.ts';
 import { runExecutor } from '../../../packages/daemon/src/host/remote/run-executor.ts';
@@ -13,7 +13,11 @@ import { createLogger } from '../../../packages/linux/src/system/log.ts';
 import { root } from '../../support/repository.ts';
 
 const log = createLogger('error', 'remotes', 'lab');
-const common = await agentPlaces({ agents: [], environment: {}, socket: '' }, join(root, 'packages'), log);
+const common = agentPlaces(
+  { agents: [], environment: {}, socket: '' },
+  join(root, 'packages'),
+  await startAnnouncer(log),
+);
 process.setMaxListeners(0);
 
 async function serve(file: string): Promise<void> {

@@ -87,8 +87,13 @@ export const resourceMeta = {
   'failure-timeout': { type: duration, default: '0', help: 'Time after which failures expire; 0 means never' },
   'multiple-active': {
     type: choice(['stop_start', 'stop_only', 'stop_unexpected', 'block']),
-    default: 'stop_start',
+    defaultHelp: 'stop_start; stop_unexpected for ocf:systole:vip and with allow-duplicates',
     help: 'What to do if the resource is found running on several nodes',
+  },
+  'allow-duplicates': {
+    type: boolean,
+    default: 'false',
+    help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data',
   },
   requires: {
     type: requires,
@@ -103,7 +108,7 @@ export const resourceMeta = {
   },
   'allow-migrate': {
     type: boolean,
-    defaultHelp: 'false; true for remote node connections',
+    defaultHelp: 'false; true for remote node connections, and for ocf:systole:vip with allow-duplicates',
     ifInvalid: 'false',
     help: 'Move the resource by live migration',
   },

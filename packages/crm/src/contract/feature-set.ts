@@ -73,3 +73,6 @@ export const sendsFailureOutput = 10;
 
 /** From this feature set on, members answer the cluster query for the state of their load balancers. */
 export const reportsDirectors = 10;
+
+/** The DC keeps floating addresses off nodes that report a link problem. */
+export const tracksLinks = 10;

@@ -63,15 +63,20 @@ export function operationEnded(from: string, message: ResultMessage): Report {
   });
 }
 
-export function ranTwice({
-  resource,
-  nodes,
-}: {
-  readonly resource: string;
-  readonly nodes: readonly string[];
-}): Report {
-  const text = `${resource} is running on ${nodes.join(' and ')} at the same time: its data may be corrupted`;
-  return report('error', 'resource.twice', text, { resource, nodes });
+export function ranTwice(
+  {
+    resource,
+    nodes,
+  }: {
+    readonly resource: string;
+    readonly nodes: readonly string[];
+  },
+  isHarmless: boolean,
+): Report {
+  const text = `${resource} is running on ${nodes.join(' and ')} at the same time`;
+  return isHarmless
+    ? report('warn', 'resource.twice', `${text}: only one copy will remain`, { resource, nodes })
+    : report('error', 'resource.twice', `${text}: its data may be corrupted`, { resource, nodes });
 }
 
 export function nodeFenced({ target, action, devices, executor }: Fenced): Report {

@@ -5,7 +5,15 @@
  * a second time because the member running it has not reported yet. The DC therefore waits, but never indefinitely.
  * Each barrier either ends with an input, which repeats this check, or expires.
  */
-import { type Change, type Cib, clusterOption, diff, fencingGraceMs, withDefaultGrace } from '@systole/cib';
+import {
+  allAllowDuplicates,
+  type Change,
+  type Cib,
+  clusterOption,
+  diff,
+  fencingGraceMs,
+  withDefaultGrace,
+} from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../contract/contract.ts';
 import { clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
@@ -94,6 +102,7 @@ export class PlanningReadiness {
     if (quorum !== 'held') return isQuorumIgnored(cib) && unknownOf(cib, namesIn(view)).length > 0 ? announced : clear;
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);
+    if (allAllowDuplicates(cib.configuration)) return clear;
     return unseenNodesBarrier(partition) ?? exclusivityBarrier(partition) ?? clear;
   }
 

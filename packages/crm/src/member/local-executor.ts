@@ -4,6 +4,7 @@
  * A node that was paused may still believe that it has quorum after another partition has taken over. An operation that
  * can activate a resource therefore starts only if quorum is held at that instant, and is refused otherwise.
  */
+import { allowsDuplicates } from '@systole/cib';
 import type { CrmOptions, RemoteCommand } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { repeatsMigrations } from '../contract/feature-set.ts';
@@ -39,8 +40,10 @@ export class LocalExecutor {
   }
 
   /** The reason, if any, why an operation must not start on this node now. */
-  refusalOf(operation: string): string | undefined {
-    if (!mayActivate(operation) || this.#deps.quorum.mayStart(this.#context.cib(), operation)) return undefined;
+  refusalOf(operation: string, resource: string): string | undefined {
+    const cib = this.#context.cib();
+    if (!mayActivate(operation) || this.#deps.quorum.mayStart(cib, operation)) return undefined;
+    if (allowsDuplicates(cib.configuration, resource)) return undefined;
     return this.#deps.quorum.state === 'held'
       ? 'the membership is changing'
       : `quorum is ${this.#deps.quorum.state} on this node`;
@@ -92,7 +95,7 @@ export class LocalExecutor {
     const holder = holderOf(this.#context.cib(), to);
     if (holder === undefined) this.#deps.undeliverable(operationId);
     if (holder !== self) return;
-    const order = parseCommand(message, this.refusalOf(action.operation));
+    const order = parseCommand(message, this.refusalOf(action.operation, action.resource ?? ''));
     if (order.type === 'refused') {
       const term = remoteTerm(this.#context.cib(), to)?.term ?? '';
       this.#context.post({ type: 'relayed', node: to, term, message: order });
@@ -100,7 +103,7 @@ export class LocalExecutor {
   }
 
   #performHere(message: Perform): void {
-    const order = parseCommand(message, this.refusalOf(message.action.operation));
+    const order = parseCommand(message, this.refusalOf(message.action.operation, message.action.resource ?? ''));
     if (order.type === 'leave') this.#deps.gracefulLeave.go('its resources are stopped', true);
     else if (order.type === 'refused') this.#context.post(order);
     else {

@@ -4,6 +4,7 @@
  * resources.
  */
 import {
+  allowsDuplicates,
   allPrimitives,
   type Cib,
   clusterOption,
@@ -37,7 +38,9 @@ export function stoppingTime(cib: Cib): StoppingTime | undefined {
       [...history.filter(mayRun), ...movedTo(cib, name)].map(({ id: of }) => of.replace(/:\d+$/, '')),
     );
     return resources.flatMap((resource): readonly StoppingTime[] => {
-      const stops = allPrimitives([resource]).filter((primitive) => running.has(primitive.id));
+      const stops = allPrimitives([resource]).filter(
+        (primitive) => running.has(primitive.id) && !allowsDuplicates(cib.configuration, primitive.id),
+      );
       const ms = stops.reduce((sum, primitive) => sum + (stopTimeoutMs(cib, primitive) ?? 0), 0);
       return ms === 0 ? [] : [{ resource: resource.id, node: name, ms: ms + planningMs }];
     });

@@ -7,29 +7,28 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { type AgentPlaces, type ReplicaPlaces, searchedFirst, standardPlaces } from '@systole/ra';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
-import { serveAnnouncements } from './announcer/announcement-directory.ts';
+import { type Announcements, serveAnnouncements } from './announcer/announcement-directory.ts';
 import type { Logger } from '@systole/linux/system/log';
 
-/**
- * Builds the agent paths and starts serving address announcements. `packages` is the directory that contains Systole's
- * own agents.
- */
-export async function agentPlaces(
+/** Starts serving the agents' address announcements. Returns undefined if the agents must send them themselves. */
+export const startAnnouncer = (log: Logger): Promise<Announcements | undefined> =>
+  serveAnnouncements(join(agentStateDirectory(), 'announcements'), log);
+
+/** Builds the agent paths. `packages` is the directory that contains Systole's own agents. */
+export function agentPlaces(
   { agents, socket, environment }: Pick<DaemonConfiguration, 'agents' | 'socket' | 'environment'>,
   packages: string,
-  log: Logger,
-): Promise<AgentPlaces> {
+  announcer: Announcements | undefined,
+): AgentPlaces {
   const standard = standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') });
-  const agentState = agentStateDirectory();
-  const announcements = join(agentState, 'announcements');
   return {
     ...searchedFirst(agents, standard),
     socket,
     inherited: environment,
     node: process.execPath,
     alertSender: ownProgram(packages, 'alert-sender'),
-    agentState,
-    ...((await serveAnnouncements(announcements, log)) ? { announcements } : {}),
+    agentState: agentStateDirectory(),
+    ...(announcer === undefined ? {} : { announcements: announcer.directory }),
   };
 }
 

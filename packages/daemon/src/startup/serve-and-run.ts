@@ -5,6 +5,7 @@ import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { serve } from '../http/server.ts';
 import { systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
+import { AddressTracker } from '../host/addresses/address-tracker.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
@@ -174,12 +175,21 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
   });
   resilience.start();
+  const addresses = new AddressTracker({
+    ...started.addresses,
+    node,
+    wall: backend.wall,
+    request: backend.request,
+    record: (...entry) => record('node', ...entry),
+  });
+  daemon.afterTurn(() => addresses.update());
   log.info({ event: 'daemon.ready', pid: process.pid }, `${self} of cluster ${cluster} is up`);
   void consoleHost.begin();
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
   resilience.stop();
+  addresses.stop();
   hostNames.resolver.close();
   site?.close();
   log[exitCode === 0 ? 'info' : 'error']({ event: 'daemon.stopped', exitCode }, reason);

@@ -21,7 +21,8 @@ import type { ClusterNames } from '../host/names/cluster-names.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import type { NodeHistory } from '../host/storage/node-history.ts';
 import { beginCib } from '../host/storage/stored-state.ts';
-import { agentPlaces, replicaPlaces } from '../host/agent-places.ts';
+import type { AddressHost } from '../host/addresses/address-tracker.ts';
+import { agentPlaces, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { writeKeyRing } from '../configuration/key-file.ts';
 import { launchByFork } from '@systole/linux/processes/launch';
@@ -73,6 +74,7 @@ export interface StartedNode {
   readonly metrics: Registry;
   readonly log: Logger;
   readonly dialer: RemoteDialer;
+  readonly addresses: AddressHost;
 }
 
 const corosyncSettings = ({ wireName, node, nodes, timing, isRealtime }: DaemonConfiguration): CorosyncSettings => ({
@@ -109,7 +111,8 @@ export async function startNode(
   await beginCib({ directory: configuration.state, store }, known);
   const { cib, hasLostCib = false, isFromElsewhere = false, fencing } = known;
   const replicas = replicaPlaces(configuration, packages);
-  const places = { ...(await agentPlaces(configuration, packages, log)), replicas };
+  const announcer = await startAnnouncer(log);
+  const places = { ...agentPlaces(configuration, packages, announcer), replicas };
   const timeZone = localTimeZone(readlinkSync, process.env['TZ']);
   const { sockets, links } = preparedLinks(configuration);
   const nodeConfiguration = nodeConfigurationOf(configuration, { keys, rotation, links, places });
@@ -277,5 +280,6 @@ export async function startNode(
     dialer,
     disk,
     hostNames,
+    addresses: { events, agentState: places.agentState ?? '', announceAgain: (id) => announcer?.announceAgain(id) },
   };
 }

@@ -152,15 +152,14 @@ function changeFindings(report: StatusReport): readonly StatusFinding[] {
 }
 
 const multipleActiveFindings = ({ ranTwice = [] }: StatusReport): readonly StatusFinding[] =>
-  ranTwice.map(({ resource, nodes, at }) => ({
-    code: 'resource.twice',
-    level: 'error',
-    text: `${resource} ran on ${nodes.join(' and ')} at the same time (split brain): its data may be corrupt`,
-    since: at * 1000,
-    advice: `check its data; to see what happened: ${sh`systole history resource ${resource}`}; afterwards, clear this error: ${sh`systole resource cleanup ${resource}`}`,
-    about: { resource },
-    cures: [],
-  }));
+  ranTwice.map(({ resource, nodes, at, isHarmless }) => {
+    const text = `${resource} ran on ${nodes.join(' and ')} at the same time (split brain)`;
+    const history = `to see what happened: ${sh`systole history resource ${resource}`}`;
+    const common = { code: 'resource.twice', since: at * 1000, about: { resource }, cures: [] };
+    if (isHarmless === true) return { ...common, level: 'note', text, advice: history };
+    const advice = `check its data; ${history}; afterwards, clear this error: ${sh`systole resource cleanup ${resource}`}`;
+    return { ...common, level: 'error', text: `${text}: its data may be corrupt`, advice };
+  });
 
 /**
  * Reports quorum conditions that would make the next node failure worse, and any delay that the cluster is waiting out.

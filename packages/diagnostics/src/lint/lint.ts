@@ -9,6 +9,7 @@ import {
   metaAttribute,
   checkXPath,
   unconditionalValues,
+  allAllowDuplicates,
 } from '@systole/cib';
 import { problemsOf } from '@systole/language/checks';
 import { type Item, fromConfiguration, isOptions } from '@systole/language/items';
@@ -47,7 +48,9 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
       text: problem.message,
       advice: 'correct the name, or define the missing element',
     })),
-    ...fencing(items, primitives),
+    ...(allAllowDuplicates(configuration) && !clusterOption(configuration, 'fencing-enabled')
+      ? []
+      : fencing(items, primitives)),
     ...grace(configuration, items, primitives),
     ...quorum(items),
     ...split(configuration, items, facts),

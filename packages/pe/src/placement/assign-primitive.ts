@@ -1,5 +1,5 @@
 /** Places a primitive: applies mandatory colocations, then optional ones, then chooses the best node. */
-import { INFINITY } from '@systole/cib';
+import { allowsDuplicates, INFINITY } from '@systole/cib';
 import {
   addScoreDeep,
   anyAvailable,
@@ -35,10 +35,15 @@ export function assignPrimitive(state: PlacementState, slot: Slot, prefer: numbe
   for (const link of asDependent) if (!isMandatory(link)) applyAsDependent(state, slot, link);
   for (const link of asPrimary) if (!isMandatory(link)) addDependentScores(state, slot, link);
 
-  const { options, hasQuorum } = state.clusterState;
+  const { cib, options, hasQuorum } = state.clusterState;
   if (slot.nextRole === STOPPED) {
     addScoreDeep(state, slot, undefined, -INFINITY, { type: 'targetRole' });
-  } else if (slot.nextRole > slot.role && !hasQuorum && options.noQuorumPolicy === 'freeze') {
+  } else if (
+    slot.nextRole > slot.role &&
+    !hasQuorum &&
+    options.noQuorumPolicy === 'freeze' &&
+    !allowsDuplicates(cib.configuration, slot.instance.configId)
+  ) {
     slot.nextRole = slot.role;
   }
   snapshotScores(state, slot, 'primitive');

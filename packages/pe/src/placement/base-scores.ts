@@ -1,6 +1,6 @@
 /**
  * Computes each resource's node scores before colocations are applied: tickets, node health, shutdown locks, location
- * constraints, stickiness, fail counts and exclusive discovery.
+ * constraints, stickiness, fail counts, exclusive discovery and link problems.
  *
  * The scores are added, so their order does not matter. -INFINITY overrides everything else.
  */
@@ -24,6 +24,7 @@ import {
   slotOf,
 } from './placement-state.ts';
 import { resourceToBan, failCountAtThreshold } from './migration-threshold.ts';
+import { applyLinkProblems } from './link-problems.ts';
 import { locationRole } from './location-scores.ts';
 import { lockResources } from './shutdown-lock.ts';
 import { discoveryNumber } from './initial-state.ts';
@@ -41,6 +42,7 @@ export function applyCriteria(state: PlacementState): void {
   for (const root of state.roots) applyStickiness(state, root);
   applyFailures(state);
   for (const root of state.roots) applyExclusiveDiscovery(state, root);
+  applyLinkProblems(state);
 }
 
 function noteReadScores(state: PlacementState): void {

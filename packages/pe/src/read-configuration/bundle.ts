@@ -62,7 +62,7 @@ export function buildBundle(reader: Reader, bundle: Bundle): DraftBundle | undef
 
   const settings = readSettings(
     reader,
-    { meta: bundle.meta, parameters: bundle.parameters, isInClone: false },
+    { id: bundle.id, meta: bundle.meta, parameters: bundle.parameters, isInClone: false },
     undefined,
   );
   const draft: DraftBundle = {

@@ -173,7 +173,11 @@ export function buildGroup(
   let settings = reader.settings.get(group) as Settings | undefined;
   if (settings === undefined) {
     const isInClone = parent !== undefined;
-    settings = readSettings(reader, { meta: group.meta, parameters: group.parameters, isInClone }, parent);
+    settings = readSettings(
+      reader,
+      { id: group.id, meta: group.meta, parameters: group.parameters, isInClone },
+      parent,
+    );
     reader.settings.set(group, settings);
   }
   const draft: DraftGroup = {
@@ -200,7 +204,11 @@ export function buildGroup(
 
 export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance | undefined): DraftClone | undefined {
   const sets = clone.isLegacyMaster === true ? [...clone.meta, legacyMaster] : clone.meta;
-  const settings = readSettings(reader, { meta: sets, parameters: clone.parameters, isInClone: true }, parent);
+  const settings = readSettings(
+    reader,
+    { id: clone.id, meta: sets, parameters: clone.parameters, isInClone: true },
+    parent,
+  );
   const { meta } = settings;
   const agents = agentsIn(reader, clone.member);
   const isUnique = settings.isUnique && agents.every(allowsUnique);

@@ -6,8 +6,10 @@
  */
 import {
   type AgentName,
+  allowsDuplicates,
   type AttributeSet,
   type Group,
+  isAddressAgent,
   isRemoteAgent,
   mergeSets,
   metaAttribute,
@@ -57,6 +59,7 @@ export interface PrimitiveSettings extends Settings {
 
 /** The parts of a configured resource that its settings depend on. */
 interface Subject {
+  readonly id: string;
   readonly meta: readonly AttributeSet[];
   readonly parameters: readonly AttributeSet[];
   readonly agent?: AgentName;
@@ -112,7 +115,10 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
   const isConnection = subject.agent !== undefined && isRemoteAgent(subject.agent);
   const isMaintenance = metaAttribute(meta, 'maintenance') || options.isMaintenance;
   const isPromotable = subject.isInClone && metaAttribute(meta, 'promotable');
-  const required = needs(metaAttribute(meta, 'requires'), isFenceDevice, isConnection, options);
+  const isAddress = isAddressAgent(subject.agent);
+  const mayRunTwice = !isFenceDevice && !isConnection && allowsDuplicates(reader.cib.configuration, subject.id);
+  const requires = metaAttribute(meta, 'requires') ?? (mayRunTwice ? 'nothing' : undefined);
+  const required = needs(requires, isFenceDevice, isConnection, options);
   return {
     meta,
     parameterSets: subject.parameters,
@@ -121,9 +127,12 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
     stickiness: metaAttribute(meta, 'resource-stickiness'),
     migrationThreshold: metaAttribute(meta, 'migration-threshold'),
     failureTimeoutMs: metaAttribute(meta, 'failure-timeout'),
-    multipleActive: metaAttribute(meta, 'multiple-active'),
+    multipleActive:
+      metaAttribute(meta, 'multiple-active') ?? (isAddress || mayRunTwice ? 'stop_unexpected' : 'stop_start'),
     isCritical: metaAttribute(meta, 'critical'),
-    allowsMigration: metaAttribute(meta, 'allow-migrate') ?? (isConnection && !meta.has('container')),
+    // An address migrates by being added on the target before it is removed from the source.
+    allowsMigration:
+      metaAttribute(meta, 'allow-migrate') ?? (isConnection ? !meta.has('container') : isAddress && mayRunTwice),
     needsQuorum: required.needsQuorum,
     needsFencing: required.needsFencing,
     needsUnfencing: required.needsUnfencing,
@@ -194,7 +203,7 @@ export function readPrimitiveSettings(
   }
   const meta = [...(template?.meta ?? []), ...primitive.meta];
   const parameters = [...(template?.parameters ?? []), ...primitive.parameters];
-  const settings = readSettings(reader, { meta, parameters, agent, isInClone }, parent);
+  const settings = readSettings(reader, { id: primitive.id, meta, parameters, agent, isInClone }, parent);
   const isConnection = isRemoteAgent(agent);
   const reconnectMs =
     isConnection && !settings.meta.has('container') ? reconnectInterval(reader, parameters) : undefined;

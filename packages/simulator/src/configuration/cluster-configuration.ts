@@ -50,7 +50,7 @@ const primitive = (
 });
 
 function resource(
-  { id, kind, members, stickiness, migrationThreshold, migrates, guest, replicas }: ResourceSettings,
+  { id, kind, members, stickiness, migrationThreshold, migrates, allowsDuplicates, guest, replicas }: ResourceSettings,
   priority: number,
 ): Resource {
   const meta = {
@@ -73,6 +73,7 @@ function resource(
         {
           ...meta,
           ...(migrates === true ? { 'allow-migrate': 'true' } : {}),
+          ...(allowsDuplicates === true ? { 'allow-duplicates': 'true' } : {}),
           ...(guest === undefined ? {} : { 'remote-node': machineName(guest), 'remote-connect-timeout': '30s' }),
         },
         false,

@@ -25,6 +25,7 @@ import { asStarted } from './s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './s18-remote-nodes.ts';
 import { oneQuorum, quorumToStart } from './s2-quorum-to-start.ts';
 import { chain } from './s4-chain.ts';
+import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { order } from './s5-order.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
 import { cibsAreIdentical } from './s6-identical-cibs.ts';
@@ -39,16 +40,17 @@ const isMajority = (settings: ClusterSettings): boolean => settings.quorum !== '
 
 export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   noException(),
-  settings.fencing ? exclusive(settings) : exclusiveWithoutFencing(settings),
-  quorumToStart(),
-  oneQuorum(settings),
+  withoutDuplicates(settings, settings.fencing ? exclusive(settings) : exclusiveWithoutFencing(settings)),
+  withoutDuplicates(settings, quorumToStart()),
+  withoutDuplicates(settings, oneQuorum(settings)),
+  ...oncePerPartition(settings),
   ...(isMajority(settings) ? [chain()] : []),
   changesAreDurable(settings),
   order(),
   cibsAreIdentical(),
   fencingNeedsQuorum(),
   fencedMeansOff(),
-  followsNoQuorumPolicy(settings),
+  withoutDuplicates(settings, followsNoQuorumPolicy(settings)),
   oneDc(),
   bounds(),
   corruptionIsDetected(),

@@ -168,6 +168,7 @@ const settingsShape = Type.Object({
         with: Type.Optional(id),
         timeoutMs: Type.Optional(ms),
         migrates: Type.Optional(Type.Boolean()),
+        allowsDuplicates: Type.Optional(Type.Boolean()),
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
         replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),
       },

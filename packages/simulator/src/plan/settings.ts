@@ -16,6 +16,8 @@ export interface ResourceSettings {
   readonly timeoutMs?: number;
   /** The resource is a virtual machine that moves by live migration. */
   readonly migrates?: boolean;
+  /** The primitive has `allow-duplicates`. */
+  readonly allowsDuplicates?: boolean;
   /** The machine number, from 36, of the guest node that this resource runs. */
   readonly guest?: number;
   /** For the clone or promotable clone named `bundle`, the number of containers that its instances run in. */

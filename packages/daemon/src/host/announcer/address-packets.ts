@@ -138,11 +138,11 @@ function checksum(bytes: readonly number[]): number {
 }
 
 /** A BPF filter that passes all ARP packets, or only neighbour advertisements for IPv6. */
-export function answerFilter(address: Uint8Array): readonly FilterStep[] {
+export function answerFilter(protocol: number): readonly FilterStep[] {
   const loadByte = 0x30;
   const jumpIfEqual = 0x15;
   const give = 0x06;
-  if (address.length === 4) return [[give, 0, 0, 0xffff]];
+  if (protocol === arp) return [[give, 0, 0, 0xffff]];
   return [
     [loadByte, 0, 0, 6],
     [jumpIfEqual, 0, 3, icmp],
@@ -153,23 +153,23 @@ export function answerFilter(address: Uint8Array): readonly FilterStep[] {
   ];
 }
 
-const same = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(one, other) === 0;
+export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-/** Returns the hardware address of the host that claims the address in this packet, if it does. */
-export function claimant(packet: Uint8Array, address: Uint8Array): string | undefined {
-  const text = (hardware: Uint8Array): string =>
-    Buffer.from(hardware)
-      .toString('hex')
-      .replaceAll(/..(?=.)/gu, '$&:');
-  if (address.length === 4) {
+/** The address (in hexadecimal) that a packet claims, and the hardware address of the host that claims it. */
+export function claimIn(packet: Uint8Array, protocol: number): { address: string; hardware: string } | undefined {
+  const claim = (address: Uint8Array, hardware: Uint8Array): ReturnType<typeof claimIn> => ({
+    address: hex(address),
+    hardware: hex(hardware).replaceAll(/..(?=.)/gu, '$&:'),
+  });
+  if (protocol === arp) {
     const length = packet[4] ?? 0;
-    const sender = packet.subarray(8 + length, 12 + length);
-    return same(sender, address) ? text(packet.subarray(8, 8 + length)) : undefined;
+    return claim(packet.subarray(8 + length, 12 + length), packet.subarray(8, 8 + length));
   }
-  if (packet[6] !== icmp || packet[40] !== advertisement || !same(packet.subarray(48, 64), address)) return undefined;
+  if (packet[6] !== icmp || packet[40] !== advertisement) return undefined;
   for (let at = 64; at + 8 <= packet.length; at += 8 * (packet[at + 1] ?? 0)) {
     if (packet[at + 1] === 0) return undefined;
-    if (packet[at] === targetHardware || packet[at] === sourceHardware) return text(packet.subarray(at + 2, at + 8));
+    if (packet[at] === targetHardware || packet[at] === sourceHardware)
+      return claim(packet.subarray(48, 64), packet.subarray(at + 2, at + 8));
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * Watches the directory in which agents request address announcements, one file per address. Starting an address is
+ * Watches the directory in which agents request address announcements, one file per resource. Starting an address is
  * part of every failover's downtime, and writing a file is faster than starting a process.
  */
 import { mkdirSync, readdirSync, watch, writeFileSync } from 'node:fs';
@@ -9,26 +9,32 @@ import { packetSockets } from '@systole/linux/native/packet-socket';
 import type { Logger } from '@systole/linux/system/log';
 import { Announcer } from './announcer.ts';
 
-/** Serves the directory for as long as the process runs. Returns false if announcing is not possible. */
-export async function serveAnnouncements(directory: string, log: Logger): Promise<boolean> {
-  const cannot = (problem: string): false => {
+export interface Announcements {
+  readonly directory: string;
+  /** Repeats a resource's initial announcements, if it is running here. */
+  readonly announceAgain: (resource: string) => void;
+}
+
+/** Serves the directory for as long as the process runs. Returns undefined if announcing is not possible. */
+export async function serveAnnouncements(directory: string, log: Logger): Promise<Announcements | undefined> {
+  const cannot = (problem: string): undefined => {
     const text = `the daemon cannot announce floating IP addresses, so their agents will do it: ${problem}`;
     log.info({ event: 'announcer.absent' }, text);
-    return false;
+    return undefined;
   };
   const { calls: sockets, problem } = await packetSockets();
   if (sockets === undefined) return cannot(problem);
-  const announcer = new Announcer('daemon', sockets, (address, finding) => {
-    log.warn({ event: 'address.problem', address }, finding);
-  });
-  const follow = (name: string, isKnown: boolean): void => {
-    if (name.endsWith('.finding')) return;
-    announcer.follow(join(directory, name), isKnown).catch((error: unknown) => {
+  const announcer = new Announcer('daemon', sockets, {
+    problem: (address, text) => log.warn({ event: 'address.problem', address }, text),
+    restored: (address, text) => log.warn({ event: 'address.restored', address }, text),
+    failed: (path, error) =>
       log.error(
         { event: 'announcer.failed', err: error },
-        `could not record the announcement result for ${name}: ${errorText(error)}`,
-      );
-    });
+        `could not record the announcement result for ${path}: ${errorText(error)}`,
+      ),
+  });
+  const follow = (name: string, isKnown: boolean): void => {
+    if (!name.endsWith('.finding')) announcer.follow(join(directory, name), isKnown);
   };
   try {
     mkdirSync(directory, { recursive: true });
@@ -40,7 +46,7 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
     // Agents check for this marker. It is missing if the directory was removed and recreated, in which case it is not
     // watched.
     writeFileSync(join(directory, '.served'), '');
-    return true;
+    return { directory, announceAgain: (resource) => announcer.announceAgain(join(directory, resource)) };
   } catch (error) {
     return cannot(errorText(error));
   }

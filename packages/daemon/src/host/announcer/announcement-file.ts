@@ -1,21 +1,32 @@
 /**
- * An agent's request to announce an address. The file has one line with these fields in order, followed by the agent's
- * pid, which distinguishes one start from the next.
+ * An agent's request to announce its addresses:
+ *
+ *     BY INTERFACE ADDRESS COUNT INTERVAL REFRESH DUPLICATES PID [CAUSE]
+ *     INTERFACE ADDRESS
+ *     …
+ *
+ * The agent's pid distinguishes one start from the next. Each further line names an additional address.
  */
 import { isIP } from 'node:net';
+
+export interface PlacedAddress {
+  readonly interface: string;
+  readonly address: string;
+}
 
 export interface Announcement {
   /** Who sends the announcements: the daemon, or a program that the agent has started. */
   readonly by: Announcing;
-  readonly interface: string;
-  readonly address: string;
+  readonly addresses: readonly PlacedAddress[];
   /** The number of announcements in the initial burst. The same number follows at one-second intervals. */
   readonly count: number;
   readonly intervalMs: number;
   /** The interval of periodic announcements afterwards, or 0 for none. */
   readonly refreshS: number;
-  /** `after` checks for a duplicate address after announcing. */
+  /** `after` probes for duplicates after announcing. Unless it is `never`, other hosts' claims are listened for. */
   readonly duplicates: string;
+  /** `move` if the previous node still has the addresses, `restore` if one had been deleted, or empty. */
+  readonly cause: string;
 }
 
 export type Announcing = 'daemon' | 'agent';
@@ -31,12 +42,17 @@ const pauseMax = 2 ** 31 - 1;
 /** Returns undefined if the file is empty or not completely written yet. */
 export function readAnnouncement(text: string): Announcement | undefined {
   if (!text.endsWith('\n')) return undefined;
-  const [by, name = '', address = '', count, intervalMs, refreshS, duplicates = ''] = text.trim().split(' ');
-  if (isIP(address) === 0 || (by !== 'daemon' && by !== 'agent')) return undefined;
+  const [first = [], ...rest] = text
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' '));
+  const [by, , , count, intervalMs, refreshS, duplicates = '', , cause = ''] = first;
+  const addresses = [first.slice(1), ...rest].map(([name = '', address = '']) => ({ interface: name, address }));
+  if (addresses.some(({ address }) => isIP(address) === 0) || (by !== 'daemon' && by !== 'agent')) return undefined;
   return {
     by,
-    interface: name,
-    address,
+    addresses,
+    cause,
     count: Number(count),
     intervalMs: Number(intervalMs),
     refreshS: Number(refreshS),
@@ -44,9 +60,9 @@ export function readAnnouncement(text: string): Announcement | undefined {
   };
 }
 
-/** How long to wait before each announcement, in milliseconds. */
-export function* pauses({ address, count, intervalMs, refreshS }: Announcement): Generator<number> {
-  if (isIP(address) === 6) {
+/** How long to wait before each announcement of one address family, in milliseconds. */
+export function* pauses({ count, intervalMs, refreshS }: Announcement, family: number): Generator<number> {
+  if (family === 6) {
     for (let index = 0; index < Math.min(2 * count, advertisementsMax); index++) yield index === 0 ? 0 : second;
   } else {
     for (let index = 0; index < count; index++) yield index === 0 ? 0 : Math.min(intervalMs, pauseMax);

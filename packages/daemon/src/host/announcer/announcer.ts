@@ -1,171 +1,238 @@
 /**
- * Announces a floating IP address to the neighbours for as long as the agent's file requests it.
+ * Announces floating IP addresses to the neighbours, and watches for duplicates, for as long as an agent's file requests it.
  *
  * On start, an agent writes its request to a file (`announcement-file.ts`), and it empties the file before removing the
- * address. The file is re-read before each packet, because a late announcement from the old node would steal the
- * address back. Problems are written to `FILE.finding`, which the agent's monitor reports.
+ * addresses. The file is re-read before each round of packets, because a late announcement from the old node would steal
+ * the address back. Problems are written to `FILE.finding`, which the agent's monitor reports.
+ *
+ * An address is never defended while another host has it: this node may be the stale one. It is announced again as soon as
+ * the other host has let go.
  *
  * The daemon announces on behalf of its agents, because a separate process would send its first packet 80 ms later. If
  * the daemon cannot, or the agent is run manually, `../../announcer.ts` handles one file.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorText } from '@systole/linux/system/error-text';
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
+import { hex } from './address-packets.ts';
 import {
-  addressBytes,
-  announcements,
-  answerFilter,
-  type Claim,
-  claimant,
-  destination,
-  ethernet,
-  infiniband,
-  protocolOf,
-  question,
-} from './address-packets.ts';
-import { type Announcement, type Announcing, pauses, readAnnouncement, refreshes } from './announcement-file.ts';
+  type Announcement,
+  type Announcing,
+  pauses,
+  type PlacedAddress,
+  readAnnouncement,
+  refreshes,
+} from './announcement-file.ts';
+import { ClaimListener } from './claim-listener.ts';
+import { bytesOf, contentOf, Links } from './links.ts';
 
-/** The number of duplicate address probes. Replies are awaited until `answersMs` has passed. */
-const questions = 3;
-const questionEveryMs = 300;
-const answersMs = 1000;
+/** How long to wait for replies after each duplicate address probe. */
+const probeWaitsMs = [300, 300, 400];
+/** The pause between the checks of a known duplicate. */
+const recheckMs = 1000;
+/** In a planned move, the previous node keeps the address briefly. It is not a duplicate during this time. */
+const handoverMs = 3000;
 
-const contentOf = (path: string): string => {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return ''; // a missing file requests nothing
-  }
-};
+export interface AnnouncerReports {
+  /** Called with each problem that is written to a `.finding` file. */
+  readonly problem: (address: string, text: string) => void;
+  readonly restored: (address: string, text: string) => void;
+  /** The `.finding` file cannot be written. */
+  readonly failed: (path: string, error: unknown) => void;
+}
+
+/** The work for one version of one file. */
+interface Job {
+  readonly path: string;
+  readonly text: string;
+  readonly wanted: Announcement;
+  readonly findings: { announcing: string; duplicate: string };
+  readonly subscriptions: (() => void)[];
+  /** The addresses that another host may have. */
+  readonly suspects: Set<PlacedAddress>;
+  isProbing: boolean;
+  /** Incremented to end the running series of announcements. */
+  series: number;
+}
 
 export class Announcer {
   readonly #self: Announcing;
   readonly #sockets: PacketSockets;
-  readonly #found: (address: string, finding: string) => void;
-  readonly #present = new Map<string, string>();
+  readonly #reports: AnnouncerReports;
+  readonly #claims: ClaimListener;
+  readonly #jobs = new Map<string, Job>();
 
-  /** `found` is called with each problem that is written to a `.finding` file. */
-  constructor(self: Announcing, sockets: PacketSockets, found: (address: string, finding: string) => void) {
+  constructor(self: Announcing, sockets: PacketSockets, reports: AnnouncerReports) {
     this.#self = self;
     this.#sockets = sockets;
-    this.#found = found;
+    this.#reports = reports;
+    this.#claims = new ClaimListener(sockets);
   }
 
   /**
-   * Executes the file's request unless it is already in progress, and resolves when it is finished. `isKnown` means
-   * that the address was announced before this process started.
+   * Executes the file's request unless it is already in progress, and returns whether there is one. `isKnown` means that
+   * the addresses were announced before this process started.
    */
-  async follow(path: string, isKnown = false): Promise<void> {
+  follow(path: string, isKnown = false): boolean {
     const text = contentOf(path);
-    if (this.#present.get(path) === text) return;
-    this.#present.set(path, text);
+    const previous = this.#jobs.get(path);
+    if (previous?.text === text) return true;
+    this.#jobs.delete(path);
+    for (const end of previous?.subscriptions ?? []) end();
     const wanted = readAnnouncement(text);
-    if (wanted?.by !== this.#self) return;
-    const isWanted = (): boolean => contentOf(path) === text;
-    const findings = { problem: '', other: '' };
-    const recordFinding = (kind: keyof typeof findings, finding: string): void => {
-      if (findings[kind] === finding || !isWanted()) return;
-      findings[kind] = finding;
-      const all = Object.values(findings).filter((one) => one !== '');
-      writeFileSync(`${path}.finding`, all.length === 0 ? '' : `${all.join('; ')}\n`);
-      if (finding !== '') this.#found(wanted.address, finding);
+    if (wanted?.by !== this.#self) return false;
+    // A finding from before the restart is checked again, so that it can clear.
+    const duplicate = isKnown ? contentOf(`${path}.finding`).trim() : '';
+    const findings = { announcing: '', duplicate };
+    const job: Job = {
+      path,
+      text,
+      wanted,
+      findings,
+      subscriptions: [],
+      suspects: new Set(),
+      isProbing: false,
+      series: 0,
     };
-    const announced = (async () => {
-      for (const pause of isKnown ? refreshes(wanted.refreshS) : pauses(wanted)) {
+    this.#jobs.set(path, job);
+    this.#announce(job, isKnown);
+    if (wanted.cause === 'restore' && !isKnown) {
+      const message = `${basename(path)}: restored an IP address that was deleted outside the cluster`;
+      this.#reports.restored(firstAddress(job), message);
+    }
+    if (wanted.duplicates !== 'never') {
+      const probesFirst = isKnown ? duplicate !== '' : wanted.duplicates === 'after';
+      // Opening a socket takes milliseconds, so the rest of a failover goes first.
+      setTimeout(() => this.#watch(job, probesFirst), wanted.cause === 'move' && !isKnown ? handoverMs : 0);
+    }
+    return true;
+  }
+
+  announceAgain(path: string): void {
+    const job = this.#jobs.get(path);
+    if (job !== undefined) this.#announce(job, false);
+  }
+
+  /** Returns the hardware address of another host that claims the address. @throws Error if it cannot be probed. */
+  async otherHolder(placed: PlacedAddress): Promise<string | undefined> {
+    return (await this.#probe([placed])).get(placed);
+  }
+
+  #isCurrent(job: Job): boolean {
+    return this.#jobs.get(job.path) === job && contentOf(job.path) === job.text;
+  }
+
+  #record(job: Job, kind: keyof Job['findings'], finding: string): void {
+    if (job.findings[kind] === finding || !this.#isCurrent(job)) return;
+    job.findings[kind] = finding;
+    if (finding !== '') this.#reports.problem(firstAddress(job), finding);
+    const all = Object.values(job.findings).filter((one) => one !== '');
+    try {
+      writeFileSync(`${job.path}.finding`, all.length === 0 ? '' : `${all.join('; ')}\n`);
+    } catch (error) {
+      this.#reports.failed(job.path, error);
+    }
+  }
+
+  /** Starts a series of announcements for each address family, and ends the previous one. */
+  #announce(job: Job, onlyRefreshes: boolean): void {
+    const { wanted } = job;
+    const series = ++job.series;
+    const run = async (family: number, addresses: readonly PlacedAddress[]): Promise<void> => {
+      for (const pause of onlyRefreshes ? refreshes(wanted.refreshS) : pauses(wanted, family)) {
         if (pause > 0) await sleep(pause);
-        if (!isWanted()) return;
-        recordFinding('problem', this.#announce(wanted));
+        if (job.series !== series || !this.#isCurrent(job)) return;
+        this.#record(job, 'announcing', this.#sendRound(addresses));
       }
-    })();
-    const isLooking = !isKnown && wanted.duplicates === 'after';
-    await Promise.all([
-      announced,
-      isLooking ? this.#checkForDuplicate(wanted).then((other) => recordFinding('other', other)) : '',
-    ]);
+    };
+    for (const [family, addresses] of Map.groupBy(wanted.addresses, ({ address }) => isIP(address)))
+      void run(family, addresses);
   }
 
-  /** Sends one round of announcements. Returns the error, or an empty string. */
-  #announce({ interface: name, address }: Announcement): string {
-    try {
-      if (!isHere(address)) return '';
-      const link = linkOf(name, address);
-      if (link === undefined) return '';
-      const { claim, index, broadcast } = link;
-      const to = {
-        interface: index,
-        protocol: protocolOf(claim.address),
-        hardware: destination(claim, broadcast, false),
-      };
-      for (const packet of announcements(claim)) this.#sockets.send(packet, to);
-      return '';
-    } catch (error) {
-      return `${address} could not be announced on ${name}: ${errorText(error)}`;
-    }
-  }
-
-  async #checkForDuplicate({ interface: name, address }: Announcement): Promise<string> {
-    try {
-      const other = await this.otherHolder(name, address);
-      return other === undefined ? '' : `another host answers for ${address}, too: ${other}`;
-    } catch (error) {
-      return `could not check for another host with ${address} on ${name}: ${errorText(error)}`;
-    }
-  }
-
-  /**
-   * Returns the hardware address of another host on the link that claims the address. @throws Error if the probe cannot
-   * be sent.
-   */
-  async otherHolder(name: string, address: string): Promise<string | undefined> {
-    const link = linkOf(name, address);
-    if (link === undefined) return undefined;
-    const { claim, index, broadcast } = link;
-    const protocol = protocolOf(claim.address);
-    const listener = this.#sockets.listen({ interface: index, protocol }, answerFilter(claim.address));
-    try {
-      const to = { interface: index, protocol, hardware: destination(claim, broadcast, true) };
-      // Ignore replies from this host's other interfaces on the same network.
-      const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses?.map(({ mac }) => mac) ?? []);
-      for (let asked = 0; asked <= questions; asked++) {
-        if (asked < questions) this.#sockets.send(question(claim), to);
-        await sleep(asked < questions ? questionEveryMs : answersMs - questions * questionEveryMs);
-        for (const packet of listener.receive()) {
-          const other = claimant(packet, claim.address);
-          if (other !== undefined && !own.includes(other)) return other;
-        }
+  /** Announces those of the addresses that are on an interface that is up. Returns the first error, or an empty string. */
+  #sendRound(addresses: readonly PlacedAddress[]): string {
+    const links = new Links(this.#sockets);
+    let problem = '';
+    for (const placed of addresses) {
+      try {
+        if (links.own.addresses.has(hex(bytesOf(placed.address)))) links.send('announcement', placed);
+      } catch (error) {
+        problem ||= `${placed.address} could not be announced on ${placed.interface}: ${errorText(error)}`;
       }
-      return undefined;
+    }
+    return problem;
+  }
+
+  #watch(job: Job, probesFirst: boolean): void {
+    if (!this.#isCurrent(job)) return;
+    const suspect = (addresses: readonly PlacedAddress[]): void => {
+      for (const placed of addresses) job.suspects.add(placed);
+      if (!job.isProbing) void this.#checkSuspects(job);
+    };
+    const links = new Links(this.#sockets);
+    try {
+      for (const placed of job.wanted.addresses)
+        job.subscriptions.push(this.#claims.subscribe(links, placed, () => suspect([placed])));
+    } catch (error) {
+      this.#record(job, 'duplicate', cannotCheck(job, error));
+      return;
+    }
+    if (probesFirst) suspect(job.wanted.addresses);
+  }
+
+  /** Probes until no other host answers. A single claim is not reported, because it may be a late packet. */
+  async #checkSuspects(job: Job): Promise<void> {
+    job.isProbing = true;
+    while (job.suspects.size > 0 && this.#isCurrent(job)) {
+      const suspects = [...job.suspects];
+      job.suspects.clear();
+      const hadDuplicate = job.findings.duplicate !== '';
+      try {
+        const holders = await this.#probe(suspects);
+        this.#record(job, 'duplicate', describeDuplicates(holders));
+        for (const placed of holders.keys()) job.suspects.add(placed);
+        if (holders.size === 0 && hadDuplicate) this.#announce(job, false);
+      } catch (error) {
+        this.#record(job, 'duplicate', cannotCheck(job, error));
+        for (const placed of suspects) job.suspects.add(placed);
+      }
+      if (job.suspects.size > 0) await sleep(recheckMs);
+    }
+    job.isProbing = false;
+  }
+
+  /** Returns the addresses that another host answers for, with its hardware address. */
+  async #probe(addresses: readonly PlacedAddress[]): Promise<ReadonlyMap<PlacedAddress, string>> {
+    const links = new Links(this.#sockets);
+    const holders = new Map<PlacedAddress, string>();
+    const subscriptions: (() => void)[] = [];
+    try {
+      for (const placed of addresses)
+        subscriptions.push(this.#claims.subscribe(links, placed, (hardware) => holders.set(placed, hardware)));
+      for (const waitMs of probeWaitsMs) {
+        for (const placed of addresses) if (!holders.has(placed)) links.send('probe', placed);
+        await sleep(waitMs);
+        this.#claims.read();
+        if (holders.size === addresses.length) break;
+      }
+      return holders;
     } finally {
-      listener.close();
+      for (const end of subscriptions) end();
     }
   }
 }
 
-/** Whether this host has the address on an interface that is up. */
-function isHere(address: string): boolean {
-  const wanted = addressBytes(address);
-  return Object.values(networkInterfaces()).some((addresses) =>
-    addresses?.some(
-      (one) => Buffer.compare(addressBytes(one.address) ?? Buffer.alloc(0), wanted ?? Buffer.alloc(0)) === 0,
-    ),
-  );
-}
+const firstAddress = ({ wanted }: Job): string => wanted.addresses[0]?.address ?? '';
 
-/** Reads an interface's link-layer details. Returns undefined for link types without hardware addresses. */
-function linkOf(
-  name: string,
-  address: string,
-): { readonly claim: Claim; readonly index: number; readonly broadcast: Uint8Array } | undefined {
-  const read = (what: string): string => readFileSync(`/sys/class/net/${name}/${what}`, 'utf8').trim();
-  const bytes = (what: string): Uint8Array => Buffer.from(read(what).replaceAll(':', ''), 'hex');
-  const linkType = Number(read('type'));
-  if (linkType !== ethernet && linkType !== infiniband) return undefined;
-  const isRouter = address.includes(':') && contentOf(`/proc/sys/net/ipv6/conf/${name}/forwarding`).trim() === '1';
-  return {
-    claim: { address: addressBytes(address) ?? Buffer.alloc(0), hardware: bytes('address'), linkType, isRouter },
-    index: Number(read('ifindex')),
-    broadcast: bytes('broadcast'),
-  };
+const cannotCheck = (job: Job, error: unknown): string =>
+  `could not check for another host with ${firstAddress(job)}: ${errorText(error)}`;
+
+function describeDuplicates(holders: ReadonlyMap<PlacedAddress, string>): string {
+  const [first] = [...holders].toSorted(([a], [b]) => (a.address < b.address ? -1 : 1));
+  if (first === undefined) return '';
+  const more = holders.size === 1 ? '' : ` and ${holders.size - 1} more`;
+  return `another host answers for ${first[0].address}${more}, too: ${first[1]}`;
 }

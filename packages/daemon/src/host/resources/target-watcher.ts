@@ -81,8 +81,8 @@ export class TargetWatcher {
     for (const [resource, { values, there }] of this.#resources) {
       const now = matchingTargets(values, present);
       this.#resources.set(resource, { values, there: now });
-      for (const { name, loss } of there)
-        if (!now.some((target) => target.name === name)) this.#parts.onLoss(resource, loss);
+      const names = new Set(now.map(({ name }) => name));
+      for (const { name, loss } of there) if (!names.has(name)) this.#parts.onLoss(resource, loss);
     }
   }
 }

@@ -44,9 +44,13 @@ const nameIn = (value: string): string => {
   return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
 };
 
+/** The entries of a list of addresses, each of which may be followed by `@INTERFACE`. */
+const addressesIn = (value: string): readonly string[] =>
+  value.split(/\s+/).flatMap((entry) => /^[\da-f.:]+(?=$|[/@])/i.exec(entry)?.[0] ?? []);
+
 /** The present targets that match one of the values. */
 export function matchingTargets(values: readonly string[], present: readonly WatchTarget[]): readonly WatchTarget[] {
-  const named = new Set(values.map(nameIn));
+  const named = new Set([...values, ...values.flatMap(addressesIn)].map(nameIn));
   // Deduplicate: a directory can have several mounts, and an address can be on several interfaces.
   return [...new Map(present.filter(({ name }) => named.has(name)).map((target) => [target.name, target])).values()];
 }

@@ -9,12 +9,17 @@ import {
   addressBytes,
   announcements,
   type Claim,
-  claimant,
+  claimIn,
+  hex,
+  protocolOf,
   question,
 } from '../../../src/host/announcer/address-packets.ts';
 import { type Announcement, pauses, readAnnouncement } from '../../../src/host/announcer/announcement-file.ts';
 
-const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+function claimant(packet: Uint8Array, address: Uint8Array): string | undefined {
+  const claimed = claimIn(packet, protocolOf(address));
+  return claimed?.address === hex(address) ? claimed.hardware : undefined;
+}
 /** Removes the spaces between groups of digits. */
 const joined = (text: string): string => text.replaceAll(' ', '');
 const inBytes = (text: string): Uint8Array => addressBytes(text) ?? expect.fail(`${text} is an address`);
@@ -51,11 +56,11 @@ describe('an address is announced', () => {
     ['fd77::100 5 200 0', [0, 1000, 1000]],
     ['fd77::100 1 200 0', [0, 1000]],
   ] as const)('with the requested count and interval, within limits: %s', ([wanted, expected]) => {
-    expect([...pauses(written(`daemon eth0 ${wanted} after 17\n`))]).toEqual(expected);
+    expect([...pauses(written(`daemon eth0 ${wanted} after 17\n`), wanted.includes(':') ? 6 : 4)]).toEqual(expected);
   });
 
   test('repeatedly and indefinitely if requested', () => {
-    const long = pauses(written('daemon eth0 10.0.0.100 1 200 99999999 after 17\n'));
+    const long = pauses(written('daemon eth0 10.0.0.100 1 200 99999999 after 17\n'), 4);
     expect([long.next(), long.next(), long.next(), long.next()].map(({ value }) => value)).toEqual([
       0,
       1000,
@@ -110,10 +115,11 @@ describe.skipIf(network.areMissing)(`the daemon announces addresses for its agen
   const run = (namespace: string, ...argv: readonly string[]): string =>
     execFileSync('ip', ['netns', 'exec', namespace, ...argv], { encoding: 'utf8' }).trim();
   const source = join(import.meta.dirname, '../../../src/host/announcer/announcement-directory.ts');
+  const program = join(import.meta.dirname, '../../../bin/announcer.js');
   const daemon = (): string => `
     const { serveAnnouncements } = await import(${JSON.stringify(source)});
     const tell = ({ event }, text) => console.log(event, text);
-    console.log(await serveAnnouncements(${JSON.stringify(directory)}, { info: tell, warn: tell, error: tell }));
+    console.log(!!await serveAnnouncements(${JSON.stringify(directory)}, { info: tell, warn: tell, error: tell }));
     setInterval(() => undefined, 1000);
   `;
   let directory = '';
@@ -163,6 +169,37 @@ describe.skipIf(network.areMissing)(`the daemon announces addresses for its agen
       .toBe(finding);
     await expect.poll(() => said).toContain(`address.problem ${finding}`);
   });
+
+  test.for(['10.77.7.103', 'fd77::103'])(
+    '%s: a host that takes it later is reported until it lets go',
+    { timeout: 30_000 },
+    async (address) => {
+      const [own, other] = [here, neighbour].map((namespace) => run(namespace, 'cat', '/sys/class/net/eth0/address'));
+      const add = ['ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : [])];
+      const known = (): string => run(neighbour, 'ip', 'neigh', 'show', address);
+      const mislead = (): string =>
+        run(neighbour, 'ip', 'neigh', 'replace', address, 'lladdr', '02:00:00:00:00:99', 'dev', 'eth0', 'nud', 'stale');
+      const finding = (): string => readFileSync(join(directory, 'late.finding'), 'utf8');
+      run(here, ...add);
+      mislead();
+      // The address is an additional one. `before` means that the agent has already probed for duplicates.
+      writeFileSync(join(directory, 'late'), `daemon eth0 10.77.7.1 1 200 0 before 17\neth0 ${address}\n`);
+      await expect.poll(known, { timeout: 8000 }).toContain(own);
+
+      run(neighbour, ...add);
+      const request = join(directory, `.${address}.finding`);
+      writeFileSync(request, `agent eth0 ${address} 1 200 0 never 17\n`);
+      const intruder = spawn('ip', ['netns', 'exec', neighbour, process.execPath, program, 'announce', request]);
+      await expect.poll(finding, { timeout: 12_000 }).toBe(`another host answers for ${address}, too: ${other}\n`);
+
+      rmSync(request);
+      await once(intruder, 'exit');
+      run(neighbour, 'ip', 'address', 'delete', `${address}/${address.includes(':') ? 128 : 32}`, 'dev', 'eth0');
+      mislead();
+      await expect.poll(finding, { timeout: 12_000 }).toBe('');
+      await expect.poll(known, { timeout: 8000 }).toContain(own);
+    },
+  );
 
   test('and reports a failure', async () => {
     run(here, 'ip', 'address', 'add', '10.77.7.102', 'dev', 'eth0');

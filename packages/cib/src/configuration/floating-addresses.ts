@@ -1,0 +1,42 @@
+/**
+ * What the cluster knows about `ocf:systole:vip`. Each member tracks the interfaces that an address would use there, and
+ * publishes a problem in a transient attribute. Unlike a failure, a problem is not counted, and it clears by itself.
+ */
+import type { Configuration } from '../model/configuration.ts';
+import { resourceIdOf } from '../model/instance-name.ts';
+import type { AgentName } from '../model/resources.ts';
+import { allowsDuplicates } from './duplicates.ts';
+import { allPrimitives } from './primitives.ts';
+
+export const isAddressAgent = (agent: AgentName | undefined): boolean =>
+  agent?.type === 'vip' && agent.provider === 'systole' && agent.class.toLowerCase() === 'ocf';
+
+/** Whether two copies of the resource cannot have corrupted anything: it stores no data, or allows duplicates. */
+export function isHarmlessTwice(configuration: Configuration, id: string): boolean {
+  if (allowsDuplicates(configuration, id)) return true;
+  const { resources } = configuration;
+  const primitive = allPrimitives(resources).find((one) => one.id === resourceIdOf(id));
+  const template = resources.find((one) => one.id === primitive?.template);
+  return isAddressAgent(primitive?.agent ?? (template?.kind === 'template' ? template.agent : undefined));
+}
+
+const descriptions = { 'no-carrier': 'has no link', down: 'is down', missing: 'does not exist' } as const;
+
+export interface LinkProblem {
+  readonly kind: keyof typeof descriptions;
+  readonly interface: string;
+}
+
+/** Followed by the id of the primitive. */
+export const linkProblemPrefix = '#link-problem-';
+
+export const formatLinkProblem = (problem: LinkProblem): string => `${problem.kind} ${problem.interface}`;
+
+export function parseLinkProblem(value: string | undefined): LinkProblem | undefined {
+  const [kind = '', name] = value?.split(' ') ?? [];
+  if (name === undefined || !Object.hasOwn(descriptions, kind)) return undefined;
+  return { kind: kind as LinkProblem['kind'], interface: name };
+}
+
+export const describeLinkProblem = (problem: LinkProblem): string =>
+  `interface ${problem.interface} ${descriptions[problem.kind]}`;

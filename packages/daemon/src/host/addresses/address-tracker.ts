@@ -1,0 +1,203 @@
+/**
+ * Looks after the floating addresses on a member: publishes link problems for the policy engine, clears the failures that
+ * a link problem caused, and announces an address again after a split brain.
+ *
+ * It also lists the tracked resources in a file for their agent. The monitor of a listed resource restores a deleted
+ * address, and leaves a lost link to the cluster. Unmanaged resources are not listed, because nothing may be changed for
+ * them. Nor is anything listed during a rolling upgrade, because an older DC ignores link problems.
+ */
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  type Configuration,
+  describeLinkProblem,
+  formatLinkProblem,
+  type LinkProblem,
+  linkProblemPrefix,
+  type NodeState,
+} from '@systole/cib';
+import { failureAttributes, nodeState, notedCopies, secondCopies, transientAttributes } from '@systole/crm';
+import type { KernelEvents } from '@systole/linux/native/kernel-events';
+import { errorText } from '@systole/linux/system/error-text';
+import type { Backend } from '../../http/request/backend.ts';
+import { kernelLinks } from './kernel-links.ts';
+import { LinkConditions } from './link-conditions.ts';
+import { type TrackedAddress, trackedAddresses } from './tracked-addresses.ts';
+
+/** Polling interval without kernel events, and the delay before a failed update is sent again. */
+const pollIntervalMs = 500;
+/** Minimum interval between checks. A machine with many containers can produce floods of changes. */
+const checkIntervalMinMs = 10;
+
+export interface AddressHost {
+  readonly events: KernelEvents | undefined;
+  /** The directory in which agents keep their state. */
+  readonly agentState: string;
+  readonly announceAgain: (resource: string) => void;
+}
+
+type AddressTrackerParts = AddressHost & Pick<Backend, 'node' | 'request' | 'record' | 'wall'>;
+
+export class AddressTracker {
+  readonly #parts: AddressTrackerParts;
+  readonly #file: string;
+  readonly #conditions = new LinkConditions(kernelLinks);
+  #configuration: Configuration | undefined;
+  #ownState: NodeState | undefined;
+  #isSupported = false;
+  #addresses: readonly TrackedAddress[] = [];
+  #problems: ReadonlyMap<string, LinkProblem> = new Map();
+  /** The time of each resource's last split brain, and the resources that still have a second copy. */
+  readonly #splits = new Map<string, number>();
+  readonly #contested = new Set<string>();
+  #hasEvents: boolean | undefined;
+  #isPublishing = false;
+  #isStopped = false;
+  #checkedAt = -Infinity;
+  #timer: { readonly at: number; readonly handle: NodeJS.Timeout } | undefined;
+
+  constructor(parts: AddressTrackerParts) {
+    this.#parts = parts;
+    this.#file = join(parts.agentState, 'vip.tracked');
+  }
+
+  /** Follows the CIB. Call it after every turn; it does nothing unless something relevant has changed. */
+  update(): void {
+    if (this.#isStopped) return;
+    const { node, wall } = this.#parts;
+    const { cib, controller } = node;
+    if (cib.configuration !== this.#configuration || controller.tracksLinks !== this.#isSupported) {
+      this.#configuration = cib.configuration;
+      this.#isSupported = controller.tracksLinks;
+      this.#addresses = trackedAddresses(cib, node.self, wall());
+      this.#writeFile();
+      this.#check();
+    }
+    if (this.#addresses.length === 0) return;
+    const ownState = nodeState(cib, node.self);
+    if (ownState?.transientAttributes !== this.#ownState?.transientAttributes) {
+      this.#noteSplits();
+      this.#publish();
+    }
+    this.#ownState = ownState;
+    for (const resource of this.#contested) {
+      if (secondCopies(cib, node.self, resource).length > 0) continue;
+      this.#contested.delete(resource);
+      this.#parts.announceAgain(resource);
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#timer?.handle);
+    this.#addresses = [];
+    this.#writeFile();
+  }
+
+  #noteSplits(): void {
+    for (const { resource, at } of notedCopies(this.#parts.node.cib)) {
+      if (this.#splits.get(resource) !== at) this.#contested.add(resource);
+      this.#splits.set(resource, at);
+    }
+  }
+
+  #writeFile(): void {
+    const listed = this.#isSupported ? this.#addresses.filter(({ isManaged }) => isManaged) : [];
+    this.#guarded(() => {
+      if (listed.length === 0) return rmSync(this.#file, { force: true });
+      writeFileSync(`${this.#file}.new`, ` ${listed.map(({ resource }) => resource).join(' ')} \n`);
+      renameSync(`${this.#file}.new`, this.#file);
+    });
+  }
+
+  #checkAt(at: number): void {
+    if (this.#isStopped || (this.#timer !== undefined && this.#timer.at <= at)) return;
+    clearTimeout(this.#timer?.handle);
+    this.#timer = { at, handle: setTimeout(() => this.#check(), Math.ceil(at - performance.now())).unref() };
+  }
+
+  #check(): void {
+    clearTimeout(this.#timer?.handle);
+    this.#timer = undefined;
+    if (this.#isStopped) return;
+    const now = performance.now();
+    this.#checkedAt = now;
+    if (this.#addresses.length > 0 && !this.#listen()) this.#checkAt(now + pollIntervalMs);
+    const hasChecked = this.#guarded(() => {
+      const { problems, recovered, recheckAt } = this.#conditions.check(this.#addresses, now);
+      this.#log(problems);
+      this.#problems = problems;
+      for (const resource of recovered) this.#clearFailures(resource);
+      this.#publish();
+      if (recheckAt !== undefined) this.#checkAt(recheckAt);
+    });
+    if (!hasChecked) this.#checkAt(now + 10 * pollIntervalMs);
+  }
+
+  /** Subscribes to the kernel's notifications once. Returns false if they are unavailable. */
+  #listen(): boolean {
+    const { events } = this.#parts;
+    const changed = (): void => {
+      const due = this.#checkedAt + checkIntervalMinMs;
+      if (due <= performance.now()) this.#check();
+      else this.#checkAt(due);
+    };
+    this.#hasEvents ??= events !== undefined && this.#guarded(() => events.onNetworkChange(changed));
+    return this.#hasEvents;
+  }
+
+  #log(problems: ReadonlyMap<string, LinkProblem>): void {
+    const { node, record } = this.#parts;
+    for (const { resource } of this.#addresses) {
+      const [before, now] = [this.#problems.get(resource), problems.get(resource)];
+      const about = { node: node.self, resource };
+      if (before === undefined && now !== undefined)
+        record('warn', 'address.linkLost', `${node.self} cannot serve ${resource}: ${describeLinkProblem(now)}`, about);
+      else if (before !== undefined && now === undefined)
+        record('info', 'address.linkRestored', `${node.self} can serve ${resource} again`, about);
+    }
+  }
+
+  /** An operation may have failed before the cluster knew of the link problem. */
+  #clearFailures(resource: string): void {
+    const { node, request } = this.#parts;
+    if (failureAttributes(node.cib, node.self, { resource }).length === 0) return;
+    void request({ type: 'cleanUp', resource, node: node.self, isWhole: false });
+  }
+
+  #unpublished(): Readonly<Record<string, string | null>> | undefined {
+    const { cib, self } = this.#parts.node;
+    const known = transientAttributes(nodeState(cib, self));
+    const wanted = new Map<string, string | null>();
+    for (const name of known.keys()) if (name.startsWith(linkProblemPrefix)) wanted.set(name, null);
+    for (const [id, problem] of this.#problems) wanted.set(`${linkProblemPrefix}${id}`, formatLinkProblem(problem));
+    const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
+    return changed.length === 0 ? undefined : Object.fromEntries(changed);
+  }
+
+  #publish(): void {
+    const { node, request } = this.#parts;
+    const values = this.#isPublishing ? undefined : this.#unpublished();
+    if (values === undefined) return;
+    this.#isPublishing = true;
+    void request({ type: 'setAttributes', node: node.self, values }).finally(() => {
+      this.#isPublishing = false;
+      const rest = this.#unpublished();
+      if (rest === undefined) return;
+      const hasFailed = JSON.stringify(rest) === JSON.stringify(values);
+      this.#checkAt(performance.now() + (hasFailed ? pollIntervalMs / 5 : 0));
+    });
+  }
+
+  /** Logs an error and returns false, so that a full run directory or a lack of file descriptors stops no service. */
+  #guarded(work: () => void): boolean {
+    try {
+      work();
+      return true;
+    } catch (error) {
+      const text = `cannot track the links of floating addresses: ${errorText(error)}`;
+      this.#parts.record('warn', 'watch.failed', text, { node: this.#parts.node.self });
+      return false;
+    }
+  }
+}

@@ -1,0 +1,85 @@
+/** Reads the state of network interfaces and the main routing table from the kernel. */
+import { existsSync, readFileSync } from 'node:fs';
+import { BlockList, isIP } from 'node:net';
+import { endianness } from 'node:os';
+import type { LinkProblem } from '@systole/cib';
+
+export interface Route {
+  readonly interface: string;
+  /** The destination is on the link itself, not behind a gateway. */
+  readonly isDirect: boolean;
+}
+
+export interface KernelLinks {
+  readonly problemOf: (name: string) => LinkProblem | undefined;
+  readonly routeTo: (address: string) => Route | undefined;
+}
+
+/** Returns an empty string for a file that is absent, or that the kernel refuses to read for an interface that is down. */
+function read(path: string): string {
+  try {
+    return readFileSync(path, 'utf8').trim();
+  } catch (error) {
+    if (['ENOENT', 'EINVAL', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
+    throw error;
+  }
+}
+
+function problemOf(name: string): LinkProblem | undefined {
+  const carrier = read(`/sys/class/net/${name}/carrier`);
+  if (carrier === '1') return undefined;
+  if (carrier === '0') return { kind: 'no-carrier', interface: name };
+  return { kind: existsSync(`/sys/class/net/${name}`) ? 'down' : 'missing', interface: name };
+}
+
+interface TableRow extends Route {
+  readonly network: string;
+  readonly prefix: number;
+  readonly metric: number;
+}
+
+const rowsOf = (path: string): readonly (readonly string[])[] =>
+  read(path)
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/u));
+
+function ipv4Routes(): readonly TableRow[] {
+  const bytes = (hex: string): readonly number[] => {
+    const stored = [...Buffer.from(hex, 'hex')];
+    return endianness() === 'LE' ? stored.toReversed() : stored;
+  };
+  return rowsOf('/proc/net/route')
+    .slice(1)
+    .map(([name = '', network = '', gateway = '', , , , metric, mask = '']) => ({
+      interface: name,
+      isDirect: /^0+$/u.test(gateway),
+      network: bytes(network).join('.'),
+      prefix: Number.parseInt(mask, 16).toString(2).replaceAll('0', '').length,
+      metric: Number(metric),
+    }));
+}
+
+const ipv6Routes = (): readonly TableRow[] =>
+  rowsOf('/proc/net/ipv6_route').map(([network = '', prefix = '', , , gateway = '', metric = '', , , , name = '']) => ({
+    interface: name,
+    isDirect: /^0+$/u.test(gateway),
+    network: network.replaceAll(/.{4}(?=.)/gu, '$&:'),
+    prefix: Number.parseInt(prefix, 16),
+    metric: Number.parseInt(metric, 16),
+  }));
+
+function routeTo(address: string): Route | undefined {
+  if (isIP(address) === 0) return undefined;
+  const family = isIP(address) === 4 ? 'ipv4' : 'ipv6';
+  const contains = ({ network, prefix }: TableRow): boolean => {
+    const subnet = new BlockList();
+    subnet.addSubnet(network, prefix, family);
+    return subnet.check(address, family);
+  };
+  return (family === 'ipv4' ? ipv4Routes() : ipv6Routes())
+    .filter((row) => !['', 'lo', '*'].includes(row.interface))
+    .toSorted((a, b) => b.prefix - a.prefix || a.metric - b.metric)
+    .find(contains);
+}
+
+export const kernelLinks: KernelLinks = { problemOf, routeTo };

@@ -1,0 +1,74 @@
+/** Decides which floating addresses have a link problem on this node. A state machine without I/O of its own. */
+import type { LinkProblem } from '@systole/cib';
+import type { KernelLinks, Route } from './kernel-links.ts';
+import type { TrackedAddress } from './tracked-addresses.ts';
+
+/**
+ * How long a link must be up before its problem clears. A flapping link then does not move the address back and forth, and
+ * a node whose heartbeats use the same link rejoins the cluster before it can take the address on its own.
+ */
+export const linkUpDelayMs = 1000;
+
+export interface LinkVerdict {
+  /** The problems to publish, by resource. */
+  readonly problems: ReadonlyMap<string, LinkProblem>;
+  /** The resources whose problem has just cleared. */
+  readonly recovered: readonly string[];
+  /** When to check again even if the kernel reports no change. */
+  readonly recheckAt: number | undefined;
+}
+
+export class LinkConditions {
+  readonly #links: KernelLinks;
+  #routes = new Map<string, Route>();
+  #problems = new Map<string, { readonly problem: LinkProblem; readonly upSince?: number }>();
+
+  constructor(links: KernelLinks) {
+    this.#links = links;
+  }
+
+  check(addresses: readonly TrackedAddress[], now: number): LinkVerdict {
+    const states = new Map<string, LinkProblem | undefined>();
+    const problemOf = (name: string): LinkProblem | undefined => {
+      if (!states.has(name)) states.set(name, this.#links.problemOf(name));
+      return states.get(name);
+    };
+    const [before, knownRoutes] = [this.#problems, this.#routes];
+    [this.#problems, this.#routes] = [new Map(), new Map()];
+    const problems = new Map<string, LinkProblem>();
+    const recovered: string[] = [];
+    let recheckAt: number | undefined;
+    for (const { resource, interfaces, routed, hasPredecessor } of addresses) {
+      const selected = routed === undefined ? [] : this.#interfaceFor(routed, knownRoutes.get(routed), problemOf);
+      const found = [...selected, ...interfaces].flatMap((name) => problemOf(name) ?? []);
+      const current = found.find(({ kind }) => kind !== 'missing') ?? found[0];
+      const previous = before.get(resource);
+      const upSince = previous?.upSince ?? now;
+      if (current !== undefined) this.#problems.set(resource, { problem: current });
+      else if (previous === undefined) continue;
+      else if (now - upSince >= linkUpDelayMs) recovered.push(resource);
+      else {
+        this.#problems.set(resource, { problem: previous.problem, upSince });
+        recheckAt = Math.min(recheckAt ?? Infinity, upSince + linkUpDelayMs);
+      }
+      const problem = this.#problems.get(resource)?.problem;
+      if (problem !== undefined && !(problem.kind === 'missing' && hasPredecessor)) problems.set(resource, problem);
+    }
+    return { problems, recovered, recheckAt };
+  }
+
+  /**
+   * The interface that the agent would choose. An interface loses its routes when it goes down, so the last direct route
+   * is remembered until another one replaces it.
+   */
+  #interfaceFor(address: string, known: Route | undefined, problemOf: KernelLinks['problemOf']): readonly string[] {
+    let route = known;
+    if (known?.isDirect !== true || problemOf(known.interface) !== undefined) {
+      const current = this.#links.routeTo(address);
+      if (known?.isDirect !== true || current?.isDirect === true) route = current;
+    }
+    if (route === undefined) return [];
+    this.#routes.set(address, route);
+    return [route.interface];
+  }
+}

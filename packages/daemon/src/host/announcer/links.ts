@@ -1,0 +1,87 @@
+/** Sends ARP and neighbour discovery packets, and reads what they need to know about this machine's interfaces. */
+import { readFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import type { PacketSockets } from '@systole/linux/native/packet-socket';
+import {
+  addressBytes,
+  announcements,
+  type Claim,
+  destination,
+  ethernet,
+  hex,
+  infiniband,
+  protocolOf,
+  question,
+} from './address-packets.ts';
+import type { PlacedAddress } from './announcement-file.ts';
+
+export function contentOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return ''; // a missing file is the same as an empty one
+  }
+}
+
+export const bytesOf = (address: string): Uint8Array => addressBytes(address) ?? new Uint8Array();
+
+interface Link extends Omit<Claim, 'address'> {
+  readonly index: number;
+  readonly broadcast: Uint8Array;
+}
+
+/**
+ * A snapshot of the interfaces, for one round of packets. Listing the addresses takes a millisecond when there are
+ * hundreds, so it must not be done for each packet.
+ */
+export class Links {
+  readonly #sockets: PacketSockets;
+  readonly #links = new Map<string, Link | undefined>();
+  #own: { readonly addresses: ReadonlySet<string>; readonly hardware: ReadonlySet<string> } | undefined;
+
+  constructor(sockets: PacketSockets) {
+    this.#sockets = sockets;
+  }
+
+  /** The addresses (in hexadecimal) and the hardware addresses of the interfaces that are up. */
+  get own(): { readonly addresses: ReadonlySet<string>; readonly hardware: ReadonlySet<string> } {
+    if (this.#own === undefined) {
+      const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+      this.#own = {
+        addresses: new Set(all.map(({ address }) => hex(bytesOf(address)))),
+        hardware: new Set(all.map(({ mac }) => mac)),
+      };
+    }
+    return this.#own;
+  }
+
+  /** Undefined for link types without hardware addresses. @throws Error if the interface does not exist. */
+  link(name: string): Link | undefined {
+    if (!this.#links.has(name)) this.#links.set(name, readLink(name));
+    return this.#links.get(name);
+  }
+
+  /** @throws Error if the packets cannot be sent. */
+  send(kind: 'announcement' | 'probe', { interface: name, address }: PlacedAddress): void {
+    const link = this.link(name);
+    if (link === undefined) return;
+    const claim = { ...link, address: bytesOf(address) };
+    const hardware = destination(claim, link.broadcast, kind === 'probe');
+    const to = { interface: link.index, protocol: protocolOf(claim.address), hardware };
+    for (const packet of kind === 'probe' ? [question(claim)] : announcements(claim)) this.#sockets.send(packet, to);
+  }
+}
+
+function readLink(name: string): Link | undefined {
+  const read = (what: string): string => readFileSync(`/sys/class/net/${name}/${what}`, 'utf8').trim();
+  const bytes = (what: string): Uint8Array => Buffer.from(read(what).replaceAll(':', ''), 'hex');
+  const linkType = Number(read('type'));
+  if (linkType !== ethernet && linkType !== infiniband) return undefined;
+  return {
+    hardware: bytes('address'),
+    linkType,
+    isRouter: contentOf(`/proc/sys/net/ipv6/conf/${name}/forwarding`).trim() === '1',
+    index: Number(read('ifindex')),
+    broadcast: bytes('broadcast'),
+  };
+}

@@ -1,0 +1,58 @@
+import { describe, expect, test } from 'vitest';
+import { clusterStateOf, dummy, meta, placed } from './support/cluster.ts';
+
+const address = (inner = ''): string =>
+  `<primitive id="ip" class="ocf" provider="systole" type="vip">${inner}</primitive>`;
+const duplicates = (owner: string): string => meta(owner, { 'allow-duplicates': 'true' });
+
+/** Places the address, which prefers node a, given each node's link problem. */
+function nodeOf(resources: string, problems: Readonly<Record<string, string>>, nodes = ['a', 'b']): string | undefined {
+  return placed({
+    nodes,
+    resources,
+    constraints: '<rsc_location id="l" rsc="ip" node="a" score="INFINITY"/>',
+    // The builder splits at spaces, so the value's space is an XML character reference.
+    attributes: Object.entries(problems).map(([node, kind]) => `${node} #link-problem-ip=${kind}&#32;eth1`),
+  }).nodeOf('ip');
+}
+
+describe('a link problem', () => {
+  test.for(['no-carrier', 'down', 'missing'])('overrides any preference: %s', (kind) => {
+    expect(nodeOf(address(), { a: kind })).toBe('b');
+  });
+
+  test('does not stop the address if no other node could take it', () => {
+    expect(nodeOf(address(), { a: 'no-carrier', b: 'down' })).toBe('a');
+    expect(nodeOf(address(), { a: 'no-carrier' }, ['a', 'b?'])).toBe('a');
+  });
+
+  test('always applies if the interface is missing, or another partition may have the address', () => {
+    expect(nodeOf(address(), { a: 'missing' }, ['a'])).toBeUndefined();
+    expect(nodeOf(address(duplicates('ip')), { a: 'no-carrier' }, ['a'])).toBeUndefined();
+  });
+});
+
+describe('allow-duplicates', () => {
+  const settingsOf = (resources: string) =>
+    Object.fromEntries(
+      clusterStateOf({ resources, options: { 'no-quorum-policy': 'stop' } }).instances.map((one) => [
+        one.id,
+        [one.needsQuorum, one.multipleActive, one.allowsMigration],
+      ]),
+    );
+
+  test('is inherited, and only an address is moved by adding it first', () => {
+    expect(settingsOf(`<group id="g">${duplicates('g')}${address()}${dummy('d')}</group>`)).toEqual({
+      g: [false, 'stop_unexpected', false],
+      ip: [false, 'stop_unexpected', true],
+      d: [false, 'stop_unexpected', false],
+    });
+  });
+
+  test('of one member does not extend to its group', () => {
+    expect(settingsOf(`<group id="g">${address(duplicates('ip'))}${dummy('d')}</group>`)).toMatchObject({
+      g: [true, 'stop_start', false],
+      d: [true, 'stop_start', false],
+    });
+  });
+});
