@@ -120,6 +120,7 @@ test('cibadmin shows the node ids of crm_node, and the stored ids do not change'
   context.cib = { ...context.cib, status: { ...context.cib.status, nodes: context.cib.status.nodes.map(named) } };
   const [id] = (await run('crm_node -i')).out;
   expect((await run(`cibadmin -Q --xpath //node_state[@id='${id}']`)).out[0]).toContain('uname="alpha"');
+  expect((await run('cibadmin -Q --xpath //node[@id=/cib/@dc-uuid]')).out[0]).toContain('uname="beta"');
 
   const copy = (await run('cibadmin -Q')).out.join('\n').replace('uname="beta"', 'uname="beta" description="spare"');
   expect(await run('cibadmin --replace -X', copy)).toMatchObject({ code: 0 });

@@ -24,6 +24,7 @@ const promoted = {
 } as const;
 
 export class VirtualContext implements CommandContext {
+  readonly dc = 'beta';
   readonly self = 'alpha';
   readonly isQuorate: boolean = true;
   readonly timeZone = 'UTC';

@@ -16,6 +16,8 @@ export interface CommandContext {
   /** A getter: each read returns the latest CIB. */
   readonly cib: Cib;
   readonly isQuorate: boolean;
+  /** The name of the running cluster's DC, if one is elected. */
+  readonly dc?: string | undefined;
   /** Set for callers who may not pass their own CIB to the daemon, because processing it has no bounded cost. */
   readonly refusesFiles?: boolean;
   /** Reads a file of the caller; `-` is standard input. Absent in the daemon, which asks the helper script for the content. */

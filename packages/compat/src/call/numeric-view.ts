@@ -7,8 +7,7 @@ import type { Program } from './program.ts';
 
 export const withNumericView = (program: Program): Program => ({
   ...program,
-  run: (call, context) =>
-    program.run(call, isOffline(context) || context.saveFile !== undefined ? context : numericView(context)),
+  run: (call, context) => program.run(call, isOffline(context) ? context : numericView(context)),
 });
 
 function numericView(context: CommandContext): CommandContext {

@@ -157,12 +157,16 @@ function replaced(
   });
 }
 
+/** Adds the header attributes that only a running cluster knows. DRBD's handlers read `have-quorum` to decide whether they may act. */
+function withLiveHeader({ cib, isQuorate, dc }: CommandContext): Cib {
+  const { dcId: _stale, ...header } = withQuorum(cib, isQuorate).header;
+  const dcId = cib.configuration.nodes.find(({ name }) => name === dc)?.id;
+  return { ...cib, header: dcId === undefined ? header : { ...header, dcId } };
+}
+
 function query(call: CibCall, context: CommandContext): CommandOutput {
   const { args } = call;
-  // DRBD's handlers read have-quorum to decide whether they may act.
-  const root = treeOf(
-    withFencingAlias(context.saveFile === undefined ? withQuorum(context.cib, context.isQuorate) : context.cib),
-  );
+  const root = treeOf(withFencingAlias(context.saveFile === undefined ? withLiveHeader(context) : context.cib));
   const { section = 'cib', xpath } = targetOf(call);
   const isShallow = args.has('noChildren');
   const shown = (one: XmlOutput): XmlOutput => (isShallow ? element(one.name, one.attributes) : one);

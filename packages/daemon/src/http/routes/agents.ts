@@ -78,6 +78,7 @@ async function answered(
       return cib();
     },
     isQuorate,
+    dc: node.controller.state.dc,
     timeZone,
     isCurrent: /^(?:dc\.|following)/.test(node.controller.state.state),
     status,
