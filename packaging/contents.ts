@@ -91,7 +91,8 @@ function programs(tree: string, { units }: InstallDirectories): void {
   cpSync(process.execPath, at(tree, `${home}/bin/node`));
   for (const name of commands) {
     const program = readFileSync(join(dist, 'bin', name), 'utf8');
-    const text = program.replace(/(?<=^#!)\/usr\/bin\/env node|(?<=exec )node/mu, `${home}/bin/node`);
+    const text = program.replace(/(?<=^#!)\/usr\/bin\/env node|(?<=\$\{systole_node:-)node/mu, `${home}/bin/node`);
+    if (text === program) throw new Error(`cannot find where dist/bin/${name} starts Node.js`);
     writeFileSync(at(tree, `${home}/bin/${name}`), text, { mode: 0o755 });
   }
   for (const name of linked) symlinkSync(`../lib/systole/bin/${name}`, at(tree, `/usr/bin/${name}`));
