@@ -78,7 +78,7 @@ describe('ACLs', () => {
     const call = words.map((word) => `${word.length}:${word},`).join('');
     const headers = { 'x-systole-user': 'bob' };
     const said = await (await one.app.request(routes.agentCommand, { method: 'POST', headers, body: call })).text();
-    expect(said).toMatch(/e bob may not add pingd .*\nx [1-9]/s);
+    expect(said).toMatch(/e attrd_updater: bob may not add pingd .*\nx [1-9]/s);
   });
 
   test('apply to every change', async () => {
