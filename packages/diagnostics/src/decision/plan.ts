@@ -68,8 +68,7 @@ export function disturbances(before: Cib, after: Cib, present: Present): readonl
 
 /** Describes a planned change. If `cib` is given, a stop is explained in terms of its configuration. */
 export function changeText(change: Change, cib?: Cib): string {
-  const why = (cib && whyStopped(change, cib)) ?? change.reason;
-  const reason = why === undefined ? '' : `, because ${why}`;
+  const reason = reasonText(change, cib);
   const blocked = change.blocked === true ? ' (blocked)' : '';
   if (change.change === 'fence') return `fence ${change.node ?? ''} (${change.fence ?? ''})${reason}`;
   const role = (name: string | undefined): string => (name === undefined ? '' : ` (${name})`);
@@ -77,6 +76,14 @@ export function changeText(change: Change, cib?: Cib): string {
   const to = change.to === undefined ? '' : `${change.to}${role(change.to_role)}`;
   const where = from === to || to === '' ? ` on ${from}` : from === '' ? ` on ${to}` : ` from ${from} to ${to}`;
   return `${change.change} ${change.rsc ?? ''}${where}${blocked}${reason}`;
+}
+
+function reasonText(change: Change, cib?: Cib): string {
+  const why = cib && whyStopped(change, cib);
+  if (why !== undefined) return `, because ${why}`;
+  if (change.reason === undefined) return '';
+  // The policy engine gives a clause for fencing ("node is unclean"), and otherwise a noun phrase ("no quorum").
+  return `, ${change.change === 'fence' ? 'because' : 'due to'} ${change.reason}`;
 }
 
 /** The policy engine only reports that no node is available. This finds the more useful underlying reason. */

@@ -54,25 +54,25 @@ function whatIfCommand({
   return `systole simulate${flags.join('')}`;
 }
 
-const cure = (label: string, draft: Draft): Remedy => ({ label, draft, command: commandOf(draft) });
+const remedy = (label: string, draft: Draft): Remedy => ({ label, draft, command: commandOf(draft) });
 
 /** The configuration language reads quotes as a shell does, so one quoted line serves both. */
-const commandRemedy = (label: string, line: string): Remedy => cure(label, { lines: [line] });
+const commandRemedy = (label: string, line: string): Remedy => remedy(label, { lines: [line] });
 
 export const cleanUp = (resource: string, node?: string): Remedy =>
-  cure(`Clean up ${resource}${node === undefined ? '' : ` on ${node}`}`, {
+  remedy(`Clean up ${resource}${node === undefined ? '' : ` on ${node}`}`, {
     act: 'cleanUp',
     resource,
     ...(node === undefined ? {} : { node }),
   });
 
-export const testDevice = (device: string): Remedy => cure(`Test ${device}`, { act: 'testDevice', device });
-export const fenceAgain = (node: string): Remedy => cure('Retry fencing', { act: 'fence', node, action: 'reboot' });
-export const fenceNow = (node: string): Remedy => cure('Fence now', { act: 'fence', node, action: 'reboot' });
-export const switchOn = (node: string): Remedy => cure('Power on', { act: 'fence', node, action: 'on' });
+export const testDevice = (device: string): Remedy => remedy(`Test ${device}`, { act: 'testDevice', device });
+export const fenceAgain = (node: string): Remedy => remedy('Retry fencing', { act: 'fence', node, action: 'reboot' });
+export const fenceNow = (node: string): Remedy => remedy('Fence now', { act: 'fence', node, action: 'reboot' });
+export const switchOn = (node: string): Remedy => remedy('Power on', { act: 'fence', node, action: 'on' });
 export const certainlyOff = (node: string): Remedy =>
-  cure(`Confirm that ${node} is powered off…`, { act: 'confirmDown', node });
-export const forgetFencing = (node: string): Remedy => cure('Dismiss', { act: 'forgetFencing', node });
+  remedy(`Confirm that ${node} is powered off…`, { act: 'confirmDown', node });
+export const forgetFencing = (node: string): Remedy => remedy('Dismiss', { act: 'forgetFencing', node });
 export const endStandby = (node: string): Remedy =>
   commandRemedy(`Take ${node} out of standby`, sh`node online ${node}`);
 export const endNodeMaintenance = (node: string): Remedy => commandRemedy('End maintenance', sh`node ready ${node}`);

@@ -17,8 +17,8 @@ const bytesMax = 8 * 1024 * 1024;
 const timeoutMs = 30_000;
 
 /**
- * Writes each input into the directory of the node that stores it, newest first. @returns descriptions of what is
- * missing.
+ * Writes each input into the directory of the node that stores it, newest first.
+ * @returns descriptions of what is missing.
  */
 export async function collectInputs(
   context: Context,

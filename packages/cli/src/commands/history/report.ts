@@ -138,8 +138,8 @@ function secretsOfCluster(cib: Cib): readonly string[] {
 }
 
 /**
- * Writes a directory for each member with its log, events, metrics and network state. @returns descriptions of what is
- * missing.
+ * Writes a directory for each member with its log, events, metrics and network state.
+ * @returns descriptions of what is missing.
  */
 async function collectNodes(context: Context, write: (file: string, text: string) => void): Promise<readonly string[]> {
   context.terminal.progress('collecting data from all nodes');
