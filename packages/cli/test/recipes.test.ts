@@ -104,7 +104,7 @@ describe('verify', () => {
 
 describe('an unparsable permission', () => {
   const found = (kind: string) =>
-    lint(configured(`role r ${kind} xpath:"//primitive[position()=1]"\nacl_target bob r`), 0).filter(
+    lint(configured(`role r ${kind} xpath:"//primitive[position(=1]"\nacl_target bob r`), 0).filter(
       ({ id }) => id === 'r',
     );
 
