@@ -86,7 +86,8 @@ describe.skipIf(missing !== undefined)('a bundle', () => {
 
     const inside = (...words: readonly string[]): Promise<string> =>
       lab.machine(host).run('podman', 'exec', 'web-podman-0', ...words);
-    expect(await inside(`${helpers}/crm_resource`, '--locate', '--quiet', '-r', 'www')).toBe('web-0\nweb-1\n');
+    const located = await inside(`${helpers}/crm_resource`, '--locate', '--quiet', '-r', 'www');
+    expect(located.trim().split('\n').toSorted()).toEqual(['web-0', 'web-1']);
 
     await inside('nginx', '-s', 'stop');
     expect(await page(lab, address, first)).toMatch(/^web-0 /);

@@ -9,7 +9,7 @@ interface Import {
 }
 
 const importPattern =
-  /^\s*(?:import|export)\s[^'"]*?from\s+['"]([^'"]+)['"]|^\s*import\s+['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)/gmu;
+  /^\s*(?:import|export)\s[^'"]*?from\s+['"]([^'"]+)['"]|^\s*import\s+['"]([^'"]+)['"]|\b(?:import|require)\(\s*['"]([^'"]+)['"]\s*\)/gmu;
 
 function importsOf(file: string): readonly Import[] {
   const owner = file.split('/')[1] ?? '';
@@ -20,7 +20,7 @@ function importsOf(file: string): readonly Import[] {
   }));
 }
 
-const sources = Object.keys(layers).flatMap((name) => filesBelow(`packages/${name}/src`, ['.ts']));
+const sources = Object.keys(layers).flatMap((name) => filesBelow(`packages/${name}/src`, ['.ts', '.cjs']));
 const imports = sources.flatMap(importsOf);
 
 /** The imports of the code that runs in browsers. */

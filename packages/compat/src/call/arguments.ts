@@ -5,7 +5,7 @@ import { durationExamples, fail, ok, readDuration, type Result } from '@systole/
  * - `flag` takes no value, `value` requires one, and `maybe` takes the next word unless that is an option.
  * - `file` takes a file name, and `stdin` takes none. The program receives the content of the file or of standard input as the value.
  */
-export type OptionKind = 'flag' | 'value' | 'maybe' | 'file' | 'stdin';
+type OptionKind = 'flag' | 'value' | 'maybe' | 'file' | 'stdin';
 
 /** Maps the internal name of each option to its kind and its spellings. */
 export type OptionTable<Name extends string = string> = Readonly<

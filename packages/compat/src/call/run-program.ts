@@ -22,7 +22,7 @@ const pacemakerOptions: OptionTable = { version: ['flag', '-$', '--version'], ve
 const outputOptions: OptionTable = { outputAs: ['value', '--output-as'], outputTo: ['value', '--output-to'] };
 
 /** All options of a program, including the shared ones. */
-export const optionsOf = ({ options, formats, isPacemaker }: Program): OptionTable => ({
+const optionsOf = ({ options, formats, isPacemaker }: Program): OptionTable => ({
   ...helpOptions,
   ...(isPacemaker === false ? {} : pacemakerOptions),
   ...(formats === undefined ? {} : outputOptions),

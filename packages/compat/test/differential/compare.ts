@@ -75,7 +75,7 @@ export function cibLines(xml: string): readonly string[] {
   return tree.ok ? outline(tree.value).map((line) => line.replace(/ epoch=\d+/, '')) : [xml];
 }
 
-export function outputLines(tool: Tool, argv: readonly string[], { stdout }: Outcome): readonly string[] {
+function outputLines(tool: Tool, argv: readonly string[], { stdout }: Outcome): readonly string[] {
   const tree = stdout.startsWith('<') ? parseTree(stdout) : undefined;
   const text = tool.isParsed?.(argv) === true ? stdout.split('\n').map((line) => line.trimEnd()) : [];
   const lines = tree?.ok === true ? outline(tree.value) : text;
