@@ -20,7 +20,7 @@ import { type Published, readPublished, watchPublished } from './settings.ts';
 const signInsPerAddress = 10;
 const signIns = 60;
 
-const say = (text: string): void => void process.stderr.write(`systole-console: ${text}\n`);
+const log = (text: string): void => void process.stderr.write(`systole-console: ${text}\n`);
 
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: { folder: { type: 'string', default: '/run/systole/console' } } });
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
     {
       name: 'monitoring',
       minVersion: 'TLSv1.2', // for old load balancers
-      say,
+      log,
       app: monitoringApp({
         settings: () => now.settings,
         ask: daemonAt(join(directory, consoleFiles.socket)),
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
     {
       name: 'pages',
       minVersion: 'TLSv1.3',
-      say,
+      log,
       app: pagesApp({
         socketPath: join(directory, consoleFiles.socket),
         files: readPageFiles(),
@@ -74,7 +74,7 @@ async function main(): Promise<void> {
     readPublished(directory).then(
       (next) => {
         if (next === undefined) {
-          say('the console and metrics are disabled; exiting');
+          log('the console and metrics are disabled; exiting');
           process.exit(0);
         }
         now = next;
@@ -83,7 +83,7 @@ async function main(): Promise<void> {
         pages.useCertificate(next);
         pages.listen(next.settings.pages?.listen);
       },
-      (error: unknown) => say(`cannot read the new settings, keeping the previous ones: ${String(error)}`),
+      (error: unknown) => log(`cannot read the new settings, keeping the previous ones: ${String(error)}`),
     );
   });
 }
@@ -91,6 +91,6 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  say((error as Error).message);
+  log((error as Error).message);
   process.exit(1);
 }

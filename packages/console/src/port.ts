@@ -24,7 +24,7 @@ export interface PortOptions {
   readonly name: string;
   readonly app: Hono;
   readonly minVersion: 'TLSv1.2' | 'TLSv1.3';
-  readonly say: (text: string) => void;
+  readonly log: (text: string) => void;
 }
 
 export class Port {
@@ -73,7 +73,7 @@ export class Port {
   }
 
   #begin(address: ListenAddress): void {
-    const { name, say } = this.#options;
+    const { name, log } = this.#options;
     const where = `port ${address.port}${address.host === undefined ? '' : ` of ${address.host}`}`;
     const server = createServer((socket) => this.#accept(socket));
     server.on('error', (error) => {
@@ -81,10 +81,10 @@ export class Port {
         (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
           ? `; find its owner with ss -ltnp 'sport = :${address.port}'`
           : '';
-      say(`${name}: cannot listen on ${where}: ${error.message}${who}; retrying in ${retryMs / 1000} s`);
+      log(`${name}: cannot listen on ${where}: ${error.message}${who}; retrying in ${retryMs / 1000} s`);
       this.#retry = setTimeout(() => this.#begin(address), retryMs);
     });
-    server.listen({ ...address }, () => say(`${name}: listening on ${where}`));
+    server.listen({ ...address }, () => log(`${name}: listening on ${where}`));
     this.#server = server;
   }
 

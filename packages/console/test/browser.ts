@@ -49,7 +49,7 @@ export class PageFixture {
       {
         name: 'pages',
         minVersion: 'TLSv1.3',
-        say: () => undefined,
+        log: () => undefined,
         app: pagesApp({
           socketPath: join(directory, 'console.sock'),
           files: readPageFiles(join(directory, 'page')),

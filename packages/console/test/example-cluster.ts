@@ -105,7 +105,7 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
     quorum: { state: 'held', reason: `${isBroken ? 2 : 3} of 3 votes` },
     troubles: isBroken ? [...nginxFailure(failedAt), nodeFailure(lostAt)] : [],
   });
-  const problem = { kind: 'quorum', text: 'the remaining node would lose quorum', fix: 'bring n3 back' } as const;
+  const problem = { kind: 'quorum', text: 'the remaining node would lose quorum', fix: 'power on n3' } as const;
   daemon.resilience = {
     format: 'systole-resilience/1',
     ...(isBroken

@@ -222,7 +222,7 @@ describe.skipIf(areMissing)(`the console${note}`, { timeout }, () => {
     await card.getByText('Would not survive the loss of n1 or n2').waitFor();
     await card.getByText('Weak points: 2').click();
     expect(await card.getByRole('listitem').first().innerText()).toMatch(
-      /Loss of node n1\s+The remaining node would lose quorum\s+Take n3 out of standby/,
+      /Loss of node n1\s+The remaining node would lose quorum\s+Power on n3/,
     );
   });
 

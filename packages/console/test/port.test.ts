@@ -25,7 +25,7 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
       Promise.resolve(key),
     );
   let pair: Awaited<ReturnType<typeof made>>;
-  let said: string[] = [];
+  let logged: string[] = [];
   let port: Port;
   let number = 0;
 
@@ -35,15 +35,15 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
   afterEach(() => {
     port.close();
-    said = [];
+    logged = [];
   });
 
   async function open(at: number, minVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.2'): Promise<void> {
     const app = new Hono().get('/', (context) => context.text('here'));
-    port = new Port({ name: 'trial', app, minVersion, say: (text) => said.push(text) }, pair);
+    port = new Port({ name: 'trial', app, minVersion, log: (text) => logged.push(text) }, pair);
     number = at;
     port.listen({ host, port: at });
-    await expect.poll(() => said.length).toBe(1);
+    await expect.poll(() => logged.length).toBe(1);
   }
 
   const ask = () =>
@@ -110,7 +110,7 @@ describe.skipIf(areMissing)(`a port${note}`, () => {
     const other = await listening();
     const { port: taken } = other.address() as AddressInfo;
     await open(taken);
-    expect(said[0]).toContain(`ss -ltnp 'sport = :${taken}'`);
+    expect(logged[0]).toContain(`ss -ltnp 'sport = :${taken}'`);
     other.close();
   });
 });

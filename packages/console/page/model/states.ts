@@ -16,7 +16,7 @@ export const resourceStates = {
 
 export type ResourceState = keyof typeof resourceStates;
 
-export const stateNames = Object.keys(resourceStates) as readonly ResourceState[];
+const stateNames = Object.keys(resourceStates) as readonly ResourceState[];
 
 /** A status row with its classification. */
 export interface Instance {

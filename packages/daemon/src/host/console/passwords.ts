@@ -21,7 +21,7 @@ export interface PasswordAnswer {
 }
 
 const program = new URL('./password-process.ts', import.meta.url);
-const atOnce = 2;
+const concurrentMax = 2;
 const answerMs = 10_000;
 
 interface Options {
@@ -50,14 +50,14 @@ export class Passwords {
    * cluster.
    */
   async principal(question: PasswordQuestion): Promise<Result<Principal, string>> {
-    if (this.#asking >= atOnce) return fail('too many concurrent sign-ins; try again shortly');
+    if (this.#asking >= concurrentMax) return fail('too many concurrent sign-ins; try again shortly');
     this.#asking += 1;
     try {
       const { user } = question;
       const problem =
         user === 'root'
           ? 'root cannot sign in with a password; create a link with systole console link'
-          : await askProcess(question);
+          : await checkInProcess(question);
       if (problem !== undefined) return fail(problem);
       const isPrivileged = user === clusterUser;
       const { group, groupsOf } = this.#options;
@@ -70,7 +70,7 @@ export class Passwords {
   }
 }
 
-function askProcess(question: PasswordQuestion): Promise<string | undefined> {
+function checkInProcess(question: PasswordQuestion): Promise<string | undefined> {
   const child = fork(fileURLToPath(program), [], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
   if (child.pid !== undefined) endProtection(child.pid);
   const late = setTimeout(() => child.kill('SIGKILL'), answerMs);
