@@ -11,7 +11,7 @@ describe.skipIf(notHere !== undefined)('a floating address that allows duplicate
     let service: Network | undefined;
     await using cluster = await openCluster(
       `primitive address ocf:systole:vip params ip=10.8.0.100 cidr_netmask=24 nic=eth1 additional_ips="10.8.0.101 fd08::100/64" \\
-         op monitor interval=1h op stop timeout=20s meta allow-duplicates=true migration-threshold=1
+         op monitor interval=3s op stop timeout=20s meta allow-duplicates=true migration-threshold=1
        location prefer address 50: n1
        property fencing-enabled=false`,
       {
@@ -55,6 +55,21 @@ describe.skipIf(notHere !== undefined)('a floating address that allows duplicate
       await lab.until(`${address} is restored`, () => logged('address.restored') > index);
       await heldBy('n1');
     }
+
+    const isDegraded = async (): Promise<boolean> =>
+      (await lab.systole('n2', 'status')).includes('address is degraded on n1: another host answers for 10.8.0.101');
+    await lab.machine('n2').run('ip', 'address', 'add', '10.8.0.101/24', 'dev', 'eth1');
+    // The neighbour's ARP request carries the duplicate address as its sender.
+    await lab
+      .machine('n2')
+      .run(
+        process.execPath,
+        '-e',
+        "const s = dgram.createSocket('udp4'); s.bind(0, '10.8.0.101', () => s.send('x', 9, '10.8.0.77', () => s.close()))",
+      );
+    await lab.until('the duplicate is reported', isDegraded);
+    await lab.machine('n2').run('ip', 'address', 'delete', '10.8.0.101/24', 'dev', 'eth1');
+    await lab.until('the warning clears', async () => !(await isDegraded()));
 
     const changes: string[] = [];
     lab.machine('n1').start(['ip', '-o', 'monitor', 'address'], (line) => changes.push(line));

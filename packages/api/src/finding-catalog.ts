@@ -50,6 +50,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'quorum.lost': 'This partition has no quorum.',
   'quorum.setting': 'A quorum setting is risky.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',
+  'resource.degraded': 'A resource works, but its monitor reports a problem. This clears by itself.',
   'resource.failed': 'A resource is in a failed state.',
   'resource.failures': 'A resource has a fail count on a node. `systole resource cleanup` clears it.',
   'resource.maintenance': 'A resource is in maintenance mode.',

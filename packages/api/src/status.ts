@@ -47,6 +47,8 @@ export interface StatusReport {
     /** The resource is an IP address or allows duplicates. It is listed for an hour. */
     readonly isHarmless?: true;
   }[];
+  /** Resources whose monitor reports that they work, but are degraded (exit code 190 or 191). */
+  readonly degraded?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
   /** Resources that are blocked on a node that was not fenced, because their failure is caused by the configuration. */
   readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
   /**

@@ -123,6 +123,7 @@ const seconds = (epochMs: number): number => Math.floor(epochMs / 1000);
 
 function body(run: Run, operation: string, key: string, failed: boolean): Omit<OperationRecord, 'id'> {
   const { request, result } = run;
+  const isDegraded = result.exitCode === exitCode.degraded || result.exitCode === exitCode.degradedPromoted;
   const migration = isMigration(request.operation);
   const migrateSource = migration ? metaOf(request, 'migrate_source') : undefined;
   const migrateTarget = migration ? metaOf(request, 'migrate_target') : undefined;
@@ -133,7 +134,7 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
     callId: run.callId,
     exitCode: result.exitCode,
     status: result.status,
-    ...(failed && result.exitReason !== undefined ? { exitReason: result.exitReason } : {}),
+    ...((failed || isDegraded) && result.exitReason !== undefined ? { exitReason: result.exitReason } : {}),
     transitionKey: request.transitionKey,
     transitionMagic: `${result.status}:${result.exitCode};${request.transitionKey}`,
     onNode: run.node,

@@ -14,6 +14,7 @@ import {
 import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { sh } from '@systole/kernel';
+import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { nameProblemOf } from './name-problems.ts';
@@ -32,7 +33,16 @@ const fencingRowsMax = 20;
 /** The policy engine's evaluation of a CIB, which is the expensive part of a status. */
 export interface CibReading extends Pick<
   StatusReport,
-  'nodes' | 'resources' | 'failures' | 'messages' | 'ranTwice' | 'moving' | 'modes' | 'cibVersion' | 'withheldFencing'
+  | 'nodes'
+  | 'resources'
+  | 'failures'
+  | 'messages'
+  | 'ranTwice'
+  | 'degraded'
+  | 'moving'
+  | 'modes'
+  | 'cibVersion'
+  | 'withheldFencing'
 > {
   readonly cib: Cib;
 }
@@ -47,22 +57,24 @@ export function readCib(
   const { adminEpoch, epoch, updates } = cib.version;
   const moving = movingResources(cib);
   const { isMaintenance, stopsAll } = clusterState.options;
+  const rows = asObserved(
+    { clusterState, cib, at },
+    statusRows(clusterState, dc, (name) => {
+      const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
+      const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
+      return {
+        ...(disk === undefined ? {} : { diskProblem: disk }),
+        ...(health === undefined ? {} : { disk: health }),
+        ...(dns === undefined ? {} : { dnsProblem: dns }),
+        ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
+      };
+    }),
+  );
   return {
     cib,
     cibVersion: `${adminEpoch}.${epoch}.${updates}`,
-    ...asObserved(
-      { clusterState, cib, at },
-      statusRows(clusterState, dc, (name) => {
-        const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
-        const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
-        return {
-          ...(disk === undefined ? {} : { diskProblem: disk }),
-          ...(health === undefined ? {} : { disk: health }),
-          ...(dns === undefined ? {} : { dnsProblem: dns }),
-          ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
-        };
-      }),
-    ),
+    ...rows,
+    ...degradedResources(cib, rows.resources),
     ranTwice: splitBrains(cib, at),
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
@@ -122,6 +134,7 @@ export function statusReport(
     nodes,
     resources,
     ranTwice,
+    degraded,
     moving,
     modes,
     failures,
@@ -158,6 +171,7 @@ export function statusReport(
     cibVersion,
     nodes: nodes.map((row) => ({ ...row, ...facts.get(row.name), ...graces.get(row.name) })),
     resources,
+    ...(degraded === undefined ? {} : { degraded }),
     ...(ranTwice === undefined ? {} : { ranTwice }),
     ...(withheld === undefined ? {} : { withheldFencing: withheld }),
     ...(refused === undefined ? {} : { changesRefused: refused }),

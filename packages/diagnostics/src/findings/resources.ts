@@ -34,6 +34,7 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
       for (const { text } of found) seen.add(text);
       return found;
     }),
+    ...degradedFindings(report),
     ...unplacedFindings(report, facts),
     ...unpromotedFindings(report),
     ...unmanagedNotes(report, facts),
@@ -299,3 +300,13 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
     }),
   ];
 }
+
+const degradedFindings = ({ degraded = [] }: StatusReport): readonly StatusFinding[] =>
+  degraded.map(({ resource, node, reason }) => ({
+    code: 'resource.degraded',
+    level: 'warning',
+    text: `${resource} is degraded on ${node}: ${reason}`,
+    advice: 'the cluster takes no action; the warning clears with the next monitor that finds no problem',
+    about: { resource, node },
+    cures: [],
+  }));

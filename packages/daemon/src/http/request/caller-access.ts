@@ -117,6 +117,9 @@ export class CallerAccess {
         failures: report.failures.filter(({ resource }) => isKnown(resource)),
         fencing: report.fencing.filter(({ target }) => nodes.has(target)),
         ...(report.moving === undefined ? {} : { moving: report.moving.filter(({ resource }) => isKnown(resource)) }),
+        ...(report.degraded === undefined
+          ? {}
+          : { degraded: report.degraded.filter(({ resource }) => isKnown(resource)) }),
         ...(report.ranTwice === undefined
           ? {}
           : { ranTwice: report.ranTwice.filter(({ resource }) => isKnown(resource)) }),
