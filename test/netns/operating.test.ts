@@ -49,7 +49,10 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     expect(refused).toMatchObject({ code: 5, stderr: expect.stringMatching(/quorum/) as string });
 
     const asked = await lab.trySystole('n1', ['quorum', 'force']);
-    expect(asked).toMatchObject({ code: 1, stderr: expect.stringMatching(/n2, n3 .*absent.*--force/s) as string });
+    expect(asked).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/Missing nodes: n2, n3.*--force/s) as string,
+    });
     await lab.systole('n1', '--force', 'quorum', 'force');
     expect(await cluster.runsOn('www')).toBe('n1');
     expect((await lab.trySystole('n1', ['cluster', 'rename', 'harbour'])).stderr).toMatch(/n2, n3 are offline/);
