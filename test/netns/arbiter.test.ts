@@ -45,6 +45,30 @@ function openWith(arbiter: Machine, options: ClusterOptions = {}): Promise<TestC
 }
 
 describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site', () => {
+  test('can add and remove the arbiter while they run', async () => {
+    const arbiter = new Machine('arbiter');
+    await using cluster = await openWith(arbiter, { quorum: { two_node: true } });
+    try {
+      const { lab } = cluster;
+      const add = ['quorum', 'device', 'add', 'arbiter', '10.77.0.240'];
+      const unreachable = await lab.trySystole('n1', add.with(4, '10.77.0.240:5999'));
+      expect(unreachable.stderr).toContain('the arbiter has not voted');
+      expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
+
+      expect(await lab.systole('n1', ...add)).toContain('3 of 3 votes, 2 needed');
+      expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
+      expect(await lab.systole('n2', ...add)).toContain('3 of 3 votes, 2 needed');
+
+      const first = await cluster.runsOn('address');
+      const survivor = first === 'n1' ? 'n2' : 'n1';
+      await lab.powerOff(first);
+      expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
+      expect(await lab.systole(survivor, 'quorum', 'status')).toContain('the arbiter votes for this partition');
+    } finally {
+      await arbiter.powerOff();
+    }
+  });
+
   test('keep running when one is lost, because the arbiter votes for the other', async () => {
     const arbiter = new Machine('arbiter');
     await using cluster = await openWith(arbiter);

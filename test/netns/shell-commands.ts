@@ -67,6 +67,9 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('cluster rename lab'),
   asks('status', /lab/),
   fails('cluster remove n3', 1, /first run systole cluster stop/),
+  fails('cluster add n3', 1, /already a member/),
+  of('--dry-run cluster add n4', { says: /would add n4 in standby/ }),
+  fails('cluster address n2 10.77.0.99', 1, /10.77.0.99 is not an address of this machine/),
   of('cluster wait_for_startup'),
   fails('bogus', 2, /unknown command "bogus"/),
 
@@ -340,6 +343,12 @@ export const commands = (folder: string): readonly LiveCommand[] => [
 
   // --- votes, links, fencing, settings
   asks('quorum', /partition has quorum/),
+  of('quorum set auto_tie_breaker lowest', { says: /is now lowest on all nodes/ }),
+  fails('quorum set auto_tie_breaker highest', 1, /first run: systole quorum set auto_tie_breaker off/),
+  of('quorum set auto_tie_breaker off'),
+  of('--dry-run quorum votes n1=2', { says: /would set the votes/ }),
+  of('--dry-run quorum device add arbiter 10.77.0.240', { says: /would add the arbiter/ }),
+  of('quorum device remove', { says: /3 of 3 votes/ }),
   of('quorum proceed'),
   asks('quorum status', /votes/),
   asks('net status'),

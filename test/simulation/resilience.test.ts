@@ -1,7 +1,7 @@
 /** Each prediction of the resilience analysis is compared with what the simulated cluster does when that node loses power. */
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { Epoch, Instant } from '@systole/kernel';
-import { type ClusterNode, createNode, messagingSetup } from '@systole/node';
+import { type ClusterNode, createNode } from '@systole/node';
 import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
 import { quorumOn } from '@systole/status/disk-problems';
 import { quorumReport } from '@systole/status/messaging-facts';
@@ -72,14 +72,12 @@ function lose(lost: number, settings: ClusterSettings, first: readonly Fault[]) 
       [last, at] = [now, start.ports.wallClock()];
       return step(input, now);
     };
-    const setup = messagingSetup(start.configuration, start.configuration.nodes);
-    if (!setup.ok) throw new Error(setup.error);
     facts = () =>
       factsOf(
         node,
         last,
         at,
-        quorumOn(node, setup.value, () => last),
+        quorumOn(node, () => last),
       );
     return node;
   };

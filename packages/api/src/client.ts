@@ -213,8 +213,8 @@ export class Client {
   }
 
   /** Resolves once the change is applied on all nodes, or rolled back on all. */
-  changeNetwork(change: NetworkRequest['change']): Promise<unknown> {
-    return this.#post(routes.network, { change });
+  changeNetwork(change: NetworkRequest['change'], isDryRun = false): Promise<unknown> {
+    return this.#post(routes.network, { change, ...(isDryRun ? { isDryRun } : {}) });
   }
 
   keys(): Promise<KeyReport> {

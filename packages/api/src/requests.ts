@@ -102,10 +102,38 @@ export type NetworkChange =
   /** Changes the cluster's display name. Datagrams, arbiters and witnesses continue to use the original name. */
   | { readonly type: 'rename'; readonly name: string }
   /** Permanently removes a node from the expected members. */
-  | { readonly type: 'removeNode'; readonly name: string };
+  | { readonly type: 'removeNode'; readonly name: string }
+  /**
+   * Adds a node to the expected members, or updates the addresses of an offline one. `addresses` lists all nodes, each with
+   * its known addresses by link number, because a configuration file may not name all members yet.
+   */
+  | {
+      readonly type: 'addNode';
+      readonly name: string;
+      readonly addresses: Readonly<Record<string, Readonly<Record<string, string>>>>;
+    }
+  | { readonly type: 'setQuorum'; readonly settings: QuorumSettingsChange };
+
+/** Settings of the `quorum` section. An omitted one is left unchanged, and null restores the default. */
+export interface QuorumSettingsChange {
+  /** Votes by node name. Other nodes keep theirs. */
+  readonly votes?: Readonly<Record<string, number>>;
+  readonly two_node?: 'auto' | null;
+  readonly wait_for_all?: boolean | null;
+  readonly auto_tie_breaker?: 'lowest' | 'highest' | readonly string[] | null;
+  /** Exactly one of `arbiter`, `disk` and `http`. */
+  readonly device?: {
+    readonly arbiter?: readonly string[];
+    readonly disk?: string;
+    readonly http?: string;
+    readonly http_token?: string;
+  } | null;
+}
 
 export interface NetworkRequest {
   readonly change: NetworkChange;
+  /** All members check the change, and none applies it. */
+  readonly isDryRun?: boolean;
 }
 
 const name = Type.String({ minLength: 1, maxLength: 1024 });
@@ -113,6 +141,31 @@ const clusterName = Type.String({ pattern: '^[^\\s]{1,64}$' });
 const whole = Type.Integer({ minimum: 0 });
 const optionalName = Type.Optional(name);
 const strict = { additionalProperties: false } as const;
+const quorumSettingsChange = Type.Object(
+  {
+    votes: Type.Optional(Type.Record(name, Type.Integer({ minimum: 0, maximum: 255 }))),
+    two_node: Type.Optional(Type.Union([Type.Literal('auto'), Type.Null()])),
+    wait_for_all: Type.Optional(Type.Union([Type.Boolean(), Type.Null()])),
+    auto_tie_breaker: Type.Optional(
+      Type.Union([Type.Literal('lowest'), Type.Literal('highest'), Type.Array(name, { maxItems: 32 }), Type.Null()]),
+    ),
+    device: Type.Optional(
+      Type.Union([
+        Type.Object(
+          {
+            arbiter: Type.Optional(Type.Array(name, { maxItems: 5 })),
+            disk: optionalName,
+            http: optionalName,
+            http_token: optionalName,
+          },
+          strict,
+        ),
+        Type.Null(),
+      ]),
+    ),
+  },
+  strict,
+);
 const version = Type.Object({ adminEpoch: whole, epoch: whole, updates: whole }, strict);
 
 const change = Type.Object(
@@ -202,7 +255,13 @@ export const requestSchemas = {
         Type.Object({ type: Type.Literal('setValue'), name, value: Type.Union([name, Type.Number()]) }, strict),
         Type.Object({ type: Type.Literal('rename'), name: clusterName }, strict),
         Type.Object({ type: Type.Literal('removeNode'), name }, strict),
+        Type.Object(
+          { type: Type.Literal('addNode'), name, addresses: Type.Record(name, Type.Record(name, name)) },
+          strict,
+        ),
+        Type.Object({ type: Type.Literal('setQuorum'), settings: quorumSettingsChange }, strict),
       ]),
+      isDryRun: Type.Optional(Type.Boolean()),
     },
     strict,
   ),

@@ -167,7 +167,10 @@ export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
   getMessaging: get(routes.messaging, 'Get the membership, peers, links and counters of this node'),
   recordMessaging: post(routes.recordMessaging, 'Save a recording of recent cluster traffic on this node'),
   getNetwork: get(routes.network, 'Get the links and timing of this node'),
-  changeNetwork: post(routes.network, 'Change links, timing, the cluster name or the node list on all nodes'),
+  changeNetwork: post(
+    routes.network,
+    'Change links, timing, quorum settings, the cluster name or the node list on all nodes',
+  ),
   getKeys: get(routes.keys, 'Get the IDs of the cluster keys and the progress of a rotation'),
   rotateKey: post(routes.rotateKey, 'Begin a rotation of the cluster key'),
   getRemoteKey: get(routes.remoteKey, 'Get the key of a remote node', { parameters: { node: 'Node name.' } }),

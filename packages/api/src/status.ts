@@ -375,6 +375,22 @@ export interface NetworkReport {
   readonly linkMode: string;
   /** Milliseconds. */
   readonly timing: { readonly heartbeatMs: number; readonly suspectMs: number; readonly suspectMaxMs: number };
+  /** The configured nodes. Absent in earlier releases, as is `quorum`. */
+  readonly members?: readonly {
+    readonly name: string;
+    readonly isOnline: boolean;
+    /** The configured votes. They count once the node has joined. */
+    readonly votes: number;
+    /** The known addresses, by link number. */
+    readonly addresses: Readonly<Record<string, string>>;
+  }[];
+  readonly quorum?: {
+    /** The setting that gives quorum to a partition without a majority of the nodes' votes, if there is one. */
+    readonly tieRule?: 'two_node' | 'auto_tie_breaker' | 'last_man_standing' | 'allow_downscale';
+    readonly device?: 'arbiter' | 'disk' | 'http';
+    /** Whether the votes in effect are those of the settings, so that no change is in progress. */
+    readonly isSettled: boolean;
+  };
 }
 
 /** The result of one member's attempt to reach a remote node. */

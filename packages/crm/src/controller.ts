@@ -13,6 +13,7 @@ import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } 
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
   knowsBundles,
+  changesQuorumOnline,
   reportsDirectors,
   reportsOutages,
   sendsFailureOutput,
@@ -221,6 +222,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Whether all members support sharing which alerts were delivered. */
   get sharesAlerts(): boolean {
     return this.#agreement.commonFeatureSet >= sharesAlerts;
+  }
+
+  /** Whether all members can add a node and change the quorum settings while they run. */
+  get changesQuorumOnline(): boolean {
+    return this.#agreement.commonFeatureSet >= changesQuorumOnline;
   }
 
   /** Whether all members can run a primitive inside a bundle. */

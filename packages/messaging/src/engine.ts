@@ -514,6 +514,7 @@ class MessagingEngine implements Engine {
     this.#receiver.forgetKeys();
     if (configuration.keys.find(({ primary }) => primary)?.id !== keyBefore) this.#outbox.newSession();
     this.#membership.reconfigured();
+    this.#quorum.reconfigured();
     this.#membership.wantHeartbeat = true;
   }
 

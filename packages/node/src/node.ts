@@ -170,7 +170,7 @@ export class ClusterNode {
       wallClock,
     });
     this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting });
-    this.#network = new Network(self, names, messaging, (id) => this.#name(id));
+    this.#network = new Network(self, names, messaging, (id) => this.#name(id), configuration.quorum);
     this.#alerts = new Alerts({
       self,
       incarnation: this.#engine.status(now).incarnation,
@@ -207,7 +207,7 @@ export class ClusterNode {
     this.#cleanDepartures = new CleanDepartures(self);
     this.#persistence = new Persistence(this.#crm, this.#context);
     this.#persistence.requireFormat(format);
-    const isTwoNode = configuration.quorum.twoNode === true;
+    const isTwoNode = (configuration.quorum.twoNode ?? false) !== false;
     this.#fencerRouter = new FencerRouter(
       {
         self,
@@ -325,9 +325,14 @@ export class ClusterNode {
     return this.#lrm.isIdle();
   }
 
-  /** The quorum settings from this node's configuration file. */
+  /** The quorum settings in effect. */
   get quorumSettings(): NodeConfiguration['quorum'] {
-    return this.#start.configuration.quorum;
+    return this.#network.quorum;
+  }
+
+  /** Whether the last quorum decision was made in two-node mode. */
+  get isTwoNodeMode(): boolean {
+    return this.#fencerRouter.isTwoNode;
   }
 
   /** The size limit of one message, and of the CIB. */
@@ -413,8 +418,8 @@ export class ClusterNode {
    */
   get isQuorumExclusive(): boolean {
     const isAlone = (this.#messagingRouter.view?.members.length ?? 0) < 2;
-    const { quorum, outdatedQuorumMs = 0 } = this.#start.configuration;
-    return this.#crm.state.quorum === 'held' && outdatedQuorumMs === 0 && !(quorum.twoNode === true && isAlone);
+    const { outdatedQuorumMs = 0 } = this.#start.configuration;
+    return this.#crm.state.quorum === 'held' && outdatedQuorumMs === 0 && !(this.#fencerRouter.isTwoNode && isAlone);
   }
 
   /** Whether members have recently requested this node's fencing and may soon assume that it has reset. */

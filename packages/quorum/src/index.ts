@@ -12,7 +12,7 @@ export {
   encodeVerdict,
 } from './arbiter/messages.ts';
 export { type ArbiterEffect, ArbiterServer, GRANT_LEASE_MS, type GrantRecord } from './arbiter/server.ts';
-export { initialBase } from './base/base.ts';
+export { initialBase, isTwoNodeMode } from './base/base.ts';
 export { decodeChange, encodeChange } from './base/change-codec.ts';
 export { desiredBase } from './base/change.ts';
 export type { Newest } from './base/newest-on.ts';
@@ -22,10 +22,12 @@ export {
   type DeviceSettings,
   quorumOptions,
   type QuorumOptions,
+  quorumRules,
   type QuorumSettings,
   quorumWarnings,
   type TieBreaker,
 } from './base/options.ts';
+export { settingsChangeProblem } from './base/settings-change.ts';
 export { sameView, viewKey } from './base/view-name.ts';
 export { decide, enoughVotes } from './decision/decide.ts';
 export { type Policy, type QuorumDecision, quorumPolicy } from './decision/policy.ts';

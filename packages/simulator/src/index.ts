@@ -12,3 +12,4 @@ export { run, type Subject } from './run.ts';
 export { shipped } from './shipped.ts';
 export { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
 export type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
+export { quorumChangePlan } from './plan/quorum-changes.ts';

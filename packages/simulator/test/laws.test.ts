@@ -28,6 +28,10 @@ class FakeWorld implements TrueWorld {
   /** Paused machines whose arbiter lease has expired. */
   asleep: readonly number[] = [];
   isPowered = (): boolean => true;
+  isPaused(): boolean {
+    return false;
+  }
+
   nameOf = (machine: number): string => `n${machine}`;
   isOnDisk = (): boolean => true;
   machineOf = (name: string): number => Number(name.slice(1));

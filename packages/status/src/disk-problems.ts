@@ -6,8 +6,8 @@
 import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, nodeState, parseDiskHealth, transientAttributes } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
-import { enoughVotes, quorumOptions } from '@systole/quorum';
-import type { ClusterNode, MessagingSetup } from '@systole/node';
+import { enoughVotes, quorumRules } from '@systole/quorum';
+import type { ClusterNode } from '@systole/node';
 import type { StatusSources } from './status-sources.ts';
 
 export const diskProblemAttribute = '#disk-problem';
@@ -45,12 +45,11 @@ export const changesRefused = ({ node, isQuorum }: Pick<StatusSources, 'node' | 
     isQuorum,
   );
 
-/** Builds the quorum test from the votes currently in effect, which may differ from those at startup. */
-export function quorumOn(node: ClusterNode, { quorum }: MessagingSetup, now: () => Instant): StatusSources['isQuorum'] {
-  const checked = quorumOptions(quorum);
+/** Builds the quorum test from the votes and settings currently in effect, which may differ from those at startup. */
+export function quorumOn(node: ClusterNode, now: () => Instant): StatusSources['isQuorum'] {
   return (names, hasDeviceVote) => {
     const { memory, deviceLeaseMs } = node.messagingStatus(now());
     const ids = memory.base.voters.map((voter) => voter.node).filter((id) => names.includes(node.nodeName(id) ?? ''));
-    return checked.ok && enoughVotes(ids, memory, [], hasDeviceVote ?? deviceLeaseMs > 0, checked.value.options);
+    return enoughVotes(ids, memory, [], hasDeviceVote ?? deviceLeaseMs > 0, quorumRules(node.quorumSettings));
   };
 }

@@ -1,4 +1,5 @@
 /** Members, votes and links as messaging and quorum know them, with node names instead of ids. */
+import { isTwoNodeMode } from '@systole/quorum';
 import type { StatusSources } from './status-sources.ts';
 
 interface LinkedPeer {
@@ -40,7 +41,8 @@ export function membershipOf({ node, now, ownAddress }: StatusSources): Membersh
   const total = memory.base.voters.reduce((sum, { votes }) => sum + votes, memory.base.deviceVotes);
   const { decision } = quorum;
   const { deviceVotes } = memory.base;
-  const { twoNode = false, lastManStanding = false, waitForAll, autoTieBreaker = false } = node.quorumSettings;
+  const { twoNode, lastManStanding = false, waitForAll, autoTieBreaker = false } = node.quorumSettings;
+  const isTwoNode = isTwoNodeMode(memory.base, twoNode);
   return {
     view: view.tag.number,
     first: members[0]?.node ?? nameOf(self),
@@ -51,8 +53,8 @@ export function membershipOf({ node, now, ownAddress }: StatusSources): Membersh
       needed: decision?.needed ?? Math.floor(total / 2) + 1,
     },
     ...(deviceVotes === 0 ? {} : { device: { votes: deviceVotes, hasVoted: deviceLeaseMs > 0 } }),
-    isTwoNode: twoNode,
-    waitsForAll: waitForAll ?? (twoNode || lastManStanding),
+    isTwoNode,
+    waitsForAll: waitForAll ?? (isTwoNode || lastManStanding),
     isLastManStanding: lastManStanding,
     hasTieBreaker: autoTieBreaker !== false,
     links: links.map(({ link, mtu }) => {

@@ -1,7 +1,7 @@
 /** The parts of the status that come from messaging and the quorum settings. */
 import type { NodeRow, QuorumReport } from '@systole/api';
 import type { EngineStatus } from '@systole/messaging';
-import { quorumWarnings } from '@systole/quorum';
+import { isTwoNodeMode, quorumWarnings } from '@systole/quorum';
 import type { NodeConfiguration } from '@systole/node';
 
 /** How long an arbiter may take to vote for a new view. */
@@ -17,18 +17,18 @@ const nameCheckReason =
  */
 export function quorumReport(
   known: QuorumReport,
-  { quorum, deviceLeaseMs, isNameTaken = false, isNameUntold = false }: EngineStatus,
+  { quorum, memory, deviceLeaseMs, isNameTaken = false, isNameUntold = false }: EngineStatus,
   settings: NodeConfiguration['quorum'],
   now: number,
 ): QuorumReport {
-  const { twoNode = false, device } = settings;
+  const { twoNode, device } = settings;
   const isNew = device?.kind === 'arbiter' && now - quorum.since < arbiterVotesWithinMs;
   const warnings = quorumWarnings(settings);
   const own = quorum.state === known.state ? quorum.reason : known.reason;
   return {
     state: known.state,
     reason: isNameUntold ? nameCheckReason : isNameTaken ? nameTakenReason : own,
-    isTwoNode: twoNode,
+    isTwoNode: twoNode !== undefined && isTwoNodeMode(memory.base, twoNode),
     ...(device === undefined ? {} : { device: { kind: device.kind, hasVoted: deviceLeaseMs > 0 || isNew } }),
     ...(warnings.length === 0 ? {} : { warnings }),
   };

@@ -48,7 +48,7 @@ test('a change that a quorum of disks can store is accepted on any node', () => 
 
 test('the quorum is counted with the current votes', () => {
   const one = new OneNode();
-  const isQuorum = quorumOn(one.node, { quorum: { voters: [{ node: 1, votes: 1 }] } } as never, () => 3000 as never);
+  const isQuorum = quorumOn(one.node, () => 3000 as never);
   expect(isQuorum(['n1'])).toBe(true);
   expect(isQuorum([])).toBe(false);
 });

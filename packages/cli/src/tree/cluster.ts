@@ -1,7 +1,7 @@
 /** The `cluster`, `quorum`, `net` and `key` levels. */
 import { any, type Level, many, one, optional, type OptionHelp } from '../interpreter/command-tree.ts';
+import { memberCommands, quorumSettingCommands } from './members.ts';
 
-const nodeCommands = () => import('../commands/cluster/node.ts');
 const setupCommands = () => import('../commands/cluster/setup.ts');
 const netCommands = () => import('../commands/cluster/net.ts');
 const keyCommands = () => import('../commands/cluster/key.ts');
@@ -60,7 +60,8 @@ export const cluster: Level = {
       usage: ['TOKEN [--address ADDRESS | --interface NAME] [OPTION …]'],
       details:
         'Writes the configuration file and the cluster key. To get TOKEN, run "systole cluster token" on an ' +
-        'existing node. --address or --interface is required unless the cluster uses Corosync.',
+        'existing node. --address or --interface is required unless the cluster uses Corosync. If the cluster has ' +
+        'several links, give one address per link, separated by commas.',
       options: [...nodeOptions],
       arguments: [any('TOKEN', 'text')],
       isRaw: true,
@@ -170,19 +171,13 @@ export const cluster: Level = {
       arguments: [one('NAME', 'text')],
       run: async (context, args) => (await nameCommands()).rename(context, args),
     },
-    {
-      word: 'remove',
-      summary: 'permanently remove a node from the cluster',
-      details: 'Stop the daemon on that node first.',
-      arguments: [one('NODE', 'node')],
-      run: async (context, args) => (await nodeCommands()).remove(context, args),
-    },
+    ...memberCommands,
   ],
 };
 
 export const quorum: Level = {
   word: 'quorum',
-  summary: 'show or override quorum',
+  summary: 'show, configure or override quorum',
   alone: async (context) => (await quorumCommands()).status(context),
   children: [
     {
@@ -210,6 +205,7 @@ export const quorum: Level = {
       needsCluster: true,
       run: async (context) => (await quorumCommands()).force(context),
     },
+    ...quorumSettingCommands,
   ],
 };
 

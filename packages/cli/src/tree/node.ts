@@ -75,7 +75,7 @@ export const node: Level = {
       aliases: ['remove'],
       summary: 'remove a node from the cluster; stop its daemon first',
       arguments: [one('NODE', 'node')],
-      run: async (context, args) => (await nodeCommands()).remove(context, args),
+      run: async (context, args) => (await import('../commands/cluster/members.ts')).remove(context, args),
     },
     valueCommand(
       'attribute',

@@ -76,3 +76,6 @@ export const reportsDirectors = 10;
 
 /** The DC keeps floating addresses off nodes that report a link problem. */
 export const tracksLinks = 10;
+
+/** Members add nodes to their configuration files, and change their quorum settings, while they run. */
+export const changesQuorumOnline = 10;

@@ -123,14 +123,14 @@ const quorum = Type.Object(
       'The sum of all votes',
     ),
     two_node: optional(
-      Type.Boolean(),
-      'One of two nodes has quorum, and fencing resolves a split brain. Requires exactly two nodes.',
+      Type.Union([Type.Boolean(), Type.Literal('auto')], { description: 'true, false or auto' }),
+      'One of two nodes has quorum, and fencing resolves a split brain. `true` requires exactly two nodes. `auto` is valid for any cluster, and applies while exactly two nodes vote and there is no quorum device.',
       '`false`',
     ),
     wait_for_all: optional(
       Type.Boolean(),
       'After a cold start, there is no quorum until all nodes have been seen. `systole quorum proceed` ends the wait.',
-      '`true` with `two_node` or `last_man_standing`',
+      '`true` in two-node mode and with `last_man_standing`',
     ),
     auto_tie_breaker: optional(
       Type.Union([Type.Literal(false), tieBreaker]),

@@ -1,5 +1,5 @@
 /**
- * Edits the configuration file while the daemon runs: network settings, the cluster name, the node list, and the
+ * Edits the configuration file while the daemon runs: network and quorum settings, the cluster name, the node list, and the
  * console sections. Comments and the order of settings are preserved. The previous content is kept in memory, so that
  * the last change can be undone.
  */
@@ -9,6 +9,7 @@ import { parseDocument } from 'yaml';
 import { type DaemonConfiguration, readConfiguration } from './configuration.ts';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { NetworkChange } from '@systole/api';
+import { addNode, removeNode, setQuorum } from './membership-edits.ts';
 
 /** The settings outside `links` that a running engine can apply. */
 const settable: ReadonlySet<string> = new Set([
@@ -74,6 +75,8 @@ function edit(
     return undefined;
   }
   if (change.type === 'removeNode') return removeNode(document, { node, nodes }, change.name);
+  if (change.type === 'addNode') return addNode(document, { node, nodes, links }, change);
+  if (change.type === 'setQuorum') return setQuorum(document, change.settings);
   if (change.type === 'setValue') {
     if (!settable.has(change.name))
       return `${change.name} cannot be changed in a running cluster; only ${[...settable].join(', ')} can`;
@@ -102,30 +105,13 @@ function edit(
   const { interface: device, ...kept } = before;
   const place = address === undefined ? (device === undefined ? {} : { interface: device }) : { address };
   const link = { ...kept, id: change.link, ...place, ...change.options };
-  const others = nodes.filter((other) => other !== node);
+  // A file without a complete node list learns of the other nodes here, because peers are matched to it by position.
+  const all = [...new Set([...nodes, ...(change.isNew ? Object.keys(change.addresses) : [])])];
+  if (all.length > nodes.length) document.set('nodes', document.createNode(all, { flow: true }));
+  const others = all.filter((other) => other !== node);
   const peers = others.map((other, index) => change.addresses[other] ?? known?.peers[index] ?? '');
   const whole = 'multicast' in link ? link : { ...link, peers };
   document.setIn(['links', at < 0 ? links.length : at], document.createNode(whole));
-  return undefined;
-}
-
-/** Removes a node from the file. Does nothing if the file does not list it. */
-function removeNode(
-  document: ReturnType<typeof parseDocument>,
-  { node, nodes }: Pick<DaemonConfiguration, 'node' | 'nodes'>,
-  gone: string,
-): string | undefined {
-  if (gone === node) return 'a node cannot remove itself from its own configuration file';
-  const written = document.toJS() as { nodes?: readonly string[]; links?: readonly { peers?: readonly string[] }[] };
-  const place = written.nodes?.indexOf(gone) ?? -1;
-  if (place < 0) return undefined;
-  document.deleteIn(['nodes', place]);
-  // Peer addresses are listed in the same order as the nodes.
-  const peer = nodes.filter((other) => other !== node).indexOf(gone);
-  for (const [index, { peers }] of (written.links ?? []).entries())
-    if (peers !== undefined) document.deleteIn(['links', index, 'peers', peer]);
-  const votes = ['quorum', 'votes', gone];
-  if (document.hasIn(votes)) document.deleteIn(votes);
   return undefined;
 }
 
@@ -137,6 +123,11 @@ export class NodeFile {
     this.#path = path;
   }
 
+  async read(): Promise<Result<DaemonConfiguration, string>> {
+    const read = readConfiguration(await readFile(this.#path, 'utf8'), this.#path);
+    return read.ok ? read : fail(read.error.join('; '));
+  }
+
   async check(change: NetworkChange): Promise<Result<DaemonConfiguration, string>> {
     const result = changed(await readFile(this.#path, 'utf8'), this.#path, change);
     return result.ok ? ok(result.value.configuration) : result;
@@ -144,6 +135,7 @@ export class NodeFile {
 
   /** @throws if the file cannot be written, in which case it is unchanged. */
   async apply(change: NetworkChange): Promise<Result<DaemonConfiguration, string>> {
+    this.#before = undefined; // if this change fails, undoing it must not revert the previous one
     const before = await readFile(this.#path, 'utf8');
     const result = changed(before, this.#path, change);
     if (!result.ok) return result;

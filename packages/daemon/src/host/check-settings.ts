@@ -26,7 +26,7 @@ export async function checkSettings(configuration: DaemonConfiguration, path: st
   }
   // The nodes of the stored CIB have votes too.
   const cib = existsSync(state) ? await storedCib(state, (text) => warnings.push(text)) : emptyCib;
-  const voters = checkVoters(quorumSettings(configuration), allNames({ nodes, self }, cib));
+  const voters = checkVoters({ quorum: quorumSettings(configuration), nodes }, allNames({ nodes, self }, cib));
   if (!voters.ok) throw new SystoleError('invalid', `${path}: ${voters.error}`);
   return warnings;
 }

@@ -119,8 +119,9 @@ export async function startNode(
   const names = allNames(nodeConfiguration, restored(cib)?.state.cib ?? emptyCib);
   const setup = messagingSetup(nodeConfiguration, names, cib?.format);
   if (!setup.ok) throw new SystoleError('invalid', setup.error);
+  const networkFile = new NetworkFile(path, configuration, (changed) => messaging.useLinks(changed));
   // Nothing is sent or received before `begin`.
-  const messaging = await MessagingClient.start(
+  const messaging: MessagingClient = await MessagingClient.start(
     setup.value,
     sockets,
     {
@@ -139,7 +140,7 @@ export async function startNode(
         later.daemon?.fail(String(error));
       },
     },
-    quorumDeviceOptions(configuration, setup.value),
+    (current) => quorumDeviceOptions({ wireName: configuration.wireName, quorum: networkFile.quorum }, current),
   );
   hostNames.follow((addresses) => messaging.useAddresses(addresses));
   const { calls: events, problem: whyPolling } = await kernelEvents();
@@ -147,7 +148,6 @@ export async function startNode(
     const text = `kernel events are unavailable, so a failed service is noticed up to half a second later: ${whyPolling}`;
     log.info({ event: 'daemon.watching' }, text);
   }
-  const networkFile = new NetworkFile(path, configuration, (changed) => messaging.useLinks(changed));
   const ownAddress = (): string =>
     links.map((link) => networkFile.ownAddress(link.id)).find((address) => address !== undefined) ??
     messaging.address ??
@@ -240,7 +240,7 @@ export async function startNode(
   });
   later.daemon = daemon;
   const consolePeers: ConsolePeers = openConsolePeers(daemon, knownConsoles, store, log);
-  const watchNames = (): void => hostNames.watch(node.cib.configuration, networkFile.peerHosts);
+  const watchNames = (): void => hostNames.watch(node.cib.configuration, networkFile.peerHosts, networkFile.quorum);
   watchNames();
   daemon.afterTurn(watchNames);
   daemon.afterTurn(
@@ -249,7 +249,7 @@ export async function startNode(
       () => ({
         name: networkFile.clusterName,
         nodes: node.cib.configuration.nodes,
-        isTwoNode: configuration.quorum.two_node === true,
+        isTwoNode: node.isTwoNodeMode,
       }),
       (error) => log.warn({ event: 'record.failed', err: error }, 'could not write corosync.conf for pcs'),
     ),
@@ -263,7 +263,7 @@ export async function startNode(
     counters: () => ({ ...daemon.counters, ...messaging.counters }),
   });
   await resetChildPriority(); // all of the daemon's own threads are running by now
-  const isQuorum = quorumOn(node, setup.value, systemClock.now);
+  const isQuorum = quorumOn(node, systemClock.now);
   return {
     version,
     daemon,

@@ -224,6 +224,11 @@ export class QuorumTracker {
     if (!this.#frozen) this.#decide();
   }
 
+  /** Decides again, because the policy may have changed. */
+  reconfigured(): void {
+    if (!this.#frozen) this.#decide();
+  }
+
   /** Marks this node as amnesic: state that it does not have was acknowledged under its name. */
   forgets(): void {
     this.change({ ...this.memory, hasForgotten: true });

@@ -6,6 +6,7 @@
  * The host executes effects in order. No effect may run until a preceding `saveMembership` is on disk, because promises
  * to peers must survive a crash. Other saves do not block later effects; the parts that need them wait for `saved`.
  */
+import type { QuorumSettings } from '@systole/quorum';
 import type { ConsoleNotice, NetworkChange, Override, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutcome } from '@systole/crm';
@@ -61,6 +62,8 @@ export type NodeInput =
       readonly messaging?: Pick<Configuration, 'links' | 'linkMode' | 'timing'>;
       /** The nodes that the configuration file now lists, if they have changed. */
       readonly nodes?: readonly string[];
+      /** The quorum settings that a `check` would result in, or that are in effect after another step. */
+      readonly quorum?: NodeQuorumSettings;
     }
   /** Shuts down gracefully. A second request stops the node immediately. */
   | { readonly type: 'shutDown'; readonly reason: string };
@@ -97,7 +100,7 @@ export type NodeRequest =
   /** Rotates the cluster key. Offline nodes listed in `without` must get the new key from the operator. */
   | { readonly type: 'rotateKey'; readonly without: readonly string[] }
   /** Changes the network settings in every node's configuration file. */
-  | { readonly type: 'changeNetwork'; readonly change: NetworkChange };
+  | { readonly type: 'changeNetwork'; readonly change: NetworkChange; readonly isDryRun?: boolean };
 
 /**
  * A query to all members: events since a time (in milliseconds since the Unix epoch), files for a support report,
@@ -188,3 +191,6 @@ export interface CibRecord {
   /** Absent in records of earlier releases. */
   readonly lastCommit?: LastCommit;
 }
+
+/** Quorum settings, with votes by node name. */
+export type NodeQuorumSettings = Omit<QuorumSettings, 'voters'> & { readonly votes?: Readonly<Record<string, number>> };

@@ -19,7 +19,7 @@ import type { QuorumSettings } from '@systole/quorum';
 import type { AgentPlaces, FirstExisting } from '@systole/ra';
 import type { FencingEvent, StonithEffect } from '@systole/stonith';
 import type { FileLockNote, LocksEffect, LockspaceRecord } from '@systole/dlm/contract';
-import type { CibRecord } from './contract.ts';
+import type { CibRecord, NodeQuorumSettings } from './contract.ts';
 
 export interface NodeConfiguration {
   readonly self: string;
@@ -30,8 +30,7 @@ export interface NodeConfiguration {
   readonly messaging: Omit<Configuration, 'self' | 'nodes' | 'revision'>;
   /** The key rotation that was in progress when this node stopped, as recorded in the key file. */
   readonly rotation?: Rotation;
-  /** Quorum settings, with votes by node name. */
-  readonly quorum: Omit<QuorumSettings, 'voters'> & { readonly votes?: Readonly<Record<string, number>> };
+  readonly quorum: NodeQuorumSettings;
   readonly places: AgentPlaces;
   /** Maximum number of concurrent probes on this node. */
   readonly probesAtOnce: number;

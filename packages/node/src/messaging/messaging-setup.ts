@@ -30,7 +30,7 @@ export function messagingSetup(
   names: readonly string[],
   format: CibFormat = cibFormat,
 ): Result<MessagingSetup, string> {
-  const checked = checkVoters(configuration.quorum, names);
+  const checked = checkVoters(configuration, names);
   if (!checked.ok) return checked;
   const { ids, quorum } = checked.value;
   const self = ids.id(configuration.self);
@@ -50,11 +50,26 @@ export function messagingSetup(
   });
 }
 
-/** The part of the setup that can fail because of the settings; `systoled --check` runs it alone. */
+type Voters = Result<{ readonly ids: NodeIds; readonly quorum: MessagingSetup['quorum'] }, string>;
+
+/**
+ * The part of the setup that can fail because of the settings; `systoled --check` runs it alone. A node that is added to
+ * the CIB must not invalidate a correct configuration file, so `two_node: true` then acts as `auto`.
+ */
 export function checkVoters(
-  { votes = {}, ...settings }: NodeConfiguration['quorum'],
+  { quorum, nodes }: Pick<NodeConfiguration, 'quorum' | 'nodes'>,
   names: readonly string[],
-): Result<{ readonly ids: NodeIds; readonly quorum: MessagingSetup['quorum'] }, string> {
+): Voters {
+  const checked = votersOf(quorum, names);
+  return checked.ok || !votersOf(quorum, nodes).ok ? checked : votersOf(forAnySize(quorum), names);
+}
+
+/** Equivalent settings that stay valid when the number of nodes changes. */
+export const forAnySize = (quorum: NodeConfiguration['quorum']): NodeConfiguration['quorum'] =>
+  quorum.twoNode === true ? { ...quorum, twoNode: 'auto' } : quorum;
+
+/** Validates the quorum settings for a cluster of these nodes. */
+export function votersOf({ votes = {}, ...settings }: NodeConfiguration['quorum'], names: readonly string[]): Voters {
   const ids = NodeIds.of(names);
   if (!ids.ok) return ids;
   const voters = ids.value.names.map((name) => ({ node: ids.value.id(name) ?? 0, votes: votes[name] ?? 1 }));

@@ -1,5 +1,5 @@
 /**
- * Changes the network settings, cluster name or node list in every node's configuration file while the cluster runs, on
+ * Changes the network settings, quorum settings, cluster name or node list in every node's configuration file while the cluster runs, on
  * all nodes or on none.
  *
  * The sequence is: propose, every node checks, commit, every node applies and verifies, and then done or undo. Each
@@ -32,6 +32,8 @@ export type FileChangeInput =
       readonly requestId: string;
       readonly change: NetworkChange;
       readonly isQuorate: boolean;
+      /** Stops after the check. */
+      readonly isDryRun?: boolean;
     };
 
 export type FileChangeEffect =
@@ -47,12 +49,18 @@ interface Change {
   readonly answers: Map<string, string>;
 }
 
+const changedPart: Partial<Record<NetworkChange['type'], string>> = {
+  rename: 'cluster name',
+  addNode: 'node list',
+  setQuorum: 'quorum configuration',
+};
+
 export class FileChanges {
   readonly #self: string;
   #nodes: readonly string[];
   #members: readonly string[] | undefined;
   #change: Change | undefined;
-  #pending: { readonly requestId: string; readonly id: string } | undefined;
+  #pending: { readonly requestId: string; readonly id: string; readonly isDryRun: boolean } | undefined;
   #number = 0;
   #refusal = '';
   #effects: FileChangeEffect[] = [];
@@ -60,6 +68,17 @@ export class FileChanges {
   constructor(self: string, nodes: readonly string[]) {
     this.#self = self;
     this.#nodes = nodes;
+  }
+
+  /** All nodes of the cluster. */
+  get nodes(): readonly string[] {
+    return this.#nodes;
+  }
+
+  /** The change in progress, if it has this id, and whether this node proposed it. */
+  inProgress(id: string): { readonly change: NetworkChange; readonly isOurs: boolean } | undefined {
+    const current = this.#change;
+    return current?.id === id ? { change: current.change, isOurs: current.by === this.#self } : undefined;
   }
 
   step(input: FileChangeInput): readonly FileChangeEffect[] {
@@ -92,22 +111,24 @@ export class FileChanges {
     return this.#effects;
   }
 
-  #request({ requestId, change, isQuorate }: Extract<FileChangeInput, { type: 'request' }>): void {
+  #request({ requestId, change, isQuorate, isDryRun = false }: Extract<FileChangeInput, { type: 'request' }>): void {
     const refuse = (code: 'refused' | 'noQuorum', message: string): void => {
       this.#effects.push({ type: 'answer', requestId, answer: { ok: false, code, message } });
     };
     if (this.#members === undefined || !isQuorate)
       return refuse('noQuorum', 'changing the configuration files of all nodes requires quorum');
-    if (change.type === 'removeNode' && this.#members.includes(change.name))
-      return refuse('refused', `${change.name} is currently a member of the cluster; stop its daemon first`);
+    const subject = change.type === 'removeNode' || change.type === 'addNode' ? change.name : undefined;
+    if (subject !== undefined && this.#members.includes(subject))
+      return refuse('refused', `${subject} is currently a member of the cluster; stop its daemon first`);
     // Removal must work with nodes offline, or two permanently lost nodes would each block the other's removal.
-    const offline = change.type === 'removeNode' ? [] : this.#nodes.filter((node) => !this.#members?.includes(node));
+    const required = change.type === 'removeNode' ? [] : this.#nodes.filter((node) => node !== subject);
+    const offline = required.filter((node) => !this.#members?.includes(node));
     if (offline.length > 0) {
-      const what = change.type === 'rename' ? 'cluster name' : 'network';
+      const what = changedPart[change.type] ?? 'network';
       const [is, it] = offline.length === 1 ? ['is', 'it'] : ['are', 'them'];
       return refuse(
         'refused',
-        `${offline.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first`,
+        `${offline.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first, or remove ${it} from the cluster`,
       );
     }
     if (this.#change !== undefined || this.#pending !== undefined)
@@ -115,10 +136,12 @@ export class FileChanges {
     if (change.type === 'setLink' && change.isNew) {
       const missing = this.#nodes.filter((node) => change.addresses[node] === undefined);
       if (missing.length > 0) return refuse('refused', `no address is given for ${missing.join(', ')}`);
+      const unknown = Object.keys(change.addresses).find((node) => !this.#nodes.includes(node));
+      if (unknown !== undefined) return refuse('refused', `there is no node "${unknown}"`);
     }
     this.#number += 1;
     const id = `${this.#self}/${this.#number}`;
-    this.#pending = { requestId, id };
+    this.#pending = { requestId, id, isDryRun };
     this.#effects.push({ type: 'send', message: { type: 'propose', id, change } });
   }
 
@@ -146,7 +169,7 @@ export class FileChanges {
         this.#change = undefined;
         if (change.stage === 'applying')
           this.#effects.push({ type: 'changeFile', id: change.id, step: 'undo', change: change.change });
-        else this.#answer('refused', this.#refusal);
+        else this.#answer(this.#refusal === '' && change.by === this.#self ? 'done' : 'refused', this.#refusal);
     }
   }
 
@@ -166,7 +189,9 @@ export class FileChanges {
       if (isOurs) this.#effects.push({ type: 'send', message: { type: 'undo', id: change.id } });
       this.#refusal = problems.join('; '); // reported to the client once the change is undone on this node
     } else if (change.stage === 'checking') {
-      if (isOurs) this.#effects.push({ type: 'send', message: { type: 'commit', id: change.id } });
+      const isDryRun = this.#pending?.isDryRun === true;
+      if (isOurs) this.#effects.push({ type: 'send', message: { type: isDryRun ? 'undo' : 'commit', id: change.id } });
+      this.#refusal = '';
     } else {
       this.#change = undefined;
       if (isOurs) this.#answer('done', '');

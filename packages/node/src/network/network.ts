@@ -1,11 +1,13 @@
 /**
- * The link and timing settings in effect on this node, and live changes to them. `file-change.ts` coordinates a change
- * with the other nodes. This file adds the local checks: whether a link is the only one to a peer, and whether a new
- * link works.
+ * The link, timing and quorum settings in effect on this node, and live changes to them. `file-change.ts` coordinates a
+ * change with the other nodes. This file adds the local checks: whether a link is the only one to a peer, whether new
+ * quorum settings are safe, and whether a new link or arbiter works.
  */
 import { type Instant, later } from '@systole/kernel';
 import type { Configuration, EngineStatus } from '@systole/messaging';
-import type { NodeInput } from '../context/contract.ts';
+import { settingsChangeProblem } from '@systole/quorum';
+import type { NodeInput, NodeQuorumSettings } from '../context/contract.ts';
+import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
 import { type FileChangeEffect, type FileChangeInput, FileChanges } from './file-change.ts';
 
 export type NetworkSettings = Pick<Configuration, 'links' | 'linkMode' | 'timing'>;
@@ -25,8 +27,8 @@ export type NetworkEffect =
   | { readonly type: 'lookAgain'; readonly delayMs: number };
 
 /**
- * A changed link is checked at this interval, and must be up to all members within `trialMs`. A few heartbeats are
- * enough.
+ * A changed link or a new arbiter is checked at this interval, and must work within `trialMs`. A link needs a few
+ * heartbeats, and an arbiter up to 1.5 s.
  */
 const checkIntervalMs = 250;
 const trialMs = 5000;
@@ -35,15 +37,18 @@ export class Network {
   readonly #files: FileChanges;
   readonly #nameOf: (node: number) => string;
   #settings: NetworkSettings;
-  /** The changed link that is being verified. */
-  #trial: { readonly id: string; readonly link: number; readonly until: Instant } | undefined;
+  #quorum: NodeQuorumSettings;
+  /** The changed link, or else the new arbiter, that is being verified. */
+  #trial: { readonly id: string; readonly link: number | undefined; readonly until: Instant } | undefined;
 
   constructor(
     self: string,
     nodes: readonly string[],
     { links, linkMode, timing }: NetworkSettings,
     nameOf: (node: number) => string,
+    quorum: NodeQuorumSettings = {},
   ) {
+    this.#quorum = quorum;
     this.#files = new FileChanges(self, nodes);
     this.#settings = { links, linkMode, timing };
     this.#nameOf = nameOf;
@@ -51,6 +56,10 @@ export class Network {
 
   get settings(): NetworkSettings {
     return this.#settings;
+  }
+
+  get quorum(): NodeQuorumSettings {
+    return this.#quorum;
   }
 
   step(input: NetworkInput, status: EngineStatus, now: Instant): readonly NetworkEffect[] {
@@ -65,7 +74,8 @@ export class Network {
     const { link } = effect.change;
     const cutOff = this.#onlyOver(link, status);
     if (cutOff.length === 0) return [effect];
-    const problem = `link ${link} is the only link to ${cutOff.join(', ')}`;
+    const advice = effect.change.type === 'setLink' ? ' (to change an address, run: systole cluster address)' : '';
+    const problem = `link ${link} is the only link to ${cutOff.join(', ')}${advice}`;
     return this.step({ type: 'done', id: effect.id, step: 'check', problem }, status, now);
   }
 
@@ -78,37 +88,66 @@ export class Network {
   }
 
   #changed(
-    { id, step, problem, messaging, nodes }: Extract<NodeInput, { type: 'fileChanged' }>,
+    { id, step, problem, messaging, nodes, quorum }: Extract<NodeInput, { type: 'fileChanged' }>,
     status: EngineStatus,
     now: Instant,
   ): readonly NetworkEffect[] {
+    const done = (found: string | undefined): readonly NetworkEffect[] =>
+      this.step({ type: 'done', id, step, ...(found === undefined ? {} : { problem: found }) }, status, now);
+    if (step === 'check') return done(problem ?? (quorum && this.#quorumProblem(id, quorum, status)));
+    const before = new Map(this.#settings.links.map((link) => [link.id, JSON.stringify(link)]));
+    const link = messaging?.links.find((one) => before.get(one.id) !== JSON.stringify(one))?.id;
+    const hasNewArbiter = quorum?.device?.kind === 'arbiter' && this.#quorum.device === undefined;
+    this.#settings = messaging ?? this.#settings;
+    this.#quorum = quorum ?? this.#quorum;
     const effects: NetworkEffect[] = nodes === undefined ? [] : [{ type: 'expectNodes', nodes }];
-    if (messaging !== undefined) {
-      const before = new Map(this.#settings.links.map((link) => [link.id, JSON.stringify(link)]));
-      const other = messaging.links.find((link) => before.get(link.id) !== JSON.stringify(link));
-      this.#settings = messaging;
-      effects.push({ type: 'reconfigure' });
-      if (step === 'apply' && other !== undefined) {
-        this.#trial = { id, link: other.id, until: later(now, trialMs) };
-        return [...effects, { type: 'lookAgain', delayMs: checkIntervalMs }];
-      }
-    }
-    const done = { type: 'done', id, step, ...(problem === undefined ? {} : { problem }) } as const;
-    return [...effects, ...this.step(done, status, now)];
+    if (messaging !== undefined || quorum !== undefined) effects.push({ type: 'reconfigure' });
+    if (step !== 'apply' || (link === undefined && !hasNewArbiter)) return [...effects, ...done(problem)];
+    this.#trial = { id, link, until: later(now, trialMs) };
+    return [...effects, { type: 'lookAgain', delayMs: checkIntervalMs }];
+  }
+
+  /** Why the change in progress must not result in these quorum settings, if it must not. */
+  #quorumProblem(id: string, quorum: NodeQuorumSettings, { memory, deviceLeaseMs }: EngineStatus): string | undefined {
+    const current = this.#files.inProgress(id);
+    if (current === undefined) return undefined; // the change was aborted, and the result is ignored
+    const { change, isOurs } = current;
+    const names = new Set(this.#files.nodes);
+    if (change.type === 'addNode') names.add(change.name);
+    if (change.type === 'removeNode') names.delete(change.name);
+    const unknown = Object.keys((change.type === 'setQuorum' && change.settings.votes) || {}).find(
+      (name) => !names.has(name),
+    );
+    if (unknown !== undefined) return `there is no node "${unknown}"`;
+    const voters = votersOf(forAnySize(quorum), [...names]);
+    if (!voters.ok) return voters.error;
+    if (change.type !== 'setQuorum') return undefined;
+    const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceLeaseMs > 0);
+    return settingsChangeProblem({ before: this.#quorum, after: voters.value.quorum, memory, hasDeviceVote });
   }
 
   #checkTrial(status: EngineStatus, now: Instant): readonly NetworkEffect[] {
     const trial = this.#trial;
     if (trial === undefined) return [];
     // A status from before the change does not list the new link, so keep checking until the deadline.
-    const silent = members(status).filter(({ links }) => !links.some(({ link, up }) => link === trial.link && up));
-    if (silent.length > 0 && now < trial.until) return [{ type: 'lookAgain', delayMs: checkIntervalMs }];
+    const problem = trial.link === undefined ? arbiterProblem(status) : this.#linkProblem(trial.link, status);
+    if (problem !== undefined && now < trial.until) return [{ type: 'lookAgain', delayMs: checkIntervalMs }];
     this.#trial = undefined;
+    const outcome = problem === undefined ? {} : { problem };
+    return this.step({ type: 'done', id: trial.id, step: 'apply', ...outcome }, status, now);
+  }
+
+  #linkProblem(id: number, status: EngineStatus): string | undefined {
+    const silent = members(status).filter(({ links }) => !links.some(({ link, up }) => link === id && up));
     const names = silent.map(({ node }) => this.#nameOf(node)).join(', ');
-    const problem = silent.length === 0 ? {} : { problem: `${names} does not respond over link ${trial.link}` };
-    return this.step({ type: 'done', id: trial.id, step: 'apply', ...problem }, status, now);
+    return silent.length === 0 ? undefined : `${names} does not respond over link ${id}`;
   }
 }
+
+const arbiterProblem = ({ deviceLeaseMs }: EngineStatus): string | undefined =>
+  deviceLeaseMs > 0
+    ? undefined
+    : "the arbiter has not voted; check that systole-arbiter is running, has this cluster's key, and is reachable over UDP";
 
 /** The peers that are members of the current view. */
 const members = ({ peers, view }: EngineStatus): EngineStatus['peers'] =>

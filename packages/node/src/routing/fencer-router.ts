@@ -10,6 +10,7 @@ import type { NodeContext } from './node-context.ts';
 
 interface FencerRouterOptions {
   readonly self: string;
+  /** Whether two-node mode applies, or might, because there is no quorum decision yet. */
   readonly isTwoNode: boolean;
   readonly wallClock: () => Epoch;
   /** The time zone for dates in rules. */
@@ -29,7 +30,7 @@ const rulesTimer = 'fencer.rules';
 const rulesRecheckMaxMs = 15 * 60_000;
 
 export class FencerRouter {
-  readonly #options: FencerRouterOptions;
+  #options: FencerRouterOptions;
   readonly #context: NodeContext;
   /** The ids of requests that came from clients instead of other parts of the node. */
   readonly #requests = new Set<string>();
@@ -44,6 +45,18 @@ export class FencerRouter {
 
   get history(): readonly FencingEvent[] {
     return this.#history;
+  }
+
+  get isTwoNode(): boolean {
+    return this.#options.isTwoNode;
+  }
+
+  /** Follows the quorum decision, because two-node mode starts and ends as the cluster shrinks and grows. */
+  twoNodeModeChanged(isTwoNode: boolean): void {
+    if (isTwoNode === this.#options.isTwoNode) return;
+    this.#options = { ...this.#options, isTwoNode };
+    const options = fencerOptions(this.#cib, this.#options);
+    this.#context.enqueue({ for: 'stonith', input: { type: 'optionsChanged', options } });
   }
 
   /** Registers a client's device request, so that the reply is routed back to the client. */

@@ -264,7 +264,8 @@ export class MessagingRouter {
   }
 
   #quorumChanged({ state: quorum }: Extract<EngineEffect, { type: 'quorum' }>): void {
-    const { state, reason, exclusiveAfterMs } = quorum;
+    const { state, reason, exclusiveAfterMs, decision } = quorum;
+    if (decision?.ok === true) this.#parts.fencerRouter.twoNodeModeChanged(!decision.exclusive);
     this.#parts.quorumGrace.quorumChanged(state === 'held');
     const after = exclusiveAfterMs === undefined ? {} : { exclusiveAfterMs };
     this.#context.enqueue({ for: 'crm', input: { type: 'quorum', state, reason, ...after } });

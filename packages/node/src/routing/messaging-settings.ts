@@ -1,13 +1,13 @@
 /**
- * Applies runtime changes to messaging's settings: nodes (from the CIB), keys (from a rotation), and links and timing
- * (from the configuration files). Every change reconfigures the engine with the current value of all of them.
+ * Applies runtime changes to messaging's settings: nodes (from the CIB), keys (from a rotation), and links, timing
+ * and quorum settings (from the configuration files). Every change reconfigures the engine with the current value of all of them.
  */
 import type { Cib } from '@systole/cib';
-import { invariant, NodeIds, type Result, unreachable } from '@systole/kernel';
+import { NodeIds, type Result, unreachable } from '@systole/kernel';
 import type { EngineEffect, KeyEffect, KeyRotation } from '@systole/messaging';
 import type { CibFormat } from '../context/contract.ts';
 import type { NodeConfiguration, MessagingPort, MessagingSetup } from '../context/node-start.ts';
-import { allNames, messagingSetup } from '../messaging/messaging-setup.ts';
+import { allNames, forAnySize, messagingSetup } from '../messaging/messaging-setup.ts';
 import type { Network, NetworkEffect } from '../network/network.ts';
 import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
@@ -120,10 +120,11 @@ export class MessagingSettings {
     }
   }
 
-  /** Applies changed keys, links or timing. */
+  /** Applies changed keys, links, timing or quorum settings. */
   #reconfigure(): void {
     const setup = this.#setup(this.#ids.names);
-    invariant(setup.ok, 'changing keys or links does not invalidate the set of nodes');
+    // The nodes may have changed since new quorum settings were checked. The engine then keeps its previous settings.
+    if (!setup.ok) return this.#context.report('node', 'error', 'nodes.refused', setup.error, {});
     const { engine, take } = this.#parts;
     for (const effect of engine.reconfigure(setup.value, this.#context.now())) take(effect);
   }
@@ -132,6 +133,6 @@ export class MessagingSettings {
   #setup(names: readonly string[]): Result<MessagingSetup, string> {
     const { configuration, keys, network } = this.#parts;
     const messaging = { ...configuration.messaging, ...network.settings, keys: keys.keys };
-    return messagingSetup({ ...configuration, messaging }, names, this.#format);
+    return messagingSetup({ ...configuration, messaging, quorum: forAnySize(network.quorum) }, names, this.#format);
   }
 }

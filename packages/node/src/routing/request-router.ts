@@ -12,6 +12,7 @@ import type { QuorumGracePeriod } from './quorum-grace-period.ts';
 interface RequestRouterParts {
   readonly self: string;
   readonly engine: MessagingPort;
+  readonly crm: { readonly changesQuorumOnline: boolean };
   readonly gate: ChangeGate;
   readonly fencerRouter: FencerRouter;
   readonly quorumGrace: QuorumGracePeriod;
@@ -66,8 +67,12 @@ export class RequestRouter {
         break;
       }
       case 'changeNetwork': {
-        const { change } = request;
-        enqueue({ for: 'network', input: { type: 'request', requestId, change, isQuorate } });
+        const { change, isDryRun = false } = request;
+        const needsSupport = change.type === 'addNode' || change.type === 'setQuorum';
+        if (needsSupport && isQuorate && !this.#parts.crm.changesQuorumOnline) {
+          const message = 'not all members are known to support this change; upgrade all nodes, then try again';
+          this.#context.emit({ type: 'answer', requestId, answer: { ok: false, code: 'refused', message } });
+        } else enqueue({ for: 'network', input: { type: 'request', requestId, change, isQuorate, isDryRun } });
         break;
       }
       case 'rotateKey': {

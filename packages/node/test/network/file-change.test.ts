@@ -88,6 +88,22 @@ describe('a network change', () => {
     expect(three.steps).toEqual([]);
   });
 
+  test('in a dry run is checked by all nodes and applied by none', () => {
+    const three = new Three();
+    three.give('n2', { type: 'request', requestId: 'r', change, isQuorate: true, isDryRun: true });
+    three.settle();
+    expect(three.answers).toEqual([{ ok: true, value: {} }]);
+    expect(three.steps).toEqual(nodes.map((name) => `${name} check`));
+  });
+
+  test('that adds a node needs all nodes except that one', () => {
+    const two = new Three(['n1', 'n2']);
+    two.request('n1', { type: 'addNode', name: 'n4', addresses: {} });
+    two.request('n1', { type: 'addNode', name: 'n3', addresses: {} });
+    two.settle();
+    expect(two.answers).toMatchObject([{ message: expect.stringContaining('n3 is offline') as string }, { ok: true }]);
+  });
+
   test('that one node rejects is applied by none', () => {
     const three = new Three();
     three.problems.set('n3 check', '10.1.0.3 is not an address of this machine');

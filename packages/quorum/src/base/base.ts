@@ -40,6 +40,10 @@ export const totalVotes = (base: Base): number => nodeVotes(base) + base.deviceV
 export const votersWithVotes = (base: Base): readonly NodeId[] =>
   base.voters.filter((voter) => voter.votes > 0).map((voter) => voter.node);
 
+/** Whether one vote is a quorum of this base, given the `two_node` setting. */
+export const isTwoNodeMode = (base: Base, twoNode: boolean | 'auto' = false): boolean =>
+  twoNode !== false && base.deviceVotes === 0 && votersWithVotes(base).length === 2;
+
 /** Whether `pending` is the direct successor of `base`, and so still undecided for a node that knows only `base`. */
 export const isPendingFor = (base: Base, pending: PendingBase): boolean =>
   pending.base.generation === base.generation && pending.base.revision === base.revision + 1;

@@ -17,6 +17,8 @@ export interface DeviceSettings {
   /** Defaults to `ffsplit`. */
   readonly algorithm?: 'ffsplit' | 'lastManStanding';
   readonly tieBreaker?: TieBreaker;
+  /** Where the device is. It only serves to distinguish one device from another. */
+  readonly location?: string;
 }
 
 /** The settings as the operator writes them. Only `voters` is required. */
@@ -25,7 +27,8 @@ export interface QuorumSettings {
   readonly voters: readonly Voter[];
   /** The minimum total votes under `allowDownscale`. Defaults to the sum of all votes, so that nothing shrinks. */
   readonly expectedVotes?: number;
-  readonly twoNode?: boolean;
+  /** `auto` is valid for any cluster, and applies only while the base has two voters and no device. */
+  readonly twoNode?: boolean | 'auto';
   readonly waitForAll?: boolean;
   readonly autoTieBreaker?: TieBreaker | false;
   readonly lastManStanding?: boolean;
@@ -56,6 +59,8 @@ export interface QuorumOptions {
   readonly expectedVotes: number;
   readonly twoNode: boolean;
   readonly waitForAll: boolean;
+  /** `waitForAll` applies only while two-node mode does. */
+  readonly waitsOnlyAsPair: boolean;
   readonly autoTieBreaker: TieBreaker | undefined;
   readonly lastManStanding: boolean;
   readonly lastManStandingWindowMs: number;
@@ -85,10 +90,14 @@ export function quorumOptions(settings: QuorumSettings): Result<CheckedOptions, 
   return ok({ options, warnings: quorumWarnings(settings) });
 }
 
+/** The options for counting votes against a base, which supplies the voters. */
+export const quorumRules = (settings: Omit<QuorumSettings, 'voters'>): QuorumOptions =>
+  withDefaults({ ...settings, voters: [] });
+
 function withDefaults(settings: QuorumSettings): QuorumOptions {
   const voters = settings.voters.toSorted((a, b) => byNumber(a.node, b.node));
   const nodeVotes = voters.reduce((sum, voter) => sum + voter.votes, 0);
-  const twoNode = settings.twoNode ?? false;
+  const twoNode = (settings.twoNode ?? false) !== false;
   const lastManStanding = settings.lastManStanding ?? false;
   const autoTieBreaker = settings.autoTieBreaker === false ? undefined : settings.autoTieBreaker;
   const algorithm = settings.device?.algorithm ?? 'ffsplit';
@@ -103,6 +112,7 @@ function withDefaults(settings: QuorumSettings): QuorumOptions {
     expectedVotes: settings.expectedVotes ?? nodeVotes,
     twoNode,
     waitForAll: settings.waitForAll ?? (twoNode || lastManStanding),
+    waitsOnlyAsPair: settings.twoNode === 'auto' && settings.waitForAll === undefined,
     autoTieBreaker,
     lastManStanding,
     lastManStandingWindowMs: settings.lastManStandingWindowMs ?? LAST_MAN_STANDING_WINDOW_DEFAULT_MS,
@@ -151,7 +161,7 @@ function refusedCombinations(settings: QuorumSettings, options: QuorumOptions): 
   const problems: string[] = [];
   const withVotes = options.voters.filter((voter) => voter.votes > 0);
   if (options.twoNode) {
-    if (withVotes.length !== 2) {
+    if (settings.twoNode === true && withVotes.length !== 2) {
       problems.push(
         `two_node needs exactly two nodes with votes, and there are ${withVotes.length}; turn two_node off`,
       );
@@ -166,7 +176,8 @@ function refusedCombinations(settings: QuorumSettings, options: QuorumOptions): 
     }
     if (options.allowDownscale)
       problems.push('two_node and allow_downscale are mutually exclusive; turn one of them off');
-    if (options.device !== undefined) problems.push('a quorum device replaces two_node; turn two_node off');
+    if (settings.twoNode === true && options.device !== undefined)
+      problems.push('a quorum device replaces two_node; turn two_node off');
   }
   if (options.device !== undefined) {
     if (options.autoTieBreaker !== undefined) {
@@ -187,7 +198,7 @@ function refusedCombinations(settings: QuorumSettings, options: QuorumOptions): 
 
 export function quorumWarnings(settings: Omit<QuorumSettings, 'voters'>): readonly string[] {
   const warnings: string[] = [];
-  if (settings.twoNode === true && settings.waitForAll === false) {
+  if ((settings.twoNode ?? false) !== false && settings.waitForAll === false) {
     warnings.push(
       'two_node without wait_for_all risks a fencing loop: while the nodes cannot reach each other, each one fences the other when it starts',
     );

@@ -22,7 +22,15 @@ import {
   type QuorumMemory,
   type QuorumReport,
 } from '@systole/kernel';
-import { bindingPending, describeBase, sumOfVotes, totalVotes, votersWithVotes, votesOf } from '../base/base.ts';
+import {
+  bindingPending,
+  describeBase,
+  isTwoNodeMode,
+  sumOfVotes,
+  totalVotes,
+  votersWithVotes,
+  votesOf,
+} from '../base/base.ts';
 import { forgetfulOf, membersOfHighestLineage, newestBase } from '../base/memory.ts';
 import type { QuorumOptions, TieBreaker } from '../base/options.ts';
 
@@ -82,7 +90,8 @@ export function decide(input: VerdictInput): Verdict {
   const next = pending === undefined ? undefined : count(pending.base);
   const votesSuffice = now.enough && (next?.enough ?? true);
   const missing = votersWithVotes(base).filter((node) => !members.includes(node));
-  const waitingFor = votesSuffice && memories.every((memory) => memory.waiting) ? missing : [];
+  const mustWait = !options.waitsOnlyAsPair || now.by === 'twoNode';
+  const waitingFor = votesSuffice && mustWait && memories.every((memory) => memory.waiting) ? missing : [];
   const forgetful = forgetfulOf(reports, hasHistory).filter((node) => votesOf(base, node) > 0);
   const others = tally({ members: [...forgetful, ...missing], base, options, deviceGranted: true, tieFrom });
   const mayKnowMore = votesSuffice && forgetful.length > 0 && others.enough ? missing : [];
@@ -137,7 +146,7 @@ export function tally({ members, base, options, deviceGranted, tieFrom }: TallyI
   const total = totalVotes(base);
   const got = sumOfVotes(base, members) + (deviceGranted ? base.deviceVotes : 0);
   const majority = Math.floor(total / 2) + 1;
-  if (options.twoNode && base.deviceVotes === 0 && votersWithVotes(base).length === 2) {
+  if (isTwoNodeMode(base, options.twoNode)) {
     return { base, got, needed: 1, total, enough: got >= 1, by: got >= 1 ? 'twoNode' : 'none' };
   }
   if (got >= majority) return { base, got, needed: majority, total, enough: true, by: 'majority' };

@@ -6,8 +6,8 @@
  * the base. This package makes the decisions. It satisfies messaging's `QuorumPolicy` structurally, so neither package
  * imports the other.
  */
-import type { NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
-import { bindingPending, isPendingFor, votesOf } from '../base/base.ts';
+import type { Base, NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
+import { bindingPending, isPendingFor, isTwoNodeMode, votersWithVotes, votesOf } from '../base/base.ts';
 import { desiredBase } from '../base/change.ts';
 import { decodeChange, encodeChange } from '../base/change-codec.ts';
 import { decide, enoughVotes, tally } from './decide.ts';
@@ -125,6 +125,7 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
   const { view, memory, reports, left, activeSince } = context;
   const { base } = memory;
   const members = view.members.map(({ node }) => node);
+  if (isPartnerAbsent(base, members, options)) return undefined;
   const unfinished = bindingPending(base, [memory.pending, ...reports.map((report) => report.memory.pending)]);
   if (unfinished?.viewNumber === view.tag.number) return undefined; // already in progress in this view
   if (unfinished !== undefined) return encodeChange({ base, next: unfinished.base });
@@ -136,6 +137,14 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
   const count = tally({ members, base: next, options, deviceGranted: true, tieFrom: memory.lastQuorateMembers });
   return count.enough ? encodeChange({ base, next }) : undefined;
 }
+
+/**
+ * Rule 6 in DESIGN.md. In two-node mode an absent voter has quorum by itself, and would keep it under the old base. Only
+ * an operator, by removing that node, can guarantee that it is down.
+ */
+const isPartnerAbsent = (base: Base, members: readonly NodeId[], options: QuorumOptions): boolean =>
+  isTwoNodeMode(base, options.twoNode) &&
+  votersWithVotes(base).some((node) => !members.includes(node) && options.voters.some((voter) => voter.node === node));
 
 /**
  * Rule 2 in DESIGN.md: adopts the base that the entry shows to be chosen, then keeps the change as pending. Within one

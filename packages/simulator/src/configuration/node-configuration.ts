@@ -5,6 +5,7 @@ import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles 
 import type { DeviceOptions } from '@systole/quorum';
 import type { AgentPlaces } from '@systole/ra';
 import { linksOf } from '../world/machines/link-file.ts';
+import { changedQuorumOf } from '../world/machines/quorum-file.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import { timingOverCorosync } from '../world/network/corosync.ts';
@@ -52,7 +53,7 @@ function quorumFor(settings: ClusterSettings): NodeConfiguration['quorum'] {
     case 'majority':
       return {};
     case 'twoNode':
-      return { twoNode: true };
+      return { twoNode: settings.nodes === 2 ? true : 'auto' };
     case 'waitForAll':
       return { waitForAll: true };
     case 'tieBreaker':
@@ -100,7 +101,7 @@ export function nodeConfigurationFor(
       messageBytesMax: 1024 * 1024,
       protocol: machine.protocol ?? protocolRange,
     },
-    quorum: quorumFor(settings),
+    quorum: changedQuorumOf(machine) ?? quorumFor(settings),
     places,
     probesAtOnce: 2,
     ...(settings.corosync === true ? { outdatedQuorumMs: 2 * timingOverCorosync.suspectMs } : {}),

@@ -24,6 +24,7 @@ import { corruptionIsDetected } from './s13-corruption.ts';
 import { asStarted } from './s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './s18-remote-nodes.ts';
 import { oneQuorum, quorumToStart } from './s2-quorum-to-start.ts';
+import { quorumSurvivesChanges } from './s36-one-quorum.ts';
 import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { order } from './s5-order.ts';
@@ -44,6 +45,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   withoutDuplicates(settings, quorumToStart()),
   withoutDuplicates(settings, oneQuorum(settings)),
   ...oncePerPartition(settings),
+  quorumSurvivesChanges(),
   ...(isMajority(settings) ? [chain()] : []),
   changesAreDurable(settings),
   order(),

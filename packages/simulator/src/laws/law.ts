@@ -18,6 +18,7 @@ export interface TrueWorld {
   readonly now: number;
   readonly settings: ClusterSettings;
   isPowered(machine: number): boolean;
+  isPaused(machine: number): boolean;
   nameOf(machine: number): string;
   machineOf(name: string): number | undefined;
   /** The machine numbers of the remote nodes. */

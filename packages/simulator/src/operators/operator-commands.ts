@@ -79,6 +79,9 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'rotateKey':
     case 'addLink':
     case 'removeLink':
+    case 'votes':
+    case 'tieRule':
+    case 'quorumDevice':
     case 'quorumProceed':
     case 'mistake':
       return undefined;
@@ -101,6 +104,15 @@ export function requestOf(command: OperatorCommand, nodes: number): NodeRequest 
       return { type: 'fence', target: machineName(command.node), action: command.action, user: 'root' };
     case 'rotateKey':
       return { type: 'rotateKey', without: [] };
+    case 'votes':
+      return setQuorum({ votes: { [machineName(command.node)]: command.votes } });
+    case 'tieRule': {
+      const { rule } = command;
+      const tieBreaker = rule === 'lowest' || rule === 'highest' ? rule : null;
+      return setQuorum({ two_node: rule === 'twoNode' ? 'auto' : null, auto_tie_breaker: tieBreaker });
+    }
+    case 'quorumDevice':
+      return setQuorum({ device: command.isOn ? { arbiter: ['arbiter'] } : null });
     case 'addLink': {
       const { link } = command;
       const all = Array.from({ length: nodes }, (_, index) => index + 1);
@@ -132,3 +144,10 @@ export function commandsToEndMaintenance({ configuration }: Cib): readonly Opera
     ...[...all, ...nodes].map((which) => ({ type: 'maintenance', isOn: false, ...which }) as const),
   ];
 }
+
+type SetQuorum = Extract<Extract<NodeRequest, { type: 'changeNetwork' }>['change'], { type: 'setQuorum' }>;
+
+const setQuorum = (settings: SetQuorum['settings']): NodeRequest => ({
+  type: 'changeNetwork',
+  change: { type: 'setQuorum', settings },
+});

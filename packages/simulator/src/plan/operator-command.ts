@@ -22,8 +22,17 @@ export type OperatorCommand =
   | { readonly type: 'rotateKey' }
   /** Adds or removes a link on all nodes. Unfinished changes are requested again after the fault phase. */
   | { readonly type: 'addLink' | 'removeLink'; readonly link: number }
+  /** Sets a node's votes, which adds it to the voters or removes it from them. */
+  | { readonly type: 'votes'; readonly node: number; readonly votes: number }
+  /** Sets the rule that breaks a tie, without first turning off the previous one. */
+  | { readonly type: 'tieRule'; readonly rule: TieRule }
+  /** Adds or removes the cluster's quorum device. */
+  | { readonly type: 'quorumDevice'; readonly isOn: boolean }
   /** Stops waiting for nodes that have not been seen. */
   | { readonly type: 'quorumProceed' };
+
+export const tieRules = ['none', 'twoNode', 'lowest', 'highest'] as const;
+export type TieRule = (typeof tieRules)[number];
 
 /** A change to the configuration of a resource that may be running. */
 export type ResourceCommand =

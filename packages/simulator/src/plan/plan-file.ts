@@ -10,7 +10,7 @@ import { Ajv } from 'ajv';
 import { type TObject, type TSchema, Type } from 'typebox';
 import { type FaultPlan } from './fault-plan.ts';
 import { type ClusterSettings, fenceDelays, hintKinds } from './settings.ts';
-import { cloneKinds, type OperatorCommand, parameterNames, simulatedAgents } from './operator-command.ts';
+import { cloneKinds, type OperatorCommand, parameterNames, simulatedAgents, tieRules } from './operator-command.ts';
 import type { FaultKind } from './fault.ts';
 
 const defaults: ClusterSettings = {
@@ -55,6 +55,9 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   rotateKey: Type.Object({}),
   addLink: Type.Object({ link: whole }),
   removeLink: Type.Object({ link: whole }),
+  votes: Type.Object({ node, votes: whole }),
+  tieRule: Type.Object({ rule: oneOf(...tieRules) }),
+  quorumDevice: Type.Object({ isOn: Type.Boolean() }),
   quorumProceed: Type.Object({}),
   parameter: Type.Object({ resource: id, name: Type.Optional(oneOf(...parameterNames)), value: Type.Number() }),
   agentType: Type.Object({ resource: id, agent: oneOf(...simulatedAgents) }),

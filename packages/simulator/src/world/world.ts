@@ -227,6 +227,10 @@ export class World {
     return this.#parts.machines.isOn(machine);
   }
 
+  isPaused(machine: number): boolean {
+    return this.#parts.machines.get(machine).isPaused;
+  }
+
   nameOf(machine: number): string {
     return !isCopy(machine) ? machineName(machine) : `copy of ${machineName(machine - firstCopy)}`;
   }

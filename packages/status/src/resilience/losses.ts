@@ -75,7 +75,7 @@ function quorumFix(facts: LossFacts, remaining: readonly string[]): string {
   if (facts.report.quorum.device !== undefined && !hasDeviceVote(facts)) return 'make the arbiter reachable again';
   if (offline.length > 0) return `bring ${listed(offline)} back online`;
   return remaining.length === 1
-    ? 'add a third node or an arbiter, or enable two-node mode'
+    ? 'add a third node or an arbiter, or enable two-node mode (systole quorum set two_node auto)'
     : 'add a node or an arbiter, or distribute the votes evenly';
 }
 

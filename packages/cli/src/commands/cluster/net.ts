@@ -4,6 +4,7 @@ import { SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { changeOnAllNodes } from './cluster-settings.ts';
 
 export async function showNetwork(context: Context): Promise<void> {
   const facts = await context.client.messaging();
@@ -50,14 +51,16 @@ export async function addLink(context: Context, args: readonly string[]): Promis
   const used = new Set(links.map(({ id }) => id));
   const link = Array.from({ length: LINKS_MAX }, (_, id) => id).find((id) => !used.has(id));
   if (link === undefined) throw new SystoleError('refused', `cannot add a link: the maximum is ${LINKS_MAX}`);
-  await context.client.changeNetwork({ type: 'setLink', link, isNew: true, addresses, options });
+  const change = { type: 'setLink', link, isNew: true, addresses, options } as const;
+  if (!(await changeOnAllNodes(context, change, `add link ${link}`))) return;
   context.answer({ link }, `link ${link} is up on all members and saved in their configuration files`);
 }
 
 export async function updateLink(context: Context, [word = '', ...args]: readonly string[]): Promise<void> {
   const link = readLink(word);
   const { addresses, options } = readPairs(args);
-  await context.client.changeNetwork({ type: 'setLink', link, isNew: false, addresses, options });
+  const change = { type: 'setLink', link, isNew: false, addresses, options } as const;
+  if (!(await changeOnAllNodes(context, change, `update link ${link}`))) return;
   context.answer({ link }, `link ${link} was updated and is up on all members`);
 }
 
@@ -70,7 +73,7 @@ export async function removeLink(context: Context, [word = '']: readonly string[
       `link ${link} does not exist; configured links: ${links.map(({ id }) => id).join(', ')}`,
     );
   }
-  await context.client.changeNetwork({ type: 'removeLink', link });
+  if (!(await changeOnAllNodes(context, { type: 'removeLink', link }, `remove link ${link}`))) return;
   context.answer({ link }, `link ${link} was removed from all nodes`);
 }
 
@@ -91,7 +94,8 @@ export async function getValue(context: Context, [name]: readonly string[]): Pro
 }
 
 export async function setValue(context: Context, [name = '', value = '']: readonly string[]): Promise<void> {
-  await context.client.changeNetwork({ type: 'setValue', name, value: typed(value) });
+  const change = { type: 'setValue', name, value: typed(value) } as const;
+  if (!(await changeOnAllNodes(context, change, `set ${name} to ${value}`))) return;
   context.answer({ [name]: value }, `${name} is now ${value} on all nodes`);
 }
 

@@ -1,4 +1,4 @@
-/** `systole node`: node status, standby, maintenance, fencing and removal. */
+/** `systole node`: node status, standby, maintenance and fencing. */
 import type { NodeRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
@@ -170,31 +170,4 @@ export async function readmit(context: Context, args: readonly string[]): Promis
   if (target === undefined) return;
   await context.client.readmit(target);
   context.answer({ node: target, readmitted: true }, `${target} can now rejoin`);
-}
-
-export async function remove(context: Context, args: readonly string[]): Promise<void> {
-  const [target = ''] = args;
-  const { nodes } = await context.client.status();
-  const node = nodes.find((each) => each.name === target);
-  if (node?.state === 'online') {
-    throw new SystoleError(
-      'refused',
-      `${target} is still a cluster member; first run systole cluster stop on that node`,
-    );
-  }
-  if (node?.unclean === true)
-    throw new SystoleError('refused', `${target} is unclean and must be fenced before it can be removed`);
-  // Remove the node from the configuration files too. Otherwise it would be added back and its vote would still count.
-  if (node !== undefined && !context.options.isDryRun)
-    await context.client.changeNetwork({ type: 'removeNode', name: target });
-  await changeConfiguration(context, `node delete ${target}`, (draft) => {
-    if (!draft.nodeNames.includes(target)) throw noNode(target, draft.nodeNames);
-    draft.removeNode(target);
-  });
-  if (context.options.isDryRun) return;
-  const offline = nodes.filter(({ name, state }) => name !== target && state === 'offline').map(({ name }) => name);
-  if (offline.length > 0)
-    context.remark(
-      `offline nodes did not receive this change (${offline.join(', ')}): before starting them, remove ${target} from \`nodes\` in their configuration files`,
-    );
 }

@@ -12,6 +12,7 @@ import { checkNodeFile } from './check-node-file.ts';
 import { detectPlatform } from '../../shell/platform.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
+import { applySharedSettings, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
 
 export const DIRECTORY = '/etc/systole';
 const PORT = 5405;
@@ -87,6 +88,8 @@ export interface Token {
   readonly isOverCorosync?: boolean;
   /** The `fencing-grace` that the cluster starts with. Every node needs it, because any of them may be the first DC. */
   readonly graceMs?: number;
+  /** All links, and the quorum and timing settings. Earlier releases ignore this field. */
+  readonly shared?: SharedSettings;
 }
 
 const TOKEN_MARK = 'systole1.';
@@ -114,6 +117,7 @@ export function readToken(text: string): Token {
       ...(isTwoNode === true ? { isTwoNode } : {}),
       ...(isOverCorosync === true ? { isOverCorosync } : {}),
       ...(typeof graceMs === 'number' ? { graceMs } : {}),
+      ...(token.shared === undefined ? {} : { shared: token.shared }),
     };
   } catch (error) {
     throw new SystoleError(
@@ -214,7 +218,10 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
   const file = joinPath(directory, 'systole.yaml');
   if (existsSync(file))
     throw new SystoleError('refused', `${file} already exists: this machine is already a cluster node`);
-  const { address } = values;
+  const addresses = values.address?.split(',') ?? [];
+  const [address] = addresses;
+  if (addresses.length > 1 && token.shared === undefined)
+    throw new UsageError('expected one address; add further links later with systole net link add');
   const { isOverCorosync = false } = token;
   const strange =
     isOverCorosync && (['address', 'interface', 'multicast', 'peers', 'port'] as const).find((name) => name in values);
@@ -223,10 +230,11 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
   if (!isOverCorosync && address === undefined && values.interface === undefined)
     throw new UsageError("specify this machine's network with --address ADDRESS or --interface NAME");
   const local = Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((each) => each.address));
-  if (address !== undefined && !local.includes(address)) {
+  const foreign = addresses.find((one) => !local.includes(one));
+  if (foreign !== undefined) {
     throw new SystoleError(
       'invalid',
-      `${address} is not an address of this machine; local addresses: ${local.join(', ')}`,
+      `${foreign} is not an address of this machine; local addresses: ${local.join(', ')}`,
     );
   }
   const node = values.node ?? hostname().split('.')[0] ?? hostname();
@@ -238,11 +246,11 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
   const nodes = token.nodes ?? [];
   if (nodes.length > 0 && !nodes.includes(node)) {
     context.remark(
-      `${node} is not in the node list (${nodes.join(', ')}); add it by running this on an existing node: systole configure node ${node}`,
+      `${node} is not in the node list (${nodes.join(', ')}); add it by running this on an existing node: systole cluster add ${node}`,
     );
   }
   // Names such as 2024 or true must be quoted, or YAML does not read them as text.
-  const { stringify } = await import('yaml');
+  const { parseDocument, stringify } = await import('yaml');
   const scalar = (value: string): string => stringify(value, { lineWidth: 0 }).trimEnd();
   const list = (items: readonly string[]): string =>
     stringify(items, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trimEnd();
@@ -258,12 +266,23 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
     token.graceMs === undefined
       ? ''
       : `# Copied to the cluster property fencing-grace when the cluster first forms, and not used afterwards.\ninitial_fencing_grace: ${formatDuration(token.graceMs)}\n`;
-  const text = `# Systole node configuration. docs/reference/configuration.md explains every field.
+  let text = `# Systole node configuration. docs/reference/configuration.md explains every field.
 cluster: ${scalar(token.cluster)}
 ${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
 ${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(directory, 'key'))}
 ${network}
 ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
+  if (token.shared !== undefined) {
+    const document = parseDocument(text);
+    const ends =
+      address === undefined ? [{ interface: values.interface ?? '' }] : addresses.map((one) => ({ address: one }));
+    const omitted = applySharedSettings(document, token.shared, ends);
+    if (omitted > 0)
+      context.remark(
+        `warning: this node will not use ${omitted} of the cluster's links; --address takes one address per link, separated by commas`,
+      );
+    text = document.toString({ flowCollectionPadding: false, lineWidth: 0 });
+  }
   checkNodeFile(context, file, text);
   writeKey(joinPath(directory, 'key'), token.key);
   // Remove the membership marker of any previous node on this machine: this node is new.
@@ -315,6 +334,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
     ...(grace.ok ? { graceMs: grace.value } : {}),
+    shared: sharedSettingsOf(settings),
   });
   context.answer({ token: result }, result);
 }
@@ -334,5 +354,5 @@ interface NodeFile {
     readonly peers?: readonly string[];
     readonly port?: number;
   }[];
-  readonly quorum?: { readonly two_node?: boolean };
+  readonly quorum?: { readonly two_node?: boolean | 'auto' };
 }

@@ -33,6 +33,8 @@ interface RemoteEvents {
   readonly died: (error: Error) => void;
 }
 
+type DeviceFor = (setup: MessagingSetup) => QuorumDeviceOptions | undefined;
+
 export class MessagingClient implements MessagingPort {
   readonly #worker: Worker;
   readonly #shared: Shared;
@@ -41,10 +43,18 @@ export class MessagingClient implements MessagingPort {
   #waiting: ThreadInput[] = [];
   /** This machine's address according to Corosync, if that is the transport and has reported it. */
   address: string | undefined;
+  /** Returns the quorum device that belongs to a changed setup. */
+  readonly #deviceFor: DeviceFor;
   /** A description of the thread's scheduling, for the log. */
   readonly scheduling: string;
 
-  private constructor(worker: Worker, shared: Shared, started: Extract<FromThread, { type: 'started' }>) {
+  private constructor(
+    worker: Worker,
+    shared: Shared,
+    started: Extract<FromThread, { type: 'started' }>,
+    deviceFor: DeviceFor,
+  ) {
+    this.#deviceFor = deviceFor;
     this.#worker = worker;
     this.#shared = shared;
     this.#report = { status: started.status };
@@ -62,8 +72,9 @@ export class MessagingClient implements MessagingPort {
       corosync,
     }: Pick<MessagingThreadData, 'directory' | 'saved' | 'isRealtime' | 'corosync'>,
     events: RemoteEvents,
-    device?: QuorumDeviceOptions,
+    deviceFor: DeviceFor = () => undefined,
   ): Promise<MessagingClient> {
+    const device = deviceFor(setup);
     const shared = makeShared();
     const worker = new Worker(new URL('./messaging-thread.ts', import.meta.url), {
       name: 'messaging',
@@ -92,7 +103,7 @@ export class MessagingClient implements MessagingPort {
         resolve(message);
       });
     });
-    const remote = new MessagingClient(worker, shared, started);
+    const remote = new MessagingClient(worker, shared, started, deviceFor);
     remote.address = address;
     worker.on('error', (error: Error) => events.died(error));
     worker.on('exit', (code) => events.died(new Error(`the messaging thread exited with code ${code}`)));
@@ -142,7 +153,7 @@ export class MessagingClient implements MessagingPort {
 
   reconfigure(setup: MessagingSetup): readonly EngineEffect[] {
     this.#flush();
-    this.#post({ type: 'reconfigure', setup });
+    this.#post({ type: 'reconfigure', setup, device: this.#deviceFor(setup) });
     return [];
   }
 

@@ -19,7 +19,7 @@ import { FlightRecorder } from '@systole/node';
 import { Alarm, SleepWatch, systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
-import { openDevice } from '../quorum-device/open-device.ts';
+import { isSameDevice, openDevice, type QuorumDeviceOptions } from '../quorum-device/open-device.ts';
 import { aliveWord, recordTurn, quorumWord, type Shared } from './shared-state.ts';
 import type {
   FromThread,
@@ -83,12 +83,13 @@ class MessagingLoop {
   #recordingsInProgress = 0;
   readonly #alarm: Alarm;
   #wakeAt = 0;
-  /** Undefined if the event loop cannot be polled, or if a quorum device's connection needs it to keep running. */
+  /** Undefined if the event loop cannot be polled. */
   #eventLoop: EventLoop | undefined;
   /** Whether this turn only sent datagrams and left no callbacks or promises pending. */
   #isIdle = false;
   #links: Carrier | undefined;
   #device: QuorumDeviceTransport | undefined;
+  #deviceOptions: QuorumDeviceOptions | undefined;
   #inbox: ThreadInput[] = [];
   /** The view that the main thread will be in once it has read all messages from this thread. */
   #viewNumber = 0;
@@ -130,11 +131,26 @@ class MessagingLoop {
     this.#alarm = new Alarm(() => this.#wake());
   }
 
-  begin(links: Carrier, device: QuorumDeviceTransport | undefined, loop: EventLoop | undefined): void {
+  begin(links: Carrier, device: QuorumDeviceOptions | undefined, loop: EventLoop | undefined): void {
     this.#links = links;
-    this.#device = device;
-    this.#eventLoop = device === undefined ? loop : undefined;
+    this.#useDevice(device);
+    this.#eventLoop = loop;
     this.schedule();
+  }
+
+  /** Opens or closes the connection to the quorum device, if that has changed. */
+  #useDevice(options: QuorumDeviceOptions | undefined): void {
+    if (isSameDevice(options, this.#deviceOptions)) return;
+    if (this.#device !== undefined) post({ type: 'arbiters', areBehind: false });
+    this.#device?.close();
+    this.#deviceOptions = options;
+    this.#device =
+      options &&
+      openDevice(options, this.#engine.status(systemClock.now()).incarnation, strongRandom, {
+        give: (input) => this.give(input),
+        behind: (areBehind) => post({ type: 'arbiters', areBehind }),
+        voteChanged: (vote, reason) => post({ type: 'device', vote, reason }),
+      });
   }
 
   /** Queues the datagrams from one socket read. */
@@ -176,6 +192,7 @@ class MessagingLoop {
         break;
       case 'reconfigure':
         this.#effects.push(...this.#engine.reconfigure(message.setup, now));
+        this.#useDevice(message.device);
         this.#device?.useKeys(message.setup.configuration.keys);
         break;
     }
@@ -204,7 +221,8 @@ class MessagingLoop {
    * sockets first.
    */
   #rest(): void {
-    const loop = this.#eventLoop;
+    // The connection to a quorum device needs the event loop to keep running.
+    const loop = this.#device === undefined ? this.#eventLoop : undefined;
     if (loop === undefined || !this.#isIdle || !loop.hasNoOtherTimer()) return;
     while (this.#isIdle && !this.#isScheduled && loop.staysIdle(this.#wakeAt - systemClock.now())) {
       if (systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
@@ -433,15 +451,8 @@ async function start(data: MessagingThreadData): Promise<void> {
       take(message);
       return;
     }
-    const toDevice =
-      device &&
-      openDevice(device, engine.status(systemClock.now()).incarnation, strongRandom, {
-        give: (input) => loop.give(input),
-        behind: (areBehind) => post({ type: 'arbiters', areBehind }),
-        voteChanged: (vote, reason) => post({ type: 'device', vote, reason }),
-      });
     give = (input) => loop.give(input);
-    loop.begin(carrier, toDevice, ownLoop.calls);
+    loop.begin(carrier, device, ownLoop.calls);
     for (const input of before.splice(0)) give(input);
     take = (later) => loop.take(later);
     for (const early of messagesBefore.splice(0)) loop.take(early);

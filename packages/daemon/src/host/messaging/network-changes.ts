@@ -1,4 +1,5 @@
-/** Applies an agreed network change to this node's configuration file and to messaging's sockets. */
+/** Applies an agreed change of the network, the nodes or the quorum settings to this node's configuration file and to messaging's sockets. */
+import { isDeepStrictEqual } from 'node:util';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import type { NetworkChange } from '@systole/api';
 import type { LinkConfiguration } from '@systole/messaging';
@@ -6,12 +7,18 @@ import type { FileStep, NodeInput } from '@systole/node';
 import { isLocalAddress, localAddress } from './link-monitor.ts';
 import { preparedLinks } from './links.ts';
 import { NodeFile } from '../../configuration/node-file.ts';
+import { quorumSettings } from '../quorum-device/quorum-settings.ts';
 import type { LinkSockets } from './udp.ts';
 
 type Outcome = Omit<Extract<NodeInput, { type: 'fileChanged' }>, 'type' | 'id' | 'step'>;
 
 const peerHostsOf = (links: readonly LinkConfiguration[]): readonly string[] =>
   links.flatMap(({ peers = [] }) => peers.map(({ address }) => address.host));
+
+const affectsQuorum = ({ type }: NetworkChange): boolean => ['setQuorum', 'addNode', 'removeNode'].includes(type);
+
+const editedByHand =
+  'the quorum section of the configuration file was edited since the daemon started; revert the edit, or restart the daemon';
 
 export class NetworkFile {
   readonly #file: NodeFile;
@@ -21,6 +28,10 @@ export class NetworkFile {
   #links: readonly LinkSockets[];
   /** The configured addresses or host names of the other nodes, on all links. */
   peerHosts: readonly string[];
+  /** The quorum section that is in effect. */
+  quorum: DaemonConfiguration['quorum'];
+  /** The last step. Steps run in order, so that a check sees the result of an aborted change that is still being written. */
+  #lastStep: Promise<unknown> = Promise.resolve();
 
   /** `useLinks` opens and closes sockets, and resolves once that has been attempted. */
   constructor(
@@ -33,6 +44,7 @@ export class NetworkFile {
     const { sockets, links } = preparedLinks(configuration);
     this.#links = sockets;
     this.peerHosts = peerHostsOf(links);
+    this.quorum = configuration.quorum;
     this.#useLinks = useLinks;
   }
 
@@ -52,23 +64,43 @@ export class NetworkFile {
     return this.#file.setFields(...fields);
   }
 
-  async change(step: FileStep, change: NetworkChange): Promise<Outcome> {
+  change(step: FileStep, change: NetworkChange): Promise<Outcome> {
+    const outcome = this.#lastStep.then(() => this.#step(step, change));
+    this.#lastStep = outcome;
+    return outcome;
+  }
+
+  async #step(step: FileStep, change: NetworkChange): Promise<Outcome> {
     try {
+      const takesQuorum = affectsQuorum(change) && (await this.#isQuorumInEffect());
+      if (change.type === 'setQuorum' && !takesQuorum) return { problem: editedByHand };
       if (step === 'check') return await this.#check(change);
       const result = step === 'undo' ? await this.#file.undo() : await this.#file.apply(change);
       if (!result.ok) return { problem: result.error };
       this.#clusterName = result.value.cluster;
       if (change.type === 'rename') return {};
+      if (takesQuorum) this.quorum = result.value.quorum;
+      // A removed node keeps its votes for as long as it is in the CIB.
+      const quorum = takesQuorum && change.type !== 'removeNode' ? { quorum: quorumSettings(this) } : {};
+      if (change.type === 'setQuorum') return quorum;
       const outcome = await this.#use(result.value);
-      return change.type === 'removeNode' ? { ...outcome, nodes: result.value.nodes } : outcome;
+      return affectsQuorum(change) ? { ...outcome, ...quorum, nodes: result.value.nodes } : outcome;
     } catch (error) {
       return { problem: (error as Error).message };
     }
   }
 
+  /** An edit by hand has not been checked against the other nodes, and must not take effect as part of another change. */
+  async #isQuorumInEffect(): Promise<boolean> {
+    const read = await this.#file.read();
+    if (!read.ok) throw new Error(read.error);
+    return isDeepStrictEqual(read.value.quorum, this.quorum);
+  }
+
   async #check(change: NetworkChange): Promise<Outcome> {
     const result = await this.#file.check(change);
     if (!result.ok) return { problem: result.error };
+    if (affectsQuorum(change)) return { quorum: quorumSettings(result.value) };
     const missing = preparedLinks(result.value).sockets.find(
       (sockets) => change.type === 'setLink' && sockets.link === change.link && !isLocalAddress(sockets),
     );

@@ -30,7 +30,7 @@ export interface ThreadInput {
 
 export type ToThread =
   | { readonly type: 'inputs'; readonly inputs: readonly ThreadInput[] }
-  | { readonly type: 'reconfigure'; readonly setup: MessagingSetup }
+  | { readonly type: 'reconfigure'; readonly setup: MessagingSetup; readonly device: QuorumDeviceOptions | undefined }
   /** Opens exactly these sockets and closes all others. */
   | { readonly type: 'links'; readonly id: number; readonly links: readonly LinkSockets[] }
   /** The last good addresses of peers and of the quorum device. */

@@ -12,8 +12,10 @@ import { NameResolver } from './name-resolver.ts';
 const recordName = 'addresses';
 const format = 'systole-addresses/1';
 
+type Quorum = DaemonConfiguration['quorum'];
+
 /** Arbiters, the HTTP witness and the voters of other sites. */
-function fixedHosts({ quorum, site }: DaemonConfiguration): readonly string[] {
+function voterHosts(quorum: Quorum, site: DaemonConfiguration['site']): readonly string[] {
   const { arbiter = [], http } = quorum.device ?? {};
   return [
     ...arbiter.map((text) => addressOf(text, arbiterPort).host),
@@ -31,13 +33,13 @@ async function loadAddresses(store: RecordStore): Promise<AddressTable> {
 
 export class ClusterNames {
   readonly resolver: NameResolver;
-  readonly #fixed: readonly string[];
+  readonly #site: DaemonConfiguration['site'];
   #table: AddressTable;
   #listener: ((table: AddressTable) => void) | undefined;
-  #watchedFor: readonly [Configuration, readonly string[]] | undefined;
+  #watchedFor: readonly [Configuration, readonly string[], Quorum] | undefined;
 
   private constructor(configuration: DaemonConfiguration, saved: AddressTable, store: RecordStore, log: Logger) {
-    this.#fixed = fixedHosts(configuration);
+    this.#site = configuration.site;
     this.#table = saved;
     useAddresses(saved);
     this.resolver = new NameResolver({
@@ -67,11 +69,11 @@ export class ClusterNames {
    * Updates the watched names. Every member resolves all remote nodes, because it may have to take one over. Cheap if
    * the arguments are the same objects as before.
    */
-  watch(configuration: Configuration, peerHosts: readonly string[]): void {
-    const [before, peersBefore] = this.#watchedFor ?? [];
-    if (before?.resources === configuration.resources && peersBefore === peerHosts) return;
-    this.#watchedFor = [configuration, peerHosts];
+  watch(configuration: Configuration, peerHosts: readonly string[], quorum: Quorum): void {
+    const [before, peersBefore, quorumBefore] = this.#watchedFor ?? [];
+    if (before?.resources === configuration.resources && peersBefore === peerHosts && quorumBefore === quorum) return;
+    this.#watchedFor = [configuration, peerHosts, quorum];
     const remotes = [...configuredRemotes(configuration).values()].map(({ server }) => server);
-    this.resolver.watch([...this.#fixed, ...peerHosts, ...remotes]);
+    this.resolver.watch([...voterHosts(quorum, this.#site), ...peerHosts, ...remotes]);
   }
 }

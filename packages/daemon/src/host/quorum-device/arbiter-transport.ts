@@ -34,6 +34,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   readonly #sockets: readonly Socket[];
   readonly #events: QuorumDeviceEvents;
   #areBehind = false;
+  #isClosed = false;
   #judging: NodeJS.Timeout | undefined;
   /** When each arbiter last replied. `#silent` has those reported as unresponsive. */
   readonly #heardAt: number[];
@@ -66,6 +67,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   }
 
   close(): void {
+    this.#isClosed = true;
     clearInterval(this.#judging);
     this.#alarm.clear();
     for (const socket of this.#sockets) socket.close();
@@ -108,6 +110,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   }
 
   #execute(effects: readonly ArbiterConnectionEffect[]): void {
+    if (this.#isClosed) return; // a heuristic may finish after the arbiter was removed
     for (const effect of effects) {
       if (effect.type !== 'datagram') {
         this.#events.give(effect);

@@ -6,7 +6,7 @@ import type { QuorumDeviceOptions } from './open-device.ts';
 import type { MessagingSetup, NodeConfiguration } from '@systole/node';
 import { NodeIds } from '@systole/kernel';
 
-export function quorumSettings({ quorum }: DaemonConfiguration): NodeConfiguration['quorum'] {
+export function quorumSettings({ quorum }: Pick<DaemonConfiguration, 'quorum'>): NodeConfiguration['quorum'] {
   const { votes, expected_votes, two_node, wait_for_all, last_man_standing, allow_downscale } = quorum;
   const windowMs = quorum.last_man_standing_window;
   const tie = quorum.auto_tie_breaker;
@@ -36,6 +36,7 @@ function deviceSettings(written: WrittenDevice): DeviceSettings {
   const tieBreaker = list?.ok === true ? list.value.names.map((name) => list.value.id(name) ?? 0) : tie_breaker;
   return {
     kind: written.disk !== undefined ? 'disk' : written.http !== undefined ? 'http' : 'arbiter',
+    location: written.disk ?? written.http ?? (written.arbiter ?? []).toSorted().join(' '),
     algorithm: algorithm === 'last_man_standing' ? 'lastManStanding' : 'ffsplit',
     ...(votes === undefined ? {} : { votes }),
     ...(tieBreaker === undefined ? {} : { tieBreaker: tieBreaker as TieBreaker }),
@@ -44,7 +45,7 @@ function deviceSettings(written: WrittenDevice): DeviceSettings {
 
 /** The options with which the messaging thread reaches the quorum device, if one is configured. */
 export function quorumDeviceOptions(
-  configuration: DaemonConfiguration,
+  configuration: Pick<DaemonConfiguration, 'quorum' | 'wireName'>,
   setup: MessagingSetup,
 ): QuorumDeviceOptions | undefined {
   const { device: written } = configuration.quorum;

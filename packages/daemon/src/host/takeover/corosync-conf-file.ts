@@ -12,7 +12,8 @@ export function corosyncConfWriter(
   let written: ClusterDescription | undefined;
   return () => {
     const description = describe();
-    if (description.nodes === written?.nodes && description.name === written.name) return;
+    const { nodes, name, isTwoNode } = description;
+    if (nodes === written?.nodes && name === written.name && isTwoNode === written.isTwoNode) return;
     written = description;
     try {
       replaceUnflushed(join(runtimeDirectory, 'corosync.conf'), corosyncConf(description), 0o644);

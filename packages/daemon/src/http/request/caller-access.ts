@@ -277,6 +277,8 @@ const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
 
 function describeChange(change: NetworkChange): string {
   if (change.type === 'rename') return `rename the cluster to ${change.name}`;
+  if (change.type === 'addNode') return `add ${change.name} to the cluster`;
+  if (change.type === 'setQuorum') return 'change the quorum settings';
   return change.type === 'removeNode' ? `remove ${change.name} from the cluster` : 'change the links of the cluster';
 }
 

@@ -7,6 +7,7 @@ import {
   routes,
   selectMetrics,
 } from '@systole/api';
+import { networkReport } from '@systole/status/network-report';
 import type { Backend } from '../request/backend.ts';
 import { untilIdle } from '../request/until-idle.ts';
 import { answerWith, type App, invalid, refuse, withBody } from '../request/respond.ts';
@@ -40,10 +41,10 @@ export function clusterRoutes(app: App, backend: Backend): void {
     const refused = access.refusal({ type: 'all', right: 'read', what: 'write a messaging recording' });
     return refused === undefined ? context.json({ path: await backend.recordMessaging() }) : refuse(context, refused);
   });
-  app.get(routes.network, (context) => context.json(node.network));
+  app.get(routes.network, (context) => context.json(networkReport(backend)));
   app.post(routes.network, (context) =>
-    withBody<NetworkRequest>(context, 'network', ({ change }, access) =>
-      access.request({ type: 'changeNetwork', change }),
+    withBody<NetworkRequest>(context, 'network', ({ change, isDryRun = false }, access) =>
+      access.request({ type: 'changeNetwork', change, isDryRun }),
     ),
   );
   app.get(routes.keys, (context) => context.json(node.keyStatus));

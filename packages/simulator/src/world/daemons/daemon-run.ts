@@ -80,8 +80,14 @@ export class DaemonRun {
   /** Connects the quorum device, whose vote counts from now on. */
   connectDevice(connect: (status: EngineStatus) => DeviceConnection): void {
     const status = this.#node.messagingStatus?.(instant(this.#host.now()));
-    if (status !== undefined) this.#connection = connect(status);
+    if (status !== undefined) this.#connection ??= connect(status);
+    this.#hasNews = true;
     this.#arm();
+  }
+
+  /** The quorum device was removed from the configuration file. */
+  disconnectDevice(): void {
+    this.#connection = undefined;
   }
 
   /** The cluster keys have changed and have been saved. */

@@ -35,6 +35,7 @@ import type { RemoteExecutors } from './remote-executors.ts';
 import { MembershipSaves } from './membership-saves.ts';
 import { frozen } from './frozen.ts';
 import { LinkFile } from '../machines/link-file.ts';
+import { QuorumFile } from '../machines/quorum-file.ts';
 import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
 import { arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
@@ -47,6 +48,9 @@ export interface Running {
   readonly number: number;
   readonly daemon: DaemonRun;
   readonly linkFile: LinkFile;
+  readonly quorumFile: QuorumFile;
+  /** Connects or disconnects the quorum device, as these settings require. */
+  readonly followQuorum: (quorum: NodeConfiguration['quorum']) => void;
   readonly selfFencing: SelfFencing;
   wakeAt: number;
   /** The latest CIB that it reported. */
@@ -195,10 +199,17 @@ export class Daemons {
     const fresh = { wakeAt: Infinity, cib: undefined, dc: undefined } as const;
     this.#disarmed.delete(machine.id);
     selfFencing.begin(daemon, () => this.#running.get(machine.id)?.quorum === 'held');
+    const hear: Client['hear'] = (toInputs) => machine.whenAwake(() => daemon.hear(toInputs));
+    const followQuorum: Running['followQuorum'] = (quorum) => {
+      if (device === undefined || quorum.device === undefined) daemon.disconnectDevice();
+      else daemon.connectDevice(({ incarnation }) => device.connect({ machine, start, incarnation, hear }));
+    };
     this.#running.set(machine.id, {
       number,
       daemon,
       linkFile: new LinkFile(machine, links),
+      quorumFile: new QuorumFile(machine, start.configuration.quorum, device?.options),
+      followQuorum,
       selfFencing,
       ...fresh,
       quorum: 'lost',
@@ -215,9 +226,7 @@ export class Daemons {
     });
     for (const each of early.splice(0)) each();
     early = undefined;
-    const hear: Client['hear'] = (toInputs) => machine.whenAwake(() => daemon.hear(toInputs));
-    if (device !== undefined)
-      daemon.connectDevice(({ incarnation }) => device.connect({ machine, start, incarnation, hear }));
+    followQuorum(start.configuration.quorum);
   }
 
   end(machine: Machine, why: string): void {
@@ -409,12 +418,7 @@ export class Daemons {
         );
         break;
       case 'changeFile':
-        running.linkFile.change(effect, (problem, isChanged) => {
-          const { id, step } = effect;
-          const { links, linkMode, timing } = this.#parts.configurationOf(machine).messaging;
-          const news = isChanged ? { messaging: { links, linkMode, timing } } : {};
-          daemon.give({ type: 'fileChanged', id, step, ...news, ...(problem === undefined ? {} : { problem }) });
-        });
+        this.#changeFile(machine, running, effect);
         break;
       case 'saveResource': {
         const files = this.#runFiles.get(machine.id) ?? new Map<string, SavedResource>();
@@ -490,6 +494,22 @@ export class Daemons {
       case 'saveFencing':
         break; // the observer sees these; simulated process groups never drop members, and the seed replaces stored inputs
     }
+  }
+
+  #changeFile(machine: Machine, running: Running, effect: Extract<NodeEffect, { type: 'changeFile' }>): void {
+    const { daemon, linkFile, quorumFile, followQuorum } = running;
+    const { id, step, change } = effect;
+    if (change.type === 'setQuorum') {
+      return quorumFile.change(step, change.settings, (outcome) => {
+        if (step !== 'check' && outcome.quorum !== undefined) followQuorum(outcome.quorum);
+        daemon.give({ type: 'fileChanged', id, step, ...outcome });
+      });
+    }
+    linkFile.change(effect, (problem, isChanged) => {
+      const { links, linkMode, timing } = this.#parts.configurationOf(machine).messaging;
+      const news = isChanged ? { messaging: { links, linkMode, timing } } : {};
+      daemon.give({ type: 'fileChanged', id, step, ...news, ...(problem === undefined ? {} : { problem }) });
+    });
   }
 
   #startProcess(machine: Machine, number: number, effect: StartProcess): void {

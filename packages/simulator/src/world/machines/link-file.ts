@@ -47,7 +47,10 @@ function after(links: Links, change: ChangeFile['change']): Links | string {
     }
     case 'setValue':
     case 'rename':
+    case 'addNode':
     case 'removeNode':
       return `${change.name} cannot be changed in the simulator`;
+    case 'setQuorum':
+      return 'the quorum settings are not part of the links';
   }
 }

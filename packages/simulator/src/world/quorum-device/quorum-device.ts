@@ -23,6 +23,7 @@ export interface Client {
 }
 
 export interface QuorumDevice {
+  readonly options: DeviceOptions;
   readonly arbiter?: Arbiter;
   /** Resolves the arbiter's name. */
   readonly nameServer?: NameServer;
@@ -48,6 +49,7 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
       const arbiter = new Arbiter(parts);
       const nameServer = { isDown: false };
       return {
+        options: device,
         arbiter,
         nameServer,
         notedView: () => arbiter.notedView,
@@ -65,6 +67,7 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
     case 'disk': {
       const disk = new WitnessDisk(seed, events, machines);
       return {
+        options: device,
         paths: disk.paths,
         notedView: () => disk.notedView,
         connect: ({ machine, incarnation, hear }) => {
@@ -80,6 +83,7 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
     case 'http': {
       const object = new HttpObject(seed, events);
       return {
+        options: device,
         paths: object.paths,
         notedView: () => object.notedView,
         connect: ({ machine, start, incarnation, hear }) => {

@@ -1,0 +1,80 @@
+/**
+ * `systole cluster address`: changes the address of an online node.
+ *
+ * A link is only ever changed while another one carries the traffic, because a wrong address would otherwise get the node
+ * fenced. If there is no other link, a temporary one to the new address is added first, which also proves that the
+ * address works.
+ */
+import { isIP } from 'node:net';
+import type { NetworkChange } from '@systole/api';
+import { SystoleError } from '@systole/kernel';
+import { readCommandOptions } from '../../shell/command-options.ts';
+import type { Context } from '../../shell/context.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { changeOnAllNodes, type ClusterSettings, clusterSettings, remainingSteps } from './cluster-settings.ts';
+
+/** The temporary link has a fixed number and priority, so that a repeated command recognizes and removes it. */
+const temporaryLink = 7;
+const temporaryPriority = 255;
+const temporaryPort = 5406;
+
+export async function changeAddress(context: Context, args: readonly string[]): Promise<void> {
+  const options = { link: { type: 'string' }, port: { type: 'string' } } as const;
+  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const [node = '', address = ''] = positionals;
+  if (positionals.length !== 2) throw new UsageError('expected NODE and ADDRESS');
+  if (isIP(address) === 0) throw new UsageError(`"${address}" is not an IP address`);
+  const port = Number(values.port ?? temporaryPort);
+  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(`invalid port "${values.port ?? ''}"`);
+
+  const settings = await clusterSettings(context);
+  const member = settings.members.find(({ name }) => name === node);
+  if (member === undefined) throw new SystoleError('notFound', `there is no node "${node}"`);
+  const links = settings.links.filter(({ id, priority }) => id !== temporaryLink || priority !== temporaryPriority);
+  const link = links.find(({ id }) => values.link === undefined || String(id) === values.link)?.id;
+  if (link === undefined) throw new SystoleError('notFound', `link ${values.link ?? ''} does not exist`);
+  if (links.length > 1 && values.link === undefined)
+    throw new UsageError(`specify which link to change, with --link: ${links.map(({ id }) => id).join(', ')}`);
+
+  const update = { type: 'setLink', link, isNew: false, addresses: { [node]: address }, options: {} } as const;
+  const removal = { type: 'removeLink', link: temporaryLink } as const;
+  const action = `change the address of ${node} on link ${link} to ${address}`;
+  if (links.length > 1) {
+    if (!(await changeOnAllNodes(context, update, action))) return;
+  } else {
+    // An interrupted run may have left the temporary link. It stays until the real one is known to work.
+    const isLeftOver = settings.links.length > 1;
+    const first = isLeftOver ? update : bridge(settings, link, { [node]: address }, port);
+    const detail = `${action}, using a temporary link on UDP port ${port}`;
+    const isDone = await changeOnAllNodes(context, first, detail).catch((error: unknown) => {
+      if (!(error instanceof SystoleError) || !error.message.includes(`over link ${temporaryLink}`)) throw error;
+      const advice = `nothing was changed; check that the nodes can reach each other on UDP port ${port}, or choose another with --port`;
+      throw new SystoleError(error.code, `${error.message}; ${advice}`, { cause: error });
+    });
+    if (!isDone) return;
+    if (!isLeftOver) await context.client.changeNetwork(update);
+    await context.client.changeNetwork(removal);
+  }
+  const steps = [`Update DNS, /etc/hosts and firewall rules, then remove the old address from ${node}`];
+  context.answer({ node, link, address, nextSteps: steps }, `${node} now uses ${address}${remainingSteps(steps)}`);
+}
+
+function bridge(
+  { members }: ClusterSettings,
+  link: number,
+  changed: Readonly<Record<string, string>>,
+  port: number,
+): NetworkChange {
+  const known = members.flatMap(({ name, addresses }) => {
+    const address = addresses[link];
+    return address === undefined ? [] : [[name, address] as const];
+  });
+  const addresses = { ...Object.fromEntries(known), ...changed };
+  return {
+    type: 'setLink',
+    link: temporaryLink,
+    isNew: true,
+    addresses,
+    options: { port, priority: temporaryPriority },
+  };
+}

@@ -1,0 +1,105 @@
+/** The commands of the `cluster` and `quorum` levels that change the nodes and votes of a running cluster. */
+import { any, type Command, type Level, many, one } from '../interpreter/command-tree.ts';
+
+const members = () => import('../commands/cluster/members.ts');
+const quorumSettings = () => import('../commands/cluster/quorum-settings.ts');
+
+const online =
+  'All nodes must be online. No service is interrupted. If the command is interrupted, repeat it on the same node.';
+
+export const memberCommands: readonly Command[] = [
+  {
+    word: 'add',
+    needsCluster: true,
+    summary: 'add a node to the running cluster, or prepare to replace an offline one',
+    details:
+      'Run this on an existing node, and then "cluster join" on the new machine. The node starts in standby, and ' +
+      'its vote counts once it has joined. Give one address per link; they are required for unicast links.\n\n' +
+      'Two-node mode ends when a third node joins. When a second node is added and fencing is enabled, two-node ' +
+      'mode is enabled. All other nodes must be online.',
+    examples: ['systole cluster add n3 10.0.0.3'],
+    arguments: [one('NODE', 'text'), any('ADDRESS', 'text')],
+    run: async (context, args) => (await members()).add(context, args),
+  },
+  {
+    word: 'remove',
+    summary: 'permanently remove a node from the cluster',
+    details:
+      'Stop the daemon on that node first. If two nodes remain without a quorum device, and fencing is enabled, ' +
+      'two-node mode is enabled.',
+    examples: ['systole cluster remove n3'],
+    arguments: [one('NODE', 'node')],
+    run: async (context, args) => (await members()).remove(context, args),
+  },
+  {
+    word: 'address',
+    needsCluster: true,
+    summary: 'change the IP address that a node uses for cluster traffic',
+    usage: ['NODE ADDRESS [--link N] [--port N]'],
+    details:
+      'First add the new address to the machine, and keep the old one until the command has finished. If the ' +
+      `cluster has only one link, a temporary second link carries its traffic during the change.\n\n${online}`,
+    options: [
+      ['--link N', 'link to change; required if there are several'],
+      ['--port N', 'UDP port of the temporary link, which the firewall must allow (default: 5406)'],
+    ],
+    examples: ['systole cluster address n2 10.0.0.12'],
+    arguments: [any('NODE ADDRESS', 'node')],
+    isRaw: true,
+    run: async (context, args) => (await import('../commands/cluster/node-address.ts')).changeAddress(context, args),
+  },
+];
+
+export const quorumSettingCommands: readonly (Command | Level)[] = [
+  {
+    word: 'set',
+    needsCluster: true,
+    summary: 'change a quorum setting on all nodes',
+    usage: ['two_node auto|off', 'wait_for_all on|off|default', 'auto_tie_breaker lowest|highest|NODE,…|off'],
+    details:
+      'With two_node, one node has quorum whenever exactly two nodes vote and there is no quorum device; fencing ' +
+      'resolves a split brain. With auto_tie_breaker, the half that contains the given node has quorum. Turn one ' +
+      `rule off before you set another.\n\n${online}`,
+    examples: ['systole quorum set two_node auto', 'systole quorum set auto_tie_breaker n1,n2'],
+    arguments: [one('NAME', ['two_node', 'wait_for_all', 'auto_tie_breaker']), one('VALUE', 'text')],
+    run: async (context, args) => (await quorumSettings()).set(context, args),
+  },
+  {
+    word: 'votes',
+    needsCluster: true,
+    summary: 'set the number of votes of nodes',
+    details: `A node has 0 to 255 votes, and one by default.\n\n${online}`,
+    examples: ['systole quorum votes n1=2 n4=0'],
+    arguments: [many('NODE=VOTES', 'text')],
+    run: async (context, args) => (await quorumSettings()).setVotes(context, args),
+  },
+  {
+    word: 'device',
+    summary: 'add or remove an arbiter or witness',
+    children: [
+      {
+        word: 'add',
+        needsCluster: true,
+        summary: 'add a quorum device on all nodes',
+        usage: ['arbiter HOST[:PORT] …', 'disk PATH', 'http URL [--token-file FILE]'],
+        details:
+          'An arbiter must already be running; the change is rolled back unless it votes within five seconds. ' +
+          `Two-node mode does not apply while there is a device. To replace a device, remove it first.\n\n${online}`,
+        options: [['--token-file FILE', 'file, on every node, that contains the bearer token for an HTTP witness']],
+        examples: ['systole quorum device add arbiter 10.0.0.9'],
+        arguments: [one('arbiter|disk|http', ['arbiter', 'disk', 'http']), many('LOCATION', 'text')],
+        isRaw: true,
+        run: async (context, args) => (await quorumSettings()).addDevice(context, args),
+      },
+      {
+        word: 'remove',
+        aliases: ['delete'],
+        needsCluster: true,
+        summary: 'remove the quorum device from all nodes',
+        details: `The device does not have to be reachable.\n\n${online}`,
+        arguments: [],
+        run: async (context) => (await quorumSettings()).removeDevice(context),
+      },
+    ],
+  },
+];

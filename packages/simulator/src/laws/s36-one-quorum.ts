@@ -1,0 +1,39 @@
+/**
+ * S36: after a change of the quorum settings, no two disjoint partitions both hold quorum, unless both know that they are
+ * in two-node mode. Unlike S3, this does not wait for either to start a resource.
+ */
+import { isCopy } from '../world/machines/machine-names.ts';
+import type { Law } from './law.ts';
+import { type LastReport, LastReports } from './last-reports.ts';
+
+/** The previous holder may keep quorum until its lease expires. The arbiter's lease is 3 s. */
+const OVERLAP_MAX_MS = 3100;
+
+const changes: ReadonlySet<string> = new Set(['votes', 'tieRule', 'quorumDevice']);
+
+export function quorumSurvivesChanges(): Law {
+  const lastReports = new LastReports();
+  let hasChanged = false;
+  let since: number | undefined;
+  return {
+    id: 'S36',
+    statement: 'changing the quorum settings never gives quorum to two disjoint partitions',
+    see: (event, world) => {
+      lastReports.see(event, world.now);
+      hasChanged ||= event.type === 'fault' && event.fault.kind === 'operator' && changes.has(event.fault.command.type);
+      if (!hasChanged) return undefined;
+      // A paused node cannot report that it has lost quorum.
+      const holders = lastReports.all.filter(
+        ({ quorum, machine }) => quorum === 'held' && !isCopy(machine) && !world.isPaused(machine),
+      );
+      const rivalOf = (one: LastReport): LastReport | undefined =>
+        holders.find((other) => !other.members.some((node) => one.members.includes(node)));
+      const exclusive = holders.find((one) => one.exclusiveAt !== undefined && rivalOf(one) !== undefined);
+      const rival = exclusive && rivalOf(exclusive);
+      const overlapMs = world.now - (since ?? world.now);
+      since = rival === undefined ? undefined : (since ?? world.now);
+      if (exclusive === undefined || rival === undefined || overlapMs <= OVERLAP_MAX_MS) return undefined;
+      return `${world.nameOf(exclusive.machine)} and ${world.nameOf(rival.machine)} have both held quorum for ${overlapMs} ms in disjoint views`;
+    },
+  };
+}

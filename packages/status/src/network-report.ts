@@ -1,0 +1,57 @@
+/** The cluster-wide settings in effect on this node, for the commands that change them. */
+import type { NetworkReport } from '@systole/api';
+import type { EngineStatus } from '@systole/messaging';
+import type { NodeConfiguration } from '@systole/node';
+import { membershipOf } from './membership.ts';
+import type { StatusSources } from './status-sources.ts';
+
+type Quorum = NodeConfiguration['quorum'];
+type Members = NonNullable<NetworkReport['members']>;
+
+export function networkReport(sources: StatusSources): NetworkReport {
+  const { node } = sources;
+  const { quorumSettings: settings, self } = node;
+  const status = node.messagingStatus(sources.now());
+  const { links, members: online } = membershipOf(sources);
+  const names = [self, ...status.peers.flatMap((peer) => node.nodeName(peer.node) ?? [])];
+  const members = names.map((name) => ({
+    name,
+    isOnline: online.some((member) => member.node === name),
+    votes: settings.votes?.[name] ?? 1,
+    addresses: Object.fromEntries(
+      links.flatMap(({ id, address: own, peers }) => {
+        const address = name === self ? own : peers.find((peer) => peer.node === name)?.address;
+        return address === undefined ? [] : [[id, address]];
+      }),
+    ),
+  }));
+  const tieRule = tieRuleOf(settings);
+  const quorum = {
+    ...(tieRule === undefined ? {} : { tieRule }),
+    ...(settings.device === undefined ? {} : { device: settings.device.kind }),
+    isSettled: isSettled(settings, members, status, (id) => node.nodeName(id)),
+  };
+  return { ...node.network, members, quorum };
+}
+
+function tieRuleOf(settings: Quorum): NonNullable<NetworkReport['quorum']>['tieRule'] {
+  if ((settings.twoNode ?? false) !== false) return 'two_node';
+  if ((settings.autoTieBreaker ?? false) !== false) return 'auto_tie_breaker';
+  if (settings.lastManStanding === true) return 'last_man_standing';
+  return settings.allowDownscale === true ? 'allow_downscale' : undefined;
+}
+
+function isSettled(
+  { device, lastManStanding = false }: Quorum,
+  members: Members,
+  { memory: { base, pending }, deviceLeaseMs }: EngineStatus,
+  nameOf: (id: number) => string | undefined,
+): boolean {
+  const counted = new Map(base.voters.map(({ node, votes }) => [nameOf(node), votes]));
+  const hasOnlyMembers = counted.keys().every((voter) => members.some(({ name }) => name === voter));
+  const hasAllVotes = members.every(({ name, isOnline, votes }) => !isOnline || counted.get(name) === votes);
+  // With last_man_standing, the device has no vote while the nodes' total is odd.
+  const hasDevice =
+    device === undefined ? base.deviceVotes === 0 && deviceLeaseMs === 0 : base.deviceVotes > 0 || lastManStanding;
+  return pending === undefined && hasOnlyMembers && hasAllVotes && hasDevice;
+}

@@ -1,0 +1,72 @@
+/** Nodes, votes and addresses change from the shell, while the daemons and a service keep running. */
+import { appendFile, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { Lab } from '../lab/cluster.ts';
+import { root } from '../support/repository.ts';
+import { notHere, openCluster } from './cluster.ts';
+
+const service = `
+primitive power stonith:fence_netns params socket=POWER pcmk_reboot_action=off op monitor interval=60s
+primitive address ocf:systole:vip params ip=10.77.0.100 cidr_netmask=24 nic=eth0 op monitor interval=2s timeout=10s
+location prefer-n1 address 100: n1
+property fencing-enabled=true
+`;
+
+const untilQuorum = (lab: Lab, reason: string): Promise<boolean> =>
+  lab.until(
+    `the quorum is "${reason}"`,
+    async () => (await lab.ask<{ reason: string }>('n1', 'GET', '/v1/quorum')).reason === reason,
+    20_000,
+  );
+
+describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
+  test('grows to three, changes an address and shrinks to one, without interrupting its service', async () => {
+    await using cluster = await openCluster(service, { nodes: ['n1', 'n2'], quorum: { two_node: true } });
+    const { lab } = cluster;
+    const fileOf = (node: string): string => join(lab.folder, node, 'systole.yaml');
+    expect(await cluster.runsOn('address')).toBe('n1');
+    const logStart = lab.log.length;
+
+    const before = await readFile(fileOf('n2'), 'utf8');
+    expect(await lab.systole('n1', '--dry-run', 'cluster', 'add', 'n3')).toContain('would add n3');
+    expect(await readFile(fileOf('n2'), 'utf8')).toBe(before);
+    expect(await lab.systole('n1', 'cluster', 'add', 'n3')).toContain('fence device for n3');
+    await untilQuorum(lab, '2 of 2 votes: one is enough with two_node');
+
+    await lab.addMachine('n3');
+    const token = (await lab.systole('n1', 'cluster', 'token')).trim();
+    const directory = join(lab.folder, 'n3');
+    const options = ['--node', 'n3', '--address', lab.address('n3'), '--dir', directory];
+    await lab.machine('n3').run(join(root, 'node_modules', '.bin', 'systole'), 'cluster', 'join', token, ...options);
+    await appendFile(fileOf('n3'), `state: ${join(directory, 'state')}\n`);
+    expect(await readFile(fileOf('n3'), 'utf8')).toContain('two_node: auto');
+    lab.restartDaemon('n3');
+    await untilQuorum(lab, '3 of 3 votes, 2 needed');
+    await lab.settled(['n1', 'n2', 'n3']);
+
+    await lab.machine('n2').run('ip', 'address', 'add', '10.77.0.12/32', 'dev', 'eth0');
+    await lab.systole('n3', 'cluster', 'address', 'n2', '10.77.0.12');
+    await lab.machine('n2').run('nft', `add table ip old; add chain ip old in { type filter hook input priority 0; }`);
+    await lab.machine('n2').run('nft', 'add rule ip old in ip daddr 10.77.0.2 drop');
+    const { links } = JSON.parse(await readFile(fileOf('n2'), 'utf8')) as { readonly links: unknown };
+    expect(links).toMatchObject([{ id: 0, address: '10.77.0.12' }]);
+
+    await lab.systole('n3', '--wait=30', 'cluster', 'stop');
+    await lab.settled(['n1', 'n2']);
+    await lab.systole('n2', 'cluster', 'remove', 'n3');
+    await untilQuorum(lab, '2 of 2 votes: one is enough with two_node');
+
+    await lab.systole('n2', '--wait=30', 'cluster', 'stop');
+    await lab.settled(['n1']);
+    await lab.systole('n1', 'cluster', 'remove', 'n2');
+    await untilQuorum(lab, '1 of 1 votes, 1 needed');
+
+    const disruptions = lab.log
+      .slice(logStart)
+      .filter(({ event, msg }) => event.startsWith('fencing.') || /\b(stop|start) of address\b/.test(msg));
+    expect(disruptions).toEqual([]);
+    expect(await cluster.runsOn('address')).toBe('n1');
+    expect(cluster.watch.overlaps()).toEqual([]);
+  });
+});
