@@ -57,6 +57,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('verify'),
   fails('takeover check /nosuch', 3, /cannot read/),
   fails('verify /nosuch', 3),
+  fails('import keepalived n1=/nosuch', 3, /cannot read/),
   asks('cluster status', /daemon on n1/),
   asks('cluster health'),
   asks('cluster diff', /n1, n2, n3 have the same versions, settings and agents/),

@@ -11,6 +11,7 @@ import { UsageError } from '../shell/failure.ts';
 import { any, type Command, isOffered, type Level, nameOf, one, optional } from '../interpreter/command-tree.ts';
 import { fence } from './fencing.ts';
 import { history } from './history.ts';
+import { importLevel } from './import.ts';
 import { metrics, webConsole } from './network.ts';
 import { node } from './node.ts';
 import { remote } from './remote.ts';
@@ -82,6 +83,7 @@ export const root: Level = {
     metrics,
     site,
     takeover,
+    importLevel,
     optionsLevel,
     key,
     scripts,

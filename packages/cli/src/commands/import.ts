@@ -1,0 +1,51 @@
+/** `systole import`: reads the files, and prints the configuration and the report. It needs no daemon. */
+import { isUtf8 } from 'node:buffer';
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { printable, SystoleError } from '@systole/kernel';
+import { importKeepalived } from '../import/keepalived/import-keepalived.ts';
+import type { Files } from '../import/keepalived/preprocess.ts';
+import { formatFindings, type ImportResult } from '../import/report.ts';
+import type { Context } from '../shell/context.ts';
+import { UsageError } from '../shell/failure.ts';
+
+/** Bytes that are not UTF-8, as in the comments of old files, are read as Latin-1. */
+function read(path: string): string {
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const kind = code === 'ENOENT' ? 'notFound' : code === 'EACCES' ? 'permission' : 'invalid';
+    throw new SystoleError(kind, `cannot read ${path}: ${message}`, { cause: error });
+  }
+  return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+}
+
+const localFiles: Files = {
+  read,
+  glob: (pattern) =>
+    globSync(pattern)
+      .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
+      .toSorted(),
+};
+
+export function keepalived(context: Context, args: readonly string[]): void {
+  const nodes = args.map((argument) => {
+    const [, node, path] = /^([\w.-]+)=(.+)$/.exec(argument) ?? [];
+    if (node === undefined || path === undefined) {
+      throw new UsageError(
+        `expected NODE=FILE, but found "${argument}"`,
+        'Example: systole import keepalived n1=n1.conf n2=n2.conf',
+      );
+    }
+    return { node, path, files: localFiles };
+  });
+  const repeated = nodes.find(({ node }, index) => nodes.findIndex((other) => other.node === node) < index);
+  if (repeated !== undefined) throw new UsageError(`the node ${repeated.node} is given twice; pass only its main file`);
+  print(context, importKeepalived(nodes));
+}
+
+function print(context: Context, result: ImportResult): void {
+  context.answerExactly(result, result.configuration);
+  if (!context.isJson) for (const line of formatFindings(result.findings)) context.remark(printable(line));
+}

@@ -1,0 +1,112 @@
+/** Translates the keepalived configurations of all nodes into one Systole configuration. It does no I/O of its own. */
+import { type NodeParameters, Output, type Parameters } from '../output.ts';
+import { type ImportResult, malformed, Report } from '../report.ts';
+import { type FailoverResource, writeFailover } from './failover.ts';
+import { type Instance, readInstances } from './instances.ts';
+import { writeMail } from './mail.ts';
+import { failoverUnits } from './pairing.ts';
+import { type Files, preprocess } from './preprocess.ts';
+import { Directive, parse } from './syntax.ts';
+import type { Definitions } from './trackers.ts';
+import { reportUnused } from './unused.ts';
+import { ipvsParameters, syncParameters } from './virtual-servers.ts';
+
+export interface KeepalivedNode {
+  readonly node: string;
+  /** The main configuration file. */
+  readonly path: string;
+  readonly files: Files;
+}
+
+export interface KeepalivedImport extends ImportResult {
+  readonly resources: readonly FailoverResource[];
+  /** The addresses for `cluster init --peers`. Empty if keepalived uses multicast. */
+  readonly peers: readonly string[];
+}
+
+interface ParsedNode extends Definitions {
+  readonly node: string;
+  readonly instances: readonly Instance[];
+}
+
+/** @throws SystoleError `invalid`, with the file and line, if a file is malformed. */
+export function importKeepalived(inputs: readonly KeepalivedNode[]): KeepalivedImport {
+  const report = new Report();
+  const nodes = inputs.map((input) => parseNode(input, report));
+  const names = nodes.map(({ node }) => node);
+  const instances = nodes.flatMap((node) => node.instances);
+  const isAlone = nodes.length === 1;
+  const output = new Output(isAlone ? [] : names);
+
+  const resources = writeFailover(failoverUnits(instances, names), isAlone, output);
+  writeLoadBalancer(nodes, resources, output);
+  writeMail(nodes, output);
+  const peers = reportCluster(instances, names);
+  for (const { root } of nodes) reportUnused(root);
+  return { configuration: output.finish(), findings: report.findings, resources, peers };
+}
+
+function parseNode({ node, path, files }: KeepalivedNode, report: Report): ParsedNode {
+  const root = parse(path, preprocess(path, node, files, report), report);
+  if (!root.children.some(({ keyword }) => keyword === 'vrrp_instance' || keyword === 'virtual_server')) {
+    const missing = report.findings.find(({ head, file }) => head === 'lost' && file === path);
+    throw malformed(
+      missing ?? root,
+      missing?.text ?? `no vrrp_instance or virtual_server found for ${node}; is this a keepalived configuration file?`,
+    );
+  }
+  const globals = new Directive(root, ['global_defs'], report);
+  globals.children.push(...root.all('global_defs').flatMap(({ children }) => children));
+  return { node, root, globals, instances: readInstances(node, { root, globals }) };
+}
+
+function writeLoadBalancer(nodes: readonly ParsedNode[], resources: readonly FailoverResource[], output: Output): void {
+  const byNode = (read: (node: ParsedNode) => Parameters | undefined): NodeParameters =>
+    new Map(
+      nodes.flatMap((node) => {
+        const parameters = read(node);
+        return parameters === undefined ? [] : [[node.node, parameters] as const];
+      }),
+    );
+  const rules = byNode(ipvsParameters);
+  if (rules.size > 0) {
+    output.section('Virtual servers. Every director has the rules and checks the real servers.');
+    const clone = output.cloned(output.id('ipvs'), 'ipvs', rules);
+    for (const { id } of resources) {
+      output.statement(`order ${output.id(`ipvs-before-${id}`)} Optional: ${clone} ${id} symmetrical=false`);
+    }
+  }
+  const sync = byNode((node) =>
+    syncParameters(node, (name) => node.instances.find((one) => one.name === name)?.router.split(' ')[0]),
+  );
+  if (sync.size > 0) {
+    output.section('Connection synchronization');
+    output.cloned(output.id('ipvs-sync'), 'ipvs-sync', sync);
+  }
+}
+
+/** Reports how to form the cluster and what it guarantees. @returns the unicast addresses of the nodes. */
+function reportCluster(instances: readonly Instance[], nodes: readonly string[]): readonly string[] {
+  const [first] = instances;
+  if (first === undefined) return [];
+  const { source } = first;
+  // Instances may use different networks, and the cluster needs only one.
+  const unicast = instances.filter((instance) => instance.unicast.length > 0);
+  const peers = [
+    ...new Set(unicast.filter(({ router }) => router === unicast[0]?.router).flatMap((one) => one.unicast)),
+  ];
+  const members = nodes.length === 1 ? [...nodes, 'OTHER_NODE'] : nodes;
+  const addresses = peers.length < members.length ? ['ADDRESS', ...peers] : peers;
+  const options = `--nodes ${members.join(',')}${members.length === 2 ? ' --two-node' : ''}${peers.length > 0 ? ` --peers ${addresses.join(',')}` : ''}`;
+  source.report.add(
+    'known',
+    source,
+    `firewalls must allow UDP port 5405${peers.length > 0 ? '' : ' and multicast'} between the nodes, instead of VRRP. Create the cluster with: systole cluster init --name NAME --address ADDRESS ${options}`,
+  );
+  source.report.add(
+    'known',
+    source,
+    'a healthy node takes the address within a second. While the nodes cannot reach each other, or one hangs, both may have it. Within a second of reconnecting, one has it and has announced it. Do not protect data this way',
+  );
+  return peers;
+}

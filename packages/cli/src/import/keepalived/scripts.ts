@@ -1,0 +1,61 @@
+/** Translates the command lines of check and notify scripts. keepalived runs them without a shell. */
+import type { Directive } from './syntax.ts';
+
+/** Quotes a word so that no shell interprets it. */
+export const shellWord = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+
+export function commandLine(directive: Directive): string {
+  const { value, report } = directive;
+  const raw = [...value.matchAll(/(?:'[^']*'|"[^"]*"|\\.|\S)+/g)].map(([word]) => word);
+  if (raw.some((word) => /^(?:\|\|?|&&?|;|\d?[<>].*)$/.test(word))) {
+    report.add(
+      'known',
+      directive,
+      'keepalived 2 passes shell operators to the program as arguments, and so does the import; if you need a shell, move the command into a script',
+    );
+  }
+  if (/passw(?:or)?d[= ]|\bmysql\w* (?:.* )?-p\S|redis-cli (?:.* )?-a |:\/\/[^\s/]+:[^\s/]+@/i.test(value)) {
+    report.add(
+      'different',
+      directive,
+      'this command seems to contain a password, which anyone who can read the cluster configuration would see; move it into a script',
+    );
+  }
+  return raw.map((word) => shellWord(word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3'))).join(' ');
+}
+
+/** The command of a directive that takes no user name, such as `script`. */
+export function onlyCommand(directive: Directive): string {
+  if (directive.args.length > 1) {
+    directive.report.add(
+      'different',
+      directive,
+      'keepalived ignores arguments outside the quotes, and so does the import; to pass them, quote the whole command',
+    );
+  }
+  return commandLine(directive);
+}
+
+/**
+ * The user that a script runs as, or undefined for root.
+ *
+ * @param own The script's own `USER [GROUP]`.
+ */
+export function scriptUser(script: Directive, own: readonly string[], globals: Directive): string | undefined {
+  const [user, group] = own.length > 0 ? own : (globals.get('script_user')?.args ?? []);
+  if (user === undefined) {
+    script.report.add(
+      'known',
+      script,
+      'this script runs as root; keepalived uses the account keepalived_script if it exists, so in that case add user=keepalived_script',
+    );
+  } else if (group !== undefined && group !== user) {
+    script.report.add(
+      'different',
+      script,
+      `this script runs with the groups of the user ${user}, not with the group ${group}`,
+    );
+  }
+  return user === 'root' ? undefined : user;
+}

@@ -1,0 +1,107 @@
+/** Writes the lines of an `ocf:systole:ipvs` ruleset, for both importers. */
+import { isIPv4, isIPv6 } from 'node:net';
+import type { Parameters } from './output.ts';
+import { malformed, type Place, type Report } from './report.ts';
+
+/** Without a port, or with port 0, returns only the address. */
+export function endpoint(address: string, port: number | undefined): string {
+  const host = isIPv6(address) ? `[${address}]` : address;
+  return port === undefined || port === 0 ? host : `${host}:${port}`;
+}
+
+/** The most addresses in a range. A larger one is almost certainly a typing mistake. */
+const rangeMax = 4096;
+
+/** Lists the addresses from `first` to the one whose last byte (IPv4) or last group (IPv6) is `last`. */
+export function addressRange(first: string, last: string, place: Place): readonly string[] {
+  const [separator, radix, limit] = isIPv4(first) ? ['.', 10, 255] : [':', 16, 0xffff];
+  const prefix = first.slice(0, first.lastIndexOf(separator) + 1);
+  const from = Number.parseInt(first.slice(prefix.length) || '0', radix);
+  const to = Number.parseInt(last.startsWith(prefix) ? last.slice(prefix.length) : last, radix);
+  const isSameNetwork = last.startsWith(prefix) || !last.includes(separator);
+  if (!isSameNetwork || !(to >= from && to <= limit && to - from < rangeMax)) {
+    throw malformed(
+      place,
+      `invalid address range from ${first} to ${last}; only the last part may differ, and it must increase`,
+    );
+  }
+  return Array.from({ length: to - from + 1 }, (_, index) => `${prefix}${(from + index).toString(radix)}`);
+}
+
+/** Escapes the characters of a regular expression that have a meaning in a ruleset. */
+export const escapePattern = (pattern: string): string =>
+  pattern.replaceAll(/\\[^]|[";]/g, (match) => {
+    const character = match.at(-1) ?? '';
+    if (character === '"' || character === ';') return `\\x${character.charCodeAt(0).toString(16)}`;
+    // Perl and PCRE allow a backslash before any punctuation, but JavaScript's Unicode mode does not.
+    return /[\w^$\\.*+?()[\]{}|/]/.test(character)
+      ? match
+      : `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  });
+
+function isPattern(pattern: string): boolean {
+  try {
+    return new RegExp(pattern, 'u') instanceof RegExp;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the `check` line, or no line if a ruleset cannot express the check. */
+export function checkLine(kind: string, options: Parameters, place: Place, report: Report): readonly string[] {
+  const words = ['check', kind];
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    if (/[";\n]/.test(value)) {
+      report.add(
+        'lost',
+        place,
+        `this check is omitted, because a ruleset cannot contain a double quote or semicolon in ${name}=; move the check into a script`,
+      );
+      return [];
+    }
+    if (['contains', 'lacks', 'expect'].includes(name) && !isPattern(value)) {
+      report.add(
+        'lost',
+        place,
+        `the response is not matched, because the pattern is not a valid JavaScript regular expression; add ${name}= to the check`,
+      );
+      continue;
+    }
+    words.push(/\s/.test(value) ? `${name}="${value}"` : `${name}=${value}`);
+  }
+  return [words.join(' ')];
+}
+
+export interface RealServer {
+  /** The arguments of `ipvsadm` from `-r` on. */
+  readonly options: string;
+  readonly checks: readonly string[];
+}
+
+/** The lines of one virtual service. Checks that all its servers share are written once. */
+export function serviceLines(
+  service: string,
+  options: readonly string[],
+  directives: readonly string[],
+  servers: readonly RealServer[],
+): readonly string[] {
+  const shared = new Set(servers.map(({ checks }) => checks.join('\n'))).size === 1 ? servers[0]?.checks : undefined;
+  return [
+    ['-A', service, ...options].join(' '),
+    ...directives,
+    ...(shared ?? []),
+    ...servers.flatMap((server) => [`-a ${service} ${server.options}`, ...(shared === undefined ? server.checks : [])]),
+  ];
+}
+
+export const rulesetText = (lines: readonly string[]): string => lines.map((line) => `\n        ${line}`).join('');
+
+export const notes = {
+  ipvsadm: 'install ipvsadm on every director',
+  mark: (mark: number): string =>
+    `the firewall rules that set mark ${mark} are not part of this file; keep them on every director`,
+  udp: 'UDP clients stay with a failed server until their entry expires; to move them immediately, add the parameter expire_nodest_conn=true',
+  persistence:
+    'persistent clients stay with a failed server that has weight 0; to move them, add the parameter expire_quiescent_template=true',
+} as const;
