@@ -46,6 +46,10 @@ const crmSimulate: Tool = {
       ? ''
       : withoutNow(line),
   deliberate: {
+    'a remote node stays remote in a simulation with --node-up': ({ argv, aspect, pacemaker }) =>
+      aspect === 'output' &&
+      hasAny(argv, '--node-up') &&
+      /\* OFFLINE: \[.* far |name="far" .*type="member"/.test(pacemaker.stdout),
     'a simulated clear_failcount takes effect': ({ argv, aspect, pacemaker }) =>
       aspect === 'output' && hasAny(argv, '-c') && pacemaker.stdout.includes('clear_failcount'),
   },
