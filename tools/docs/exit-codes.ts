@@ -14,6 +14,7 @@ const shell: Descriptions<typeof exitStatus> = {
   5: 'No quorum. Nothing was changed.',
   6: 'Timeout, or the connection was lost after the change was sent. The outcome is unknown.',
   7: 'The daemon is not running.',
+  8: '`systole diff` found a difference.',
 };
 
 const tools: Descriptions<typeof exitCodes> = {

@@ -109,7 +109,7 @@ const MAX_FINDINGS_SHOWN = 8;
  * Prints the lint findings that this change introduces. They do not block the commit, because a cluster that is built
  * step by step has some temporarily.
  */
-async function printNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
+export async function printNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
   const [{ newFindings }, { liveQuorumFacts }] = await Promise.all([
     import('@systole/diagnostics/lint/lint'),
     import('../shell/quorum-facts.ts'),

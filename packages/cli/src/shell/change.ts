@@ -79,10 +79,16 @@ export async function commit(
   const change = diff(before, after);
   if (change.edits.length === 0) {
     context.remark('nothing to change');
+    if (context.options.isDryRun && context.isJson) await answerDryRun(context, before, after);
     if (!context.options.isDryRun && context.copy === undefined) await waitIfAsked(context, wanted);
     return undefined;
   }
   await warnOfRiskyChange(context, before, after);
+  if (context.options.isDryRun && context.isJson) {
+    printWarnings(context, await admitLocally(before, after, override));
+    await answerDryRun(context, before, after);
+    return undefined;
+  }
   if (context.options.isDryRun) {
     const { renderPlan } = await import('@systole/diagnostics/decision/plan');
     context.out(renderPlan(before, after, present()));
@@ -109,6 +115,11 @@ export async function commit(
     await (await import('./ticket-warnings.ts')).warnOfTickets(context, before);
   if (context.copy === undefined) await waitIfAsked(context, wanted);
   return { version: text, cib: after };
+}
+
+async function answerDryRun(context: Context, before: Cib, after: Cib): Promise<void> {
+  const { describePlan } = await import('@systole/diagnostics/decision/plan');
+  context.answer({ done: true, ...describePlan(before, after, present()) }, '');
 }
 
 /** @throws SystoleError `notFound`, suggesting the closest name. */

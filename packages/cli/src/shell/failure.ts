@@ -13,6 +13,7 @@ export const exitStatus = {
   noQuorum: 5,
   timedOut: 6,
   noDaemon: 7,
+  differs: 8,
 } as const;
 
 /** An invalid command line. `hint` usually shows the correct usage. */

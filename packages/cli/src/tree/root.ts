@@ -88,6 +88,26 @@ export const root: Level = {
     key,
     scripts,
     {
+      word: 'apply',
+      summary: 'make the configuration match a file, in one atomic change',
+      details:
+        'Adds, changes and deletes definitions until they match FILE (- is standard input). Maintenance mode, standby, ' +
+        'stopped resources, moves and the properties that agents write are left alone unless the file sets them. ' +
+        'A second run changes nothing. On a terminal, the plan is shown and must be confirmed.',
+      examples: ['systole --wait apply cluster.crm', 'systole --json apply cluster.crm'],
+      arguments: [one('FILE', 'file')],
+      run: async (context, args) => (await import('../commands/apply.ts')).apply(context, args),
+    },
+    {
+      word: 'diff',
+      answers: true,
+      summary: 'show what apply would change, and what the cluster would then do',
+      details: 'Exits with status 0 if the cluster matches FILE (- is standard input), and 8 if it differs.',
+      examples: ['systole diff cluster.crm', 'systole --json diff cluster.crm'],
+      arguments: [one('FILE', 'file')],
+      run: async (context, args) => (await import('../commands/apply.ts')).diff(context, args),
+    },
+    {
       word: 'verify',
       answers: true,
       summary: 'check the live configuration or a file for errors and common pitfalls',

@@ -1,6 +1,6 @@
 /** Compares two configurations statement by statement. */
-import { hidden, maskSecrets } from '@systole/cib';
-import { type Item, keyOf } from '@systole/language/items';
+import { hidden, isEqual, type Json, maskSecrets } from '@systole/cib';
+import { type Item, keyOf, wordOf } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 
 /**
@@ -25,6 +25,26 @@ export function diffItems(before: readonly Item[], after: readonly Item[]): stri
   }
   for (const [key, item] of now) if (!old.has(key)) lines.push(...prefixed('+', print(item, after)));
   return lines.length === 0 ? '' : `${lines.join('\n').replaceAll(/MASKED_SECRET_\d+_/g, hidden)}\n`;
+}
+
+export interface StatementChange {
+  readonly change: 'added' | 'changed' | 'removed';
+  /** The statement's keyword, such as `primitive`. */
+  readonly kind: string;
+  readonly id: string;
+}
+
+export function changedStatements(before: readonly Item[], after: readonly Item[]): readonly StatementChange[] {
+  const old = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
+  const now = new Map(after.map((item) => [keyOf(item.kind, item.id), item]));
+  return [...new Map([...old, ...now])].flatMap(([key, item]): readonly StatementChange[] => {
+    const about = { kind: wordOf(item), id: item.id };
+    if (!now.has(key)) return [{ change: 'removed', ...about }];
+    if (!old.has(key)) return [{ change: 'added', ...about }];
+    return isEqual(old.get(key)?.value as unknown as Json, item.value as unknown as Json)
+      ? []
+      : [{ change: 'changed', ...about }];
+  });
 }
 
 const prefixed = (sign: string, text: string): readonly string[] =>

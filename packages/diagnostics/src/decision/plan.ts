@@ -3,7 +3,7 @@ import { type Cib, withClusterFacts } from '@systole/cib';
 import { type Change, schedule, summarize } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/items';
 import { readValue } from '@systole/language/values';
-import { diffItems } from './diff.ts';
+import { changedStatements, diffItems } from './diff.ts';
 
 /** The time for which the policy engine plans. */
 export interface Present {
@@ -19,6 +19,18 @@ export function renderPlan(before: Cib, after: Cib, present: Present): string {
   const changes = plannedChanges(after, present).map((change) => changeText(change, after));
   const plan = changes.length === 0 ? 'the cluster would do nothing' : changes.map((line) => `  ${line}`).join('\n');
   return `${text === '' ? 'the configuration would not change\n' : text}\n${changes.length === 0 ? plan : `the cluster would:\n${plan}`}\n`;
+}
+
+/** The facts of `renderPlan`, for programs. */
+export function describePlan(before: Cib, after: Cib, present: Present) {
+  const [old, now] = [fromConfiguration(before.configuration), fromConfiguration(after.configuration)];
+  const changes = changedStatements(old, now);
+  return {
+    changed: changes.length > 0,
+    changes,
+    diff: diffItems(old, now),
+    plan: plannedChanges(after, present).map((change) => describeChange(change, after)),
+  };
 }
 
 export const plannedChanges = (cib: Cib, { now, timeZone }: Present): readonly Change[] =>

@@ -195,7 +195,7 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     throw new UsageError(
       '--fencing-grace applies to the whole cluster: systole configure property fencing-grace=DURATION',
     );
-  const token = readToken(text);
+  const token = readToken(text === '-' ? context.terminal.readInput().trim() : text);
   const file = await setUp(context, token, values, true);
   context.answer(
     { cluster: token.cluster, configuration: file },

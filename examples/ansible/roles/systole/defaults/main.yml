@@ -1,0 +1,26 @@
+# The name of the cluster. Required.
+systole_cluster_name: ''
+
+# A .deb or .rpm file on the control machine. If empty, the package "systole" is installed from the nodes' repositories.
+systole_package: ''
+
+# The inventory hosts that belong to the cluster. The play must run on all of them. The role never removes a node.
+systole_hosts: '{{ ansible_play_hosts_all }}'
+
+# This host's node name, and its address for cluster traffic.
+systole_node: '{{ inventory_hostname_short }}'
+systole_address: '{{ ansible_default_ipv4.address }}'
+
+# The following three apply only when the cluster is created.
+# Use unicast instead of multicast.
+systole_unicast: false
+# Let one of two nodes keep quorum. This requires fencing, unless all resources allow duplicates.
+systole_two_node: '{{ systole_hosts | length == 2 }}'
+# Further options for "systole cluster init", such as ["--fencing-grace", "30s"].
+systole_init_options: []
+
+# The configuration for "systole apply", as text. If empty, the configuration is left alone.
+systole_configuration: ''
+
+# How long to wait for quorum, for a new node, and for the cluster to act on the configuration, in seconds.
+systole_timeout: 120

@@ -1,0 +1,8 @@
+# ansible-playbook -i inventory.ini site.yml
+- hosts: cluster
+  become: true
+  roles:
+    - role: systole
+      systole_cluster_name: web
+      systole_package: ../../dist/systole_0.1.0_amd64.deb
+      systole_configuration: "{{ lookup('template', 'cluster.crm.j2') }}"

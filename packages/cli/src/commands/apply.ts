@@ -1,0 +1,83 @@
+/** `systole apply` and `systole diff`: make the cluster match a file, or show how it differs. */
+import type { Cib } from '@systole/cib';
+import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
+import { SystoleError } from '@systole/kernel';
+import { declaredState } from '@systole/language/declared-state';
+import { isResource } from '@systole/language/items';
+import { Session } from '@systole/language/session';
+import { printNewFindings } from '../editing/commit.ts';
+import { host } from '../editing/editing-session.ts';
+import { admitLocally, overrideOf, printWarnings } from '../shell/admission.ts';
+import { commit, liveCib } from '../shell/change.ts';
+import type { Context } from '../shell/context.ts';
+import { exitStatus } from '../shell/failure.ts';
+import { present } from '../shell/time-zone.ts';
+
+interface Comparison {
+  readonly before: Cib;
+  readonly after: Cib;
+  readonly preserved: readonly string[];
+  readonly hasResources: boolean;
+}
+
+async function compare(context: Context, file: string): Promise<Comparison> {
+  const text = host(context).readFile(file);
+  const before = await liveCib(context);
+  const session = new Session(before.configuration, host(context));
+  session.load(text, file === '-' ? 'standard input' : file, 'replace', /^\s*</.test(text));
+  const { items, remarks } = session.draft;
+  const { configuration, preserved } = declaredState(before.configuration, items);
+  for (const remark of remarks) context.remark(remark);
+  const after = configuration === before.configuration ? before : { ...before, configuration };
+  return { before, after, preserved, hasResources: items.some(isResource) };
+}
+
+const factsOf = ({ before, after, preserved }: Comparison) => ({
+  ...describePlan(before, after, present()),
+  preserved,
+});
+
+function textOf({ before, after, preserved }: Comparison): string {
+  const plan = after === before ? 'the cluster matches the file\n' : renderPlan(before, after, present());
+  return preserved.length === 0 ? plan : `${plan}not in the file, and left unchanged:\n  ${preserved.join('\n  ')}\n`;
+}
+
+async function preview(context: Context, comparison: Comparison): Promise<void> {
+  const { before, after } = comparison;
+  if (after !== before) {
+    printWarnings(context, await admitLocally(before, after, overrideOf(context)));
+    await printNewFindings(context, before.configuration, after.configuration);
+  }
+  context.answer(factsOf(comparison), () => textOf(comparison));
+}
+
+export async function diff(context: Context, [file = '']: readonly string[]): Promise<number> {
+  const comparison = await compare(context, file);
+  await preview(context, comparison);
+  return comparison.after === comparison.before ? exitStatus.done : exitStatus.differs;
+}
+
+export async function apply(context: Context, [file = '']: readonly string[]): Promise<void> {
+  const comparison = await compare(context, file);
+  const { before, after, hasResources } = comparison;
+  const { isDryRun, isForced } = context.options;
+  // An empty file is more likely a failed template or redirection than a request to stop every service.
+  if (!hasResources && !isForced && before.configuration.resources.some(({ kind }) => kind !== 'template'))
+    throw new SystoleError(
+      'refused',
+      `${file} defines no resources; to delete all resources of the cluster, use --force`,
+    );
+  if (isDryRun) return await preview(context, comparison);
+  const facts = factsOf(comparison);
+  await printNewFindings(context, before.configuration, after.configuration);
+  if (facts.changed && context.terminal.isInteractive && !isForced) {
+    context.terminal.error(textOf(comparison));
+    if (!(await context.confirm('Apply these changes?'))) return;
+  }
+  const committed = await commit(context, `apply ${file}`, before, after);
+  const summary = facts.changes.map(({ change, kind, id }) => `${change} ${kind} ${id}\n`).join('');
+  context.answer(
+    { ...facts, ...(committed === undefined ? {} : { version: committed.version }) },
+    committed === undefined ? '' : `${summary}committed as configuration ${committed.version}`,
+  );
+}
