@@ -198,6 +198,7 @@ export { insteadOfOption, presentOptionName } from './xml/upgrade.ts';
 export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
+export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';
 export {
   describeLinkProblem,

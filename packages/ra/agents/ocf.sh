@@ -14,6 +14,7 @@ OCF_NOT_RUNNING=7
 OCF_RUNNING_PROMOTED=8
 OCF_FAILED_PROMOTED=9
 OCF_DEGRADED=190
+OCF_DEGRADED_PROMOTED=191
 
 # Where agents keep state that must not outlive a boot.
 state_dir=${HA_RSCTMP:-/run/resource-agents}
@@ -21,7 +22,7 @@ instance=${OCF_RESOURCE_INSTANCE:-default}
 
 # Says why, for the operator; the last reason counts.
 reason() {
-	echo "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}$*" >&2
+	printf '%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}$*" >&2
 }
 
 log() {
@@ -45,6 +46,11 @@ is_number() {
 	'' | *[!0-9]*) return 1 ;;
 	*) return 0 ;;
 	esac
+}
+
+# Whether the daemon is running this action. An agent must also work when it is run by hand.
+has_cluster() {
+	[ -S "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" ] && command -v attrd_updater >/dev/null
 }
 
 need_state_dir() {

@@ -8,12 +8,13 @@ import {
   linkProblemPrefix,
   parseBoolean,
   parseLinkProblem,
+  unmetChecks,
   withClusterFacts,
   withQuorum,
 } from '@systole/cib';
 import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
-import { sh } from '@systole/kernel';
+import { printable, sh } from '@systole/kernel';
 import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
@@ -83,6 +84,7 @@ export function readCib(
       ...clusterState.messages,
       ...stoppedDevices(clusterState),
       ...linkProblems(clusterState),
+      ...failedChecks(clusterState),
       ...ticketMessages({ clusterState, cib, at }),
       ...policyMessages(cib, dc),
     ],
@@ -112,6 +114,13 @@ const linkProblems = ({ nodes }: ClusterState): StatusReport['messages'] =>
       return [{ level: 'warning', text } as const];
     });
   });
+
+const failedChecks = ({ nodes }: ClusterState): StatusReport['messages'] =>
+  nodes.flatMap(({ name, isOnline, attributes }) =>
+    unmetChecks(attributes)
+      .filter(({ hasFailed }) => isOnline && hasFailed)
+      .map(({ text }) => ({ level: 'warning', text: printable(`on ${name}, ${text}`) }) as const),
+  );
 
 /** Warns if all fence devices are stopped. Stopped devices are not used, so a lost node would block all recovery. */
 function stoppedDevices({ options, instances }: ClusterState): StatusReport['messages'] {

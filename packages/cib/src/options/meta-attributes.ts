@@ -33,7 +33,7 @@ export const cloneMeta = {
   notify: {
     type: boolean,
     default: 'false',
-    help: "Call the agent's notify action before and after any instance starts, stops or changes its role",
+    help: "Call the agent's notify action before and after any instance starts, stops or changes its role; on by default for ocf:systole:notify",
   },
   ordered: {
     type: boolean,

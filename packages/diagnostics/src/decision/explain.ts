@@ -13,6 +13,7 @@ import {
   topOf,
   formatLacking,
 } from '@systole/pe';
+import { checkReasons } from './explain-checks.ts';
 import { explainPromotion } from './explain-promotion.ts';
 
 type Instance = Decision['clusterState']['instances'][number];
@@ -64,7 +65,7 @@ export function explainPlace(decision: Decision, instance: PrimitiveInstance, no
     node: node.name,
     isHere: instance.activeNodes.includes(node),
     ...(score === undefined ? {} : { score }),
-    reasons: [...new Set([...state, ...reasons])],
+    reasons: [...new Set([...state, ...reasons, ...checkReasons(decision, instance, node)])],
   };
 }
 

@@ -204,13 +204,15 @@ export function buildGroup(
 
 export function buildClone(reader: Reader, clone: Clone, parent: DraftInstance | undefined): DraftClone | undefined {
   const sets = clone.isLegacyMaster === true ? [...clone.meta, legacyMaster] : clone.meta;
+  const agents = agentsIn(reader, clone.member);
+  // This agent learns from notifications that a split brain has ended.
+  const notifiesByDefault = agents.some((agent) => agent?.provider === 'systole' && agent.type === 'notify');
   const settings = readSettings(
     reader,
-    { id: clone.id, meta: sets, parameters: clone.parameters, isInClone: true },
+    { id: clone.id, meta: sets, parameters: clone.parameters, isInClone: true, notifiesByDefault },
     parent,
   );
   const { meta } = settings;
-  const agents = agentsIn(reader, clone.member);
   const isUnique = settings.isUnique && agents.every(allowsUnique);
   const nodeMax = metaAttribute(meta, 'clone-node-max');
   const nodeCount = Math.max(1, reader.nodes.length);

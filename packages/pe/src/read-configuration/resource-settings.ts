@@ -63,6 +63,7 @@ interface Subject {
   readonly meta: readonly AttributeSet[];
   readonly parameters: readonly AttributeSet[];
   readonly agent?: AgentName;
+  readonly notifiesByDefault?: boolean;
   /** The resource is a clone or is inside one. */
   readonly isInClone: boolean;
 }
@@ -138,7 +139,7 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
     needsUnfencing: required.needsUnfencing,
     isUnique: !subject.isInClone || isGloballyUnique(meta),
     isPromotable,
-    hasNotify: metaAttribute(meta, 'notify'),
+    hasNotify: meta.has('notify') ? metaAttribute(meta, 'notify') : subject.notifiesByDefault === true,
     isManaged: !isMaintenance && metaAttribute(meta, 'is-managed'),
     isMaintenance,
     wantedRole: targetRole(meta, isPromotable) ?? 'Unknown',

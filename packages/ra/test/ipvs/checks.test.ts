@@ -71,7 +71,7 @@ describe('a check', () => {
 
   test('by a script takes its exit status: 0 well, 1 not, more a weight', async () => {
     expect(await perform(check('script run=/bin/true'), '1.2.3.4:80')).toMatchObject({ ok: true });
-    expect(await perform(check('script run=/bin/false'), '1.2.3.4:80')).toEqual({ ok: false, reason: 'exit 1' });
+    expect(await perform(check('script run=/bin/false'), '1.2.3.4:80')).toEqual({ ok: false, reason: 'exit code 1' });
     expect(await perform(check('script run=/nowhere'), '1.2.3.4:80')).toMatchObject({ ok: false });
   });
 });

@@ -43,7 +43,7 @@ const kinds = {
   dns: ['name', 'type', 'expect'],
   udp: ['send', 'expect'],
   ping: [],
-  script: ['run', 'user'],
+  script: ['run', 'user', 'weighted', 'arguments'],
   file: ['path'],
 } as const;
 
@@ -107,7 +107,7 @@ function demandSense(options: Readonly<Record<string, string>>, line: number): v
       throw new RulesError(line, `"${pattern}" is no regular expression: ${(error as Error).message}`);
     }
   }
-  for (const word of [tls, verify]) {
+  for (const word of [tls, verify, options['weighted'], options['arguments']]) {
     if (word !== undefined && word !== 'yes' && word !== 'no') throw new RulesError(line, `"${word}" is not yes or no`);
   }
 }

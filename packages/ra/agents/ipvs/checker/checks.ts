@@ -1,29 +1,20 @@
 /** The checks themselves: each asks a real server once and says whether it is well, and if not, why. Never throws. */
-import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import type { Check, CheckKind } from './check-line.ts';
 import { converse, unescape } from './conversation.ts';
-import { groupGone, withDeadline } from './deadline.ts';
+import { withDeadline } from './deadline.ts';
 import { askForPage } from './page.ts';
 import { compilePattern } from './pattern.ts';
+import { asUser, killGraceMs, runProgram, stuckReason } from './program.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
-
-/** A program that is killed at its timeout has so long to exit. */
-const killMs = 250;
+import { splitWords } from './words.ts';
 
 /** `address` is the real server's, as ipvsadm writes it; the check's `address` and `port` options stand before it. */
 export async function perform(check: Check, address: string, service = ''): Promise<CheckResult> {
   const target = targetOf(check, address);
-  const bounded = (work: () => Promise<CheckResult>): Promise<CheckResult> =>
-    withDeadline(
-      JSON.stringify([service, address, check]),
-      check.timeoutMs + killMs,
-      bad(`no answer in ${check.timeoutMs} ms; the check is stuck (check storage)`),
-      work,
-    );
   try {
     switch (check.kind) {
       case 'http':
@@ -36,11 +27,16 @@ export async function perform(check: Check, address: string, service = ''): Prom
       case 'sip':
         return await udp(sip(check, target), target);
       case 'ping':
-        return await bounded(() => ping(check, target));
+        return await ping(check, target);
       case 'script':
-        return await bounded(() => script(check, target, address, service));
+        return await script(check, target, address, service);
       case 'file':
-        return await bounded(() => file(check));
+        return await withDeadline(
+          JSON.stringify([service, address, check]),
+          check.timeoutMs + killGraceMs,
+          bad(stuckReason(check.timeoutMs)),
+          () => file(check),
+        );
       default:
         return await converse(check, target);
     }
@@ -135,7 +131,7 @@ function sip(check: Check, { host, port }: Target): Check {
 
 async function ping(check: Check, target: Target): Promise<CheckResult> {
   const { from } = check.options;
-  const patience = String(check.timeoutMs / 1000);
+  const timeoutS = String(check.timeoutMs / 1000);
   const argv = [
     'ping',
     '-n',
@@ -143,86 +139,27 @@ async function ping(check: Check, target: Target): Promise<CheckResult> {
     '-c',
     '1',
     '-W',
-    patience,
+    timeoutS,
     ...(from === undefined ? [] : ['-I', from]),
     target.host,
   ];
-  const ended = await run(argv, check, {});
-  return ended.code === 0 ? good : bad(ended.why);
+  const { code, why } = await runProgram(argv, check.timeoutMs);
+  return code === 0 ? good : bad(why);
 }
 
-/** 0: well; 1: not; 2 to 255: well, with a weight of the code less 2 (as keepalived's MISC_CHECK has it). */
+/**
+ * Exit code 0 means up. With `weighted=no`, any other code means down. Otherwise only 1 does, and 2 to 255 mean up with a weight
+ * of the code minus 2, like keepalived's `misc_dynamic`.
+ */
 async function script(check: Check, target: Target, server: string, service: string): Promise<CheckResult> {
-  const { run: program = '', user } = check.options;
-  const words = program.split(' ').filter((word) => word !== '');
-  const as = user === undefined ? [] : ['runuser', '-u', user, '--'];
-  const { code, why } = await run([...as, ...words, target.host, String(target.port)], check, {
+  const { run: program = '', user, weighted, arguments: hasArguments } = check.options;
+  const argv = [...splitWords(program), ...(hasArguments === 'no' ? [] : [target.host, String(target.port)])];
+  const { code, why } = await runProgram(asUser(user, argv), check.timeoutMs, {
     SYSTOLE_SERVER: server,
     SYSTOLE_SERVICE: service,
   });
   if (code === 0) return good;
-  return code !== undefined && code >= 2 ? { ok: true, reason: 'answers', weight: code - 2 } : bad(why);
-}
-
-interface Ended {
-  readonly code: number | undefined;
-  readonly why: string;
-}
-
-/** The most that is kept of what a program complains about. */
-const complaintMax = 500;
-
-/** Programs under way, each the leader of a process group. */
-const running = new Set<number>();
-
-/** Ends all programs that checks have started, with all that those started. */
-export function endPrograms(): void {
-  for (const pid of running) endGroup(pid);
-}
-
-function endGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has just ended by itself
-  }
-}
-
-/** Runs a program as the leader of a process group, so that everything it started ends with it when its time is over. */
-function run(argv: readonly string[], check: Check, environment: NodeJS.ProcessEnv): Promise<Ended> {
-  const [program = '', ...rest] = argv;
-  return new Promise((resolve) => {
-    const child = spawn(program, rest, {
-      detached: true,
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, ...environment },
-    });
-    const { pid } = child;
-    if (pid !== undefined) running.add(pid);
-    let isLate = false;
-    let complaint = '';
-    child.stderr
-      .setEncoding('utf8')
-      .on('data', (part: string) => (complaint = (complaint + part).slice(0, complaintMax)));
-    const timer = setTimeout(() => {
-      isLate = true;
-      if (pid !== undefined) endGroup(pid);
-    }, check.timeoutMs);
-    child.once('error', (error) => {
-      clearTimeout(timer);
-      resolve({ code: undefined, why: error.message });
-    });
-    child.once('exit', (code, signal) => {
-      clearTimeout(timer);
-      if (pid !== undefined) running.delete(pid);
-      const why = isLate ? `no answer in ${check.timeoutMs} ms` : `exit ${code ?? signal ?? '?'}`;
-      const ended = {
-        code: isLate || code === null ? undefined : code,
-        why: `${why}${complaint === '' ? '' : `: ${complaint.trim()}`}`,
-      };
-      resolve(isLate && pid !== undefined ? groupGone(pid).then(() => ended) : ended);
-    });
-  });
+  return weighted !== 'no' && code !== undefined && code >= 2 ? { ...good, weight: code - 2 } : bad(why);
 }
 
 /** A file says how much the server can take: a number is its weight, `down` that it is not well; no file is well. */

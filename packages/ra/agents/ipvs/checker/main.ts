@@ -11,9 +11,10 @@ import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from
 import { readdir } from 'node:fs/promises';
 import { changes, readHealth } from './changes.ts';
 import type { Check } from './check-line.ts';
-import { endPrograms, perform } from './checks.ts';
+import { perform } from './checks.ts';
 import { withDeadline } from './deadline.ts';
 import { commands, Pool, type PoolEvent, type WantedServer } from './pool.ts';
+import { killPrograms } from './program.ts';
 import { report } from './report.ts';
 import { checksOf, isNamedIn, parseRules, type RealServer, type Rules } from './rules.ts';
 
@@ -178,6 +179,6 @@ for (const one of watched) {
 writeHealth();
 
 process.on('SIGTERM', () => {
-  endPrograms();
+  killPrograms();
   process.exit(0);
 });

@@ -5,12 +5,10 @@
 import type { Check } from './check-line.ts';
 import type { CheckResult } from './result.ts';
 import { checksOf, isNamedIn, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
+import { afterResult, type Streak } from './streak.ts';
 
 interface CheckState {
-  /** Results in a row that were like the last one. */
-  streak: number;
-  last: boolean | undefined;
-  isUp: boolean;
+  streak: Streak;
   /** A script or file may say how much the server can take. */
   weight: number | undefined;
 }
@@ -58,7 +56,10 @@ export class Pool {
       const before = known.get(server.address);
       const isChecked = checksOf(service, server).length > 0;
       const isUp = !isChecked || (!service.isDownAtFirst && before === undefined);
-      const checks = checksOf(service, server).map(() => ({ streak: 0, last: undefined, isUp, weight: undefined }));
+      const checks = checksOf(service, server).map(() => ({
+        streak: { isUp, last: undefined, count: 0 },
+        weight: undefined,
+      }));
       const reason = before ?? 'not checked yet';
       const isResting = isNamedIn(service.drained, server.address);
       this.#servers.set(server.address, { checks, isUp, upSince: Number.NEGATIVE_INFINITY, isResting, reason });
@@ -80,13 +81,11 @@ export class Pool {
     const state = server?.checks[index];
     const check = this.#check(address, index);
     if (server === undefined || state === undefined || check === undefined) return [];
-    state.streak = state.last === result.ok ? state.streak + 1 : 1;
-    state.last = result.ok;
+    state.streak = afterResult(state.streak, result.ok, check);
     if (result.ok) state.weight = result.weight;
-    if (state.isUp !== result.ok && state.streak >= (result.ok ? check.up : check.down)) state.isUp = result.ok;
 
     const events: PoolEvent[] = [];
-    const isUp = server.checks.every((one) => one.isUp);
+    const isUp = server.checks.every(({ streak }) => streak.isUp);
     if (isUp !== server.isUp) {
       server.isUp = isUp;
       server.reason = result.reason;
@@ -98,7 +97,7 @@ export class Pool {
 
   /** Whether the results so far do not suffice to call the server the other way, so that the next look should come soon. */
   isInDoubt(address: string, index: number): boolean {
-    const state = this.#servers.get(address)?.checks[index];
+    const state = this.#servers.get(address)?.checks[index]?.streak;
     return state?.last !== undefined && state.last !== state.isUp;
   }
 

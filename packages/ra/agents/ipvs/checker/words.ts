@@ -3,8 +3,12 @@
 /** What is wrong with a ruleset, by line (from 1). */
 export class RulesError extends Error {
   override readonly name = 'RulesError';
-  constructor(line: number, message: string) {
-    super(`line ${line}: ${message}`);
+  /** The message without the line number. */
+  readonly problem: string;
+
+  constructor(line: number, problem: string) {
+    super(`line ${line}: ${problem}`);
+    this.problem = problem;
   }
 }
 
@@ -14,10 +18,10 @@ export function wholeNumber(text: string, line: number): number {
 }
 
 export function milliseconds(text: string, line: number): number {
-  const match = /^(\d{1,9})(ms|s|min)?$/u.exec(text);
+  const match = /^(\d{1,9}(?:\.\d+)?)(ms|s|min)?$/u.exec(text);
   if (match === null) throw new RulesError(line, `"${text}" is not a time; write 500ms, 5s or 1min`);
   const factor = match[2] === 'ms' ? 1 : match[2] === 'min' ? 60_000 : 1000;
-  return Number(match[1]) * factor;
+  return Math.round(Number(match[1]) * factor);
 }
 
 /** Words between blanks; double quotes hold words together. */

@@ -1,0 +1,97 @@
+/** Runs the external programs of health checks, with a timeout. */
+import { spawn } from 'node:child_process';
+import { groupGone, withDeadline } from './deadline.ts';
+
+export interface Exit {
+  /** Undefined if the program could not be started, timed out or was killed. */
+  readonly code: number | undefined;
+  /** The exit code or other outcome, and the last line of output. */
+  readonly why: string;
+}
+
+/** How long a killed program has to exit before it is reported as stuck. */
+export const killGraceMs = 250;
+/** How long to wait for the remaining output after a failure. A child of the program may keep the pipes open. */
+const drainMs = 50;
+/** The number of characters kept from the end of the output, and from the start of its last line. */
+const outputMax = 4096;
+const lineMax = 200;
+
+/** The process groups of the running programs. */
+const running = new Set<number>();
+
+/** Kills all running programs and their children. */
+export function killPrograms(): void {
+  for (const pid of running) killGroup(pid);
+}
+
+function killGroup(pid: number): void {
+  try {
+    process.kill(-pid, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has just exited
+  }
+}
+
+export const asUser = (user: string | undefined, argv: readonly string[]): readonly string[] =>
+  user === undefined ? argv : ['runuser', '-u', user, '--', ...argv];
+
+export const stuckReason = (timeoutMs: number): string =>
+  `no answer in ${timeoutMs} ms; the check is stuck (check storage)`;
+
+/** Runs a program in its own process group, so that a timeout also kills its children. */
+export function runProgram(
+  argv: readonly string[],
+  timeoutMs: number,
+  environment: NodeJS.ProcessEnv = {},
+): Promise<Exit> {
+  const stuck: Exit = { code: undefined, why: stuckReason(timeoutMs) };
+  return withDeadline(JSON.stringify([argv, environment]), timeoutMs + killGraceMs, stuck, () =>
+    run(argv, timeoutMs, environment),
+  );
+}
+
+function run(argv: readonly string[], timeoutMs: number, environment: NodeJS.ProcessEnv): Promise<Exit> {
+  const [program = '', ...rest] = argv;
+  return new Promise((resolve) => {
+    const child = spawn(program, rest, {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...environment },
+    });
+    const { pid } = child;
+    if (pid !== undefined) running.add(pid);
+    let isLate = false;
+    const output = { stdout: '', stderr: '' };
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name].setEncoding('utf8').on('data', (part: string) => {
+        output[name] = (output[name] + part).slice(-outputMax);
+      });
+    const timer = setTimeout(() => {
+      isLate = true;
+      if (pid !== undefined) killGroup(pid);
+    }, timeoutMs);
+    child.once('error', (error) => {
+      clearTimeout(timer);
+      resolve({ code: undefined, why: error.message });
+    });
+    child.once('exit', (code, signal) => {
+      clearTimeout(timer);
+      if (pid !== undefined) running.delete(pid);
+      const ending = code === null ? `killed by ${signal ?? 'a signal'}` : `exit code ${code}`;
+      const finish = (): void => {
+        const last = (output.stderr.trim() || output.stdout.trim()).split('\n').at(-1)?.slice(0, lineMax) ?? '';
+        resolve({
+          code: isLate || code === null ? undefined : code,
+          why: `${isLate ? `no answer in ${timeoutMs} ms` : ending}${last === '' ? '' : `: ${last}`}`,
+        });
+      };
+      if (isLate && pid !== undefined) void groupGone(pid).then(finish);
+      else if (code === 0) finish();
+      else {
+        child.once('close', finish);
+        setTimeout(finish, drainMs);
+      }
+    });
+  });
+}
