@@ -60,6 +60,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('apply -', { input: '', status: 1, says: /defines no resources/ }),
   fails('takeover check /nosuch', 3, /cannot read/),
   fails('verify /nosuch', 3),
+  fails('import ldirectord /nosuch', 3, /cannot read/),
   fails('import keepalived n1=/nosuch', 3, /cannot read/),
   asks('cluster status', /daemon on n1/),
   asks('cluster health'),

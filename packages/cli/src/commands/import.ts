@@ -1,9 +1,10 @@
 /** `systole import`: reads the files, and prints the configuration and the report. It needs no daemon. */
 import { isUtf8 } from 'node:buffer';
-import { globSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { printable, SystoleError } from '@systole/kernel';
 import { importKeepalived } from '../import/keepalived/import-keepalived.ts';
 import type { Files } from '../import/keepalived/preprocess.ts';
+import { importLdirectord, type Names } from '../import/ldirectord/import-ldirectord.ts';
 import { formatFindings, type ImportResult } from '../import/report.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
@@ -44,6 +45,25 @@ export function keepalived(context: Context, args: readonly string[]): void {
   if (repeated !== undefined) throw new UsageError(`the node ${repeated.node} is given twice; pass only its main file`);
   print(context, importKeepalived(nodes));
 }
+
+export function ldirectord(context: Context, [file = '']: readonly string[]): void {
+  print(context, importLdirectord(file, read(file), localNames));
+}
+
+/** Ports that must resolve even on a machine without /etc/services, such as a container. */
+const commonPorts: Readonly<Record<string, number>> = { ftp: 21, ssh: 22, smtp: 25, domain: 53, http: 80, www: 80, pop3: 110, imap: 143, ldap: 389, https: 443, mysql: 3306 };
+
+/** Names are looked up only in local files, so that an import sends nothing to the network. */
+const localNames: Names = {
+  port: (service) => {
+    const row = rowsOf('/etc/services').find((words) => words.includes(service));
+    return row === undefined ? commonPorts[service] : Number.parseInt(row[1] ?? '', 10);
+  },
+  address: (host) => rowsOf('/etc/hosts').find((words) => words.includes(host, 1))?.[0],
+};
+
+const rowsOf = (file: string): readonly (readonly string[])[] =>
+  (existsSync(file) ? read(file) : '').split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
 
 function print(context: Context, result: ImportResult): void {
   context.answerExactly(result, result.configuration);

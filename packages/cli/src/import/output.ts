@@ -104,7 +104,7 @@ export class Output {
   }
 
   finish(): string {
-    this.section('These resources tolerate a split brain. Enable fencing before you add any that store data.');
+    this.section('These resources tolerate a split brain. Remove this property if the cluster also runs others.');
     this.statement('property fencing-enabled=false');
     return `${this.#lines.join('\n')}\n`;
   }

@@ -1,5 +1,5 @@
 /** The `import` level. */
-import { type Level, many } from '../interpreter/command-tree.ts';
+import { type Level, many, one } from '../interpreter/command-tree.ts';
 
 const commands = () => import('../commands/import.ts');
 
@@ -26,6 +26,17 @@ export const importLevel: Level = {
       ],
       arguments: [many('NODE=FILE', 'file')],
       run: async (context, args) => (await commands()).keepalived(context, args),
+    },
+    {
+      word: 'ldirectord',
+      summary: 'translate ldirectord.cf into an IPVS resource with health checks',
+      details:
+        `${output}\n\n` +
+        'Host and service names are looked up in /etc/hosts and /etc/services. The result contains no floating IP ' +
+        'address, because ldirectord does not manage one.',
+      examples: ['systole import ldirectord /etc/ha.d/ldirectord.cf >directors.crm'],
+      arguments: [one('FILE', 'file')],
+      run: async (context, args) => (await commands()).ldirectord(context, args),
     },
   ],
 };

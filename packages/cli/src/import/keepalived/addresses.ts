@@ -99,14 +99,12 @@ export function addressParameters(
 ): Parameters {
   const [first, ...others] = addresses;
   if (first === undefined) return {};
-  const additional = others.map(({ source, ip, prefix, nic, label, isDeprecated }) => {
-    if (isDeprecated) {
-      source.report.add(
-        'different',
-        source,
-        `the node may use ${ip} as the source of its own connections; preferred_lft=0 applies only to a resource's first address`,
-      );
-    }
+  // The parameter applies to all addresses of a resource, but the kernel honors it only for IPv6.
+  const isDeprecated = addresses.some((address) => address.isDeprecated);
+  for (const { source, ip } of addresses.filter((one) => isDeprecated && !one.isDeprecated && isIPv6(one.ip))) {
+    source.report.add('different', source, `the node avoids ${ip} as the source of its own connections, because preferred_lft=0 applies to all addresses of the instance`);
+  }
+  const additional = others.map(({ ip, prefix, nic, label }) => {
     const device = label ?? (nic === first.nic ? undefined : nic);
     return `${ip}/${prefix}${device === undefined ? '' : `@${device}`}`;
   });
@@ -115,7 +113,7 @@ export function addressParameters(
     cidr_netmask: String(first.prefix),
     nic: first.nic,
     label: first.label,
-    preferred_lft: first.isDeprecated ? '0' : undefined,
+    preferred_lft: isDeprecated ? '0' : undefined,
     additional_ips: joined(additional, ' '),
     routes: joined(routes, '; '),
     rules: joined(rules, '; '),

@@ -30,11 +30,8 @@ export interface Candidate {
 export const isRequired = ({ effect, when }: Tracker): boolean => effect === 'fault' && when === 'failing';
 
 /** `vip` tracks the links of its own addresses, so they need no check. */
-const isTrackedByAddress = (tracker: Tracker, { instances }: Candidate): boolean =>
-  isRequired(tracker) &&
-  instances.some(({ addresses }) =>
-    addresses.some(({ nic }) => nic !== undefined && nic === tracker.parameters['link']),
-  );
+const hasAddressOn = ({ instances }: Candidate, link: string | undefined): boolean =>
+  link !== undefined && instances.some(({ addresses }) => addresses.some(({ nic }) => nic === link));
 
 /** Returns the node attribute that holds a check's result, and ensures that the check runs on the node. */
 export type AttributeOf = (node: string, check: Pick<Tracker, 'name' | 'parameters'>) => string;
@@ -54,7 +51,12 @@ export function candidatesOf(unit: FailoverUnit): readonly Candidate[] {
         `the sync group uses the priority of ${lead.name} (${lead.priority}) for all its instances`,
       );
     }
-    return [{ node, lead, instances, trackers }];
+    const candidate = { node, lead, instances, trackers };
+    for (const { source, effect, parameters } of trackers) {
+      if (effect === 'fault' || !hasAddressOn(candidate, parameters['link'])) continue;
+      source.report.add('different', source, `${source.keyword} carries an address, so the loss of its link causes a failover whatever the weight`);
+    }
+    return [candidate];
   });
 }
 
@@ -168,7 +170,7 @@ export function electionRules(
   const hasDelay = candidates.some(({ lead }) => lead.preemptDelay > 0);
   const conditional = candidates.flatMap((candidate) => {
     const { node, lead, trackers } = candidate;
-    const needed = trackers.filter((tracker) => !isTrackedByAddress(tracker, candidate));
+    const needed = trackers.filter((tracker) => !isRequired(tracker) || !hasAddressOn(candidate, tracker.parameters['link']));
     const own = needed.map((tracker) => ({ node, ...trackerRule(tracker, attributeOf(node, tracker)) }));
     if (!hasDelay) return own;
     const settled =

@@ -6,6 +6,7 @@ import { type Instance, readInstances } from './instances.ts';
 import { writeMail } from './mail.ts';
 import { failoverUnits } from './pairing.ts';
 import { type Files, preprocess } from './preprocess.ts';
+import { inspectScripts } from './script-files.ts';
 import { Directive, parse } from './syntax.ts';
 import type { Definitions } from './trackers.ts';
 import { reportUnused } from './unused.ts';
@@ -26,6 +27,7 @@ export interface KeepalivedImport extends ImportResult {
 
 interface ParsedNode extends Definitions {
   readonly node: string;
+  readonly files: Files;
   readonly instances: readonly Instance[];
 }
 
@@ -42,7 +44,10 @@ export function importKeepalived(inputs: readonly KeepalivedNode[]): KeepalivedI
   writeLoadBalancer(nodes, resources, output);
   writeMail(nodes, output);
   const peers = reportCluster(instances, names);
-  for (const { root } of nodes) reportUnused(root);
+  for (const { root, files } of nodes) {
+    inspectScripts(root, files);
+    reportUnused(root);
+  }
   return { configuration: output.finish(), findings: report.findings, resources, peers };
 }
 
@@ -57,7 +62,7 @@ function parseNode({ node, path, files }: KeepalivedNode, report: Report): Parse
   }
   const globals = new Directive(root, ['global_defs'], report);
   globals.children.push(...root.all('global_defs').flatMap(({ children }) => children));
-  return { node, root, globals, instances: readInstances(node, { root, globals }) };
+  return { node, files, root, globals, instances: readInstances(node, { root, globals }) };
 }
 
 function writeLoadBalancer(nodes: readonly ParsedNode[], resources: readonly FailoverResource[], output: Output): void {

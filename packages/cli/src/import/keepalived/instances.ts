@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net';
 import type { Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
 import { type Address, readAddress, readRouting } from './addresses.ts';
-import { commandLine, scriptUser } from './scripts.ts';
+import { commandWords, scriptUser, shellLine } from './scripts.ts';
 import type { Directive } from './syntax.ts';
 import { type Definitions, linkTracker, readTrackers, type Tracker } from './trackers.ts';
 
@@ -205,7 +205,7 @@ function readNotify(block: Directive, globals: Directive): Parameters | undefine
     }
     return [
       parameter,
-      `${hasOneUser || user === undefined ? '' : `runuser -u ${user} -- `}${commandLine(script)}`,
+      `${hasOneUser || user === undefined ? '' : `runuser -u ${user} -- `}${shellLine(commandWords(script))}`,
     ] as const;
   });
   return { ...Object.fromEntries(commands), name: block.value, user: hasOneUser ? first.user : undefined };

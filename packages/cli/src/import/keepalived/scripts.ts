@@ -5,7 +5,8 @@ import type { Directive } from './syntax.ts';
 export const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
-export function commandLine(directive: Directive): string {
+/** The program and its arguments. */
+export function commandWords(directive: Directive): readonly string[] {
   const { value, report } = directive;
   const raw = [...value.matchAll(/(?:'[^']*'|"[^"]*"|\\.|\S)+/g)].map(([word]) => word);
   if (raw.some((word) => /^(?:\|\|?|&&?|;|\d?[<>].*)$/.test(word))) {
@@ -22,11 +23,13 @@ export function commandLine(directive: Directive): string {
       'this command seems to contain a password, which anyone who can read the cluster configuration would see; move it into a script',
     );
   }
-  return raw.map((word) => shellWord(word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3'))).join(' ');
+  return raw.map((word) => word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3'));
 }
 
+export const shellLine = (words: readonly string[]): string => words.map(shellWord).join(' ');
+
 /** The command of a directive that takes no user name, such as `script`. */
-export function onlyCommand(directive: Directive): string {
+export function onlyCommand(directive: Directive): readonly string[] {
   if (directive.args.length > 1) {
     directive.report.add(
       'different',
@@ -34,7 +37,7 @@ export function onlyCommand(directive: Directive): string {
       'keepalived ignores arguments outside the quotes, and so does the import; to pass them, quote the whole command',
     );
   }
-  return commandLine(directive);
+  return commandWords(directive);
 }
 
 /**

@@ -119,9 +119,14 @@ function variantsOf(
     case 'script': {
       const path = check.get('misc_path');
       if (path === undefined) throw malformed(check, 'MISC_CHECK has no misc_path');
+      const words = onlyCommand(path);
+      if (words.some((word) => word === '' || /\s/.test(word))) {
+        check.report.add('lost', path, 'this check is omitted, because a ruleset cannot pass an argument that is empty or contains a space; move the command into a script');
+        return [];
+      }
       const user = scriptUser(path, check.get('user')?.args ?? [], globals);
       return [
-        { run: onlyCommand(path), arguments: 'no', weighted: check.flag('misc_dynamic') === true ? 'yes' : 'no', user },
+        { run: words.join(' '), arguments: 'no', weighted: check.flag('misc_dynamic') === true ? 'yes' : 'no', user },
       ];
     }
     default:

@@ -113,7 +113,7 @@ interface Token {
 function tokenize(line: Line, report: Report): readonly Token[] {
   const unquoted = line.text.replaceAll(/"(?:\\.|[^"\\])*"/g, '');
   if (unquoted.includes('"')) throw malformed(line, 'a double quote is not closed');
-  if (/\{\{|\{%|<%/.test(unquoted))
+  if (/\{\{|\{%|<%|\$\{\w+:/.test(unquoted))
     throw malformed(line, 'this is a template; import the file that is generated from it');
   const glued = /^(\w+)\{$/.exec(unquoted)?.[1];
   if (glued !== undefined) {

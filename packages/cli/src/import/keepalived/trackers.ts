@@ -1,7 +1,8 @@
 /** Translates tracked scripts, processes, files and interfaces into parameters of `ocf:systole:check`. */
 import { duration, type Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
-import { onlyCommand, scriptUser, shellWord } from './scripts.ts';
+import { endpoint } from '../ruleset.ts';
+import { onlyCommand, scriptUser, shellLine, shellWord } from './scripts.ts';
 import type { Directive } from './syntax.ts';
 
 export interface Tracker {
@@ -101,16 +102,24 @@ const script: Reader = (entry, definition, globals) => {
   const command = required(definition, 'script');
   const interval = definition.number('interval', 0.001, secondsMax) ?? 1;
   const parameters = {
-    run: onlyCommand(command),
+    ...scriptSubject(command, definition, globals),
     every: duration(interval),
     timeout: duration(definition.number('timeout', 0, secondsMax) || interval),
     down: String(definition.integer('fall', 1, secondsMax) ?? 1),
     up: String(definition.integer('rise', 1, secondsMax) ?? 1),
-    user: scriptUser(command, definition.get('user')?.args ?? [], globals),
     'down-at-first': definition.flag('init_fail') === true ? 'true' : undefined,
   };
   return { source: entry, name: entry.keyword, parameters, ...effectOf(weightOf(entry, definition, 0)) };
 };
+
+function scriptSubject(command: Directive, definition: Directive, globals: Directive): Parameters {
+  const [, host, port] = /^<\s*\/dev\/tcp\/([^/\s]+)\/(\d+)$/.exec(command.value) ?? [];
+  if (host === undefined) {
+    return { run: shellLine(onlyCommand(command)), user: scriptUser(command, definition.get('user')?.args ?? [], globals) };
+  }
+  command.report.add('different', command, 'keepalived 2 cannot run this shell redirection and ignores the script; it is imported as a TCP check');
+  return { tcp: endpoint(host, Number(port)) };
+}
 
 /** keepalived is notified of process events, whereas the check polls at this interval, in seconds. */
 const pollInterval = 0.5;
