@@ -51,7 +51,19 @@ export function ldirectord(context: Context, [file = '']: readonly string[]): vo
 }
 
 /** Ports that must resolve even on a machine without /etc/services, such as a container. */
-const commonPorts: Readonly<Record<string, number>> = { ftp: 21, ssh: 22, smtp: 25, domain: 53, http: 80, www: 80, pop3: 110, imap: 143, ldap: 389, https: 443, mysql: 3306 };
+const commonPorts: Readonly<Record<string, number>> = {
+  ftp: 21,
+  ssh: 22,
+  smtp: 25,
+  domain: 53,
+  http: 80,
+  www: 80,
+  pop3: 110,
+  imap: 143,
+  ldap: 389,
+  https: 443,
+  mysql: 3306,
+};
 
 /** Names are looked up only in local files, so that an import sends nothing to the network. */
 const localNames: Names = {

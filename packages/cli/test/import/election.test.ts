@@ -31,18 +31,32 @@ function effectivePriority(base: number, weight: string, passes: boolean): numbe
 }
 
 describe.for(['', 'nopreempt'])('with "%s"', (mode) => {
-  test.for(['0', '5', '10', '20', '-5', '-10', '-20', '0 reverse', '20 reverse', '-20 reverse'])('weight %s elects the same node as VRRP', (weight) => {
-    const place = cluster({ a: withScript(`priority 110\n${mode}`, weight), b: withScript(`priority 100\n${mode}`, weight) });
-    for (const [a, b] of [[1, 1], [1, 0], [0, 1], [0, 0]]) {
-      const priorities = { a: effectivePriority(110, weight, a === 1), b: effectivePriority(100, weight, b === 1) };
-      for (const [holder, other] of [['a', 'b'], ['b', 'a']] as const) {
-        const [own, rival] = [priorities[holder], priorities[other]];
-        const isTaken = rival !== undefined && (own === undefined || (mode === '' && rival > own));
-        const expected = isTaken ? other : own === undefined ? undefined : holder;
-        expect(place([`a ok=${a}`, `b ok=${b}`], holder), `a=${a} b=${b} on ${holder}`).toBe(expected);
+  test.for(['0', '5', '10', '20', '-5', '-10', '-20', '0 reverse', '20 reverse', '-20 reverse'])(
+    'weight %s elects the same node as VRRP',
+    (weight) => {
+      const place = cluster({
+        a: withScript(`priority 110\n${mode}`, weight),
+        b: withScript(`priority 100\n${mode}`, weight),
+      });
+      for (const [a, b] of [
+        [1, 1],
+        [1, 0],
+        [0, 1],
+        [0, 0],
+      ]) {
+        const priorities = { a: effectivePriority(110, weight, a === 1), b: effectivePriority(100, weight, b === 1) };
+        for (const [holder, other] of [
+          ['a', 'b'],
+          ['b', 'a'],
+        ] as const) {
+          const [own, rival] = [priorities[holder], priorities[other]];
+          const isTaken = rival !== undefined && (own === undefined || (mode === '' && rival > own));
+          const expected = isTaken ? other : own === undefined ? undefined : holder;
+          expect(place([`a ok=${a}`, `b ok=${b}`], holder), `a=${a} b=${b} on ${holder}`).toBe(expected);
+        }
       }
-    }
-  });
+    },
+  );
 });
 
 test.for(['0', '20', '-20'])('a node whose check of weight %s has no result yet does not preempt', (weight) => {
@@ -61,6 +75,11 @@ test('nopreempt on the preferred node is enough, unless its state is MASTER', ()
   expect(cluster({ a: instance('priority 110\nnopreempt\nstate MASTER'), b })([], 'b')).toBe('a');
 });
 
+test('state MASTER without a priority is the address owner, which ignores weights', () => {
+  const place = cluster({ a: withScript('state MASTER', '-200'), b: withScript('priority 200', '-200') });
+  expect(place(['a ok=0', 'b ok=1'], 'b')).toBe('a');
+});
+
 test('preempt_delay postpones preemption, but not the takeover from a failed node', () => {
   const place = cluster({ a: instance('priority 110\npreempt_delay 30'), b: instance('priority 100') });
   expect(place(['a link-eth0-for-30s=0'], 'b')).toBe('b');
@@ -73,6 +92,10 @@ test('a node without a file never gets the address', () => {
 });
 
 test('with one file, the assumed partner takes over and is subject to the same check', () => {
-  const place = cluster({ a: withScript('state MASTER', '-20') });
-  expect([place(['a ok=1', 'b ok=1'], 'b'), place(['a ok=0', 'b ok=1'], 'a'), place(['a ok=0', 'b ok=0'], 'b')]).toEqual(['a', 'b', 'a']);
+  const place = cluster({ a: withScript('state MASTER\npriority 100', '-20') });
+  expect([
+    place(['a ok=1', 'b ok=1'], 'b'),
+    place(['a ok=0', 'b ok=1'], 'a'),
+    place(['a ok=0', 'b ok=0'], 'b'),
+  ]).toEqual(['a', 'b', 'a']);
 });

@@ -3,7 +3,8 @@ import { imported, instance, reportOf, rulesOf } from './support.ts';
 
 describe('syntax', () => {
   test('comments, CRLF and braces on their own lines do not change the result', () => {
-    const untidy = '\uFEFF! top\r\nvrrp_instance web # x\r\n{\r\n\tinterface eth0!x\r\n virtual_router_id 7\r\n virtual_ipaddress\r\n{\r\n10.0.0.7\r\n#10.0.0.8\r\n}}';
+    const untidy =
+      '\uFEFF! top\r\nvrrp_instance web # x\r\n{\r\n\tinterface eth0!x\r\n virtual_router_id 7\r\n virtual_ipaddress\r\n{\r\n10.0.0.7\r\n#10.0.0.8\r\n}}';
     expect(imported({ a: untidy }).configuration).toBe(imported({ a: instance() }).configuration);
   });
 
@@ -52,7 +53,9 @@ describe('the report', () => {
   });
 
   test('never contains a password, even a misplaced one', () => {
-    const result = imported({ a: `SSL {\npassword hunter2\n}\n${instance('authentication {\nauth_pass hunter2\n}\nauth_pass hunter2')}` });
+    const result = imported({
+      a: `SSL {\npassword hunter2\n}\n${instance('authentication {\nauth_pass hunter2\n}\nauth_pass hunter2')}`,
+    });
     expect(JSON.stringify(result)).not.toContain('hunter2');
     expect(reportOf(result)).toContain('a.conf:8: known: authentication');
   });
@@ -60,7 +63,9 @@ describe('the report', () => {
   test('warns of a weight that moves nothing, a database switch, and a script that stops keepalived', () => {
     const file = (priority: number): string =>
       `vrrp_script ok {\nscript /bin/ok\nweight -5\n}\n${instance(`priority ${priority}\ntrack_script { ok }\nnotify_master /bin/promote-mysql`)}`;
-    const report = reportOf(imported({ a: file(150), b: file(100) }, { '/bin/ok': 'pidof nginx || systemctl stop keepalived' }));
+    const report = reportOf(
+      imported({ a: file(150), b: file(100) }, { '/bin/ok': 'pidof nginx || systemctl stop keepalived' }),
+    );
     expect(report).toContain('a.conf:10: known: the weight of ok (-5) does not exceed the difference in priority (50)');
     expect(report).toContain('seem to switch a database');
     expect(report).toContain('a.conf:2: lost: /bin/ok stops keepalived');
@@ -78,39 +83,58 @@ describe('instances', () => {
       a: instance('', 'one', 1) + instance('', '2', 2),
       b: (instance('', 'second', 2) + instance('', 'first', 1)).replaceAll('eth0', 'ens3'),
     });
-    expect(resources.map(({ id, addresses }) => [id, ...addresses])).toEqual([['one', '10.0.0.1'], ['vrrp-2', '10.0.0.2']]);
+    expect(resources.map(({ id, addresses }) => [id, ...addresses])).toEqual([
+      ['one', '10.0.0.1'],
+      ['vrrp-2', '10.0.0.2'],
+    ]);
     expect(configuration).toContain('params 2: rule #uname eq b nic=ens3');
   });
 
   test('of a sync group become one resource, without their weighted checks', () => {
-    const settings = 'virtual_ipaddress { 10.1.0.1/24 dev eth1 label eth1:x }\nvirtual_routes { src 10.1.0.1 to 10.2.0.0/16 gw 10.1.0.9 }\ntrack_script { ok }';
-    const result = imported({ a: `vrrp_script ok {\nscript /bin/ok\nweight 9\n}\nvrrp_sync_group both { group { one two } }\n${instance('', 'one', 1)}${instance(settings, 'two', 2)}` });
+    const settings =
+      'virtual_ipaddress { 10.1.0.1/24 dev eth1 label eth1:x }\nvirtual_routes { src 10.1.0.1 to 10.2.0.0/16 gw 10.1.0.9 }\ntrack_script { ok }';
+    const result = imported({
+      a: `vrrp_script ok {\nscript /bin/ok\nweight 9\n}\nvrrp_sync_group both { group { one two } }\n${instance('', 'one', 1)}${instance(settings, 'two', 2)}`,
+    });
     expect(result.resources.map(({ id }) => id)).toEqual(['both']);
-    expect(result.configuration).toContain('additional_ips="10.0.0.2/32 10.1.0.1/24@eth1:x" routes="10.2.0.0/16 via 10.1.0.9 src 10.1.0.1"');
+    expect(result.configuration).toContain(
+      'additional_ips="10.0.0.2/32 10.1.0.1/24@eth1:x" routes="10.2.0.0/16 via 10.1.0.9 src 10.1.0.1"',
+    );
     expect(result.configuration).not.toContain('ocf:systole:check');
   });
 
   test('keep the timing, user and arguments of their scripts, and shield them from the shell', () => {
     const script = `vrrp_script ok {\nscript "/bin/ok 'a b' $HOME"\ninterval 2\nfall 3\nuser nobody\ninit_fail\n}\n`;
-    const { configuration } = imported({ a: script + instance('track_script { ok }\nnotify_master "/bin/role up"\nnotify /bin/log adm') });
-    expect(configuration).toContain(`run="/bin/ok 'a b' '$HOME'" user=nobody every=2s timeout=2s down=3 up=1 down-at-first=true`);
-    expect(configuration).toContain('master="/bin/role up" any="runuser -u adm -- /bin/log" name=web type=INSTANCE priority=100 conditions=ok link=eth0');
+    const { configuration } = imported({
+      a: script + instance('track_script { ok }\nnotify_master "/bin/role up"\nnotify /bin/log adm'),
+    });
+    expect(configuration).toContain(
+      `run="/bin/ok 'a b' '$HOME'" user=nobody every=2s timeout=2s down=3 up=1 down-at-first=true`,
+    );
+    expect(configuration).toContain(
+      'master="/bin/role up" any="runuser -u adm -- /bin/log" name=web type=INSTANCE priority=100 conditions=ok link=eth0',
+    );
   });
 
   test('without an address still elect a node for their notify scripts', () => {
-    const { configuration } = imported({ a: 'vrrp_instance cloud {\ninterface eth0\nvirtual_router_id 1\nnotify_master /bin/claim\n}' });
+    const { configuration } = imported({
+      a: 'vrrp_instance cloud {\ninterface eth0\nvirtual_router_id 1\nnotify_master /bin/claim\n}',
+    });
     expect(configuration).toContain('inf: cloud-notify-clone:Promoted cloud\n');
     expect(configuration).toContain('rule -inf: link-eth0 ne 1');
   });
 
   test('do not use a /128 as a source address', () => {
-    expect(imported({ a: instance('virtual_ipaddress_excluded { fd00::1 }') }).configuration).toContain('preferred_lft=0');
+    expect(imported({ a: instance('virtual_ipaddress_excluded { fd00::1 }') }).configuration).toContain(
+      'preferred_lft=0',
+    );
   });
 });
 
 describe('virtual servers', () => {
   test("get keepalived's defaults, and groups are expanded", () => {
-    const file = 'virtual_server_group g {\n10.0.0.1-2 80\n}\nvirtual_server group g {\nreal_server 10.1.0.1 {\nTCP_CHECK {\n}\n}\n}';
+    const file =
+      'virtual_server_group g {\n10.0.0.1-2 80\n}\nvirtual_server group g {\nreal_server 10.1.0.1 {\nTCP_CHECK {\n}\n}\n}';
     expect(rulesOf(imported({ a: file }))).toEqual(
       ['10.0.0.1:80', '10.0.0.2:80'].flatMap((service) => [
         `-A -t ${service} -s wlc`,

@@ -8,8 +8,14 @@ import type { ImportResult } from '../../src/import/report.ts';
 import { configured } from '../support.ts';
 
 /** Imports `NODE.conf` for each entry of `nodes`, and checks that the result is valid. `others` are further files. */
-export function imported(nodes: Readonly<Record<string, string>>, others: Readonly<Record<string, string>> = {}): KeepalivedImport {
-  const texts = { ...Object.fromEntries(Object.entries(nodes).map(([node, text]) => [`${node}.conf`, text])), ...others };
+export function imported(
+  nodes: Readonly<Record<string, string>>,
+  others: Readonly<Record<string, string>> = {},
+): KeepalivedImport {
+  const texts = {
+    ...Object.fromEntries(Object.entries(nodes).map(([node, text]) => [`${node}.conf`, text])),
+    ...others,
+  };
   const files = {
     read: (path: string) => texts[path] ?? '',
     glob: (pattern: string) => Object.keys(texts).filter((path) => matchesGlob(path, pattern)),

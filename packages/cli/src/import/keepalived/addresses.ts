@@ -102,7 +102,11 @@ export function addressParameters(
   // The parameter applies to all addresses of a resource, but the kernel honors it only for IPv6.
   const isDeprecated = addresses.some((address) => address.isDeprecated);
   for (const { source, ip } of addresses.filter((one) => isDeprecated && !one.isDeprecated && isIPv6(one.ip))) {
-    source.report.add('different', source, `the node avoids ${ip} as the source of its own connections, because preferred_lft=0 applies to all addresses of the instance`);
+    source.report.add(
+      'different',
+      source,
+      `the node avoids ${ip} as the source of its own connections, because preferred_lft=0 applies to all addresses of the instance`,
+    );
   }
   const additional = others.map(({ ip, prefix, nic, label }) => {
     const device = label ?? (nic === first.nic ? undefined : nic);

@@ -54,7 +54,11 @@ export function candidatesOf(unit: FailoverUnit): readonly Candidate[] {
     const candidate = { node, lead, instances, trackers };
     for (const { source, effect, parameters } of trackers) {
       if (effect === 'fault' || !hasAddressOn(candidate, parameters['link'])) continue;
-      source.report.add('different', source, `${source.keyword} carries an address, so the loss of its link causes a failover whatever the weight`);
+      source.report.add(
+        'different',
+        source,
+        `${source.keyword} carries an address, so the loss of its link causes a failover whatever the weight`,
+      );
     }
     return [candidate];
   });
@@ -170,7 +174,9 @@ export function electionRules(
   const hasDelay = candidates.some(({ lead }) => lead.preemptDelay > 0);
   const conditional = candidates.flatMap((candidate) => {
     const { node, lead, trackers } = candidate;
-    const needed = trackers.filter((tracker) => !isRequired(tracker) || !hasAddressOn(candidate, tracker.parameters['link']));
+    const needed = trackers.filter(
+      (tracker) => !isRequired(tracker) || !hasAddressOn(candidate, tracker.parameters['link']),
+    );
     const own = needed.map((tracker) => ({ node, ...trackerRule(tracker, attributeOf(node, tracker)) }));
     if (!hasDelay) return own;
     const settled =

@@ -84,8 +84,8 @@ function readInstance(
   const routerId = source.get('virtual_router_id');
   if (routerId === undefined) throw malformed(source, `vrrp_instance ${name} has no virtual_router_id`);
   const nic = source.get('interface')?.value;
-  const priority = source.integer('priority', 1, ownerPriority) ?? 100;
   const state = readState(source);
+  const priority = source.integer('priority', 1, ownerPriority) ?? (state === 'MASTER' ? ownerPriority : 100);
   const group = groups.find(({ members }) => members.includes(name));
   const addresses = [...source.entries('virtual_ipaddress'), ...source.entries('virtual_ipaddress_excluded')].map(
     (entry) => readAddress(entry, nic),

@@ -121,7 +121,11 @@ function variantsOf(
       if (path === undefined) throw malformed(check, 'MISC_CHECK has no misc_path');
       const words = onlyCommand(path);
       if (words.some((word) => word === '' || /\s/.test(word))) {
-        check.report.add('lost', path, 'this check is omitted, because a ruleset cannot pass an argument that is empty or contains a space; move the command into a script');
+        check.report.add(
+          'lost',
+          path,
+          'this check is omitted, because a ruleset cannot pass an argument that is empty or contains a space; move the command into a script',
+        );
         return [];
       }
       const user = scriptUser(path, check.get('user')?.args ?? [], globals);

@@ -110,19 +110,11 @@ interface Token {
   readonly isBrace: boolean;
 }
 
-function tokenize(line: Line, report: Report): readonly Token[] {
+function tokenize(line: Line): readonly Token[] {
   const unquoted = line.text.replaceAll(/"(?:\\.|[^"\\])*"/g, '');
   if (unquoted.includes('"')) throw malformed(line, 'a double quote is not closed');
   if (/\{\{|\{%|<%|\$\{\w+:/.test(unquoted))
     throw malformed(line, 'this is a template; import the file that is generated from it');
-  const glued = /^(\w+)\{$/.exec(unquoted)?.[1];
-  if (glued !== undefined) {
-    report.add(
-      'different',
-      line,
-      `keepalived may ignore this block, because no space follows ${glued}; it is imported`,
-    );
-  }
   return [...line.text.matchAll(/[{}]|'[^']*'(?=\s|$)|(?:"(?:\\.|[^"\\])*"|\$\{\w+\}|[^\s"{}])+/g)].map(([text]) => ({
     text: /^'.*'$/.test(text) ? text.slice(1, -1) : text.replaceAll(/\\(["\\])|"/g, '$1'),
     isBrace: text === '{' || text === '}',
@@ -139,7 +131,7 @@ export function parse(file: string, lines: readonly Line[], report: Report): Dir
       if (words.length > 0) (open.at(-1) ?? root).children.push(new Directive(line, words, report));
       words = [];
     };
-    for (const { text, isBrace } of tokenize(line, report)) {
+    for (const { text, isBrace } of tokenize(line)) {
       if (!isBrace) {
         words.push(text);
         continue;

@@ -115,9 +115,16 @@ const script: Reader = (entry, definition, globals) => {
 function scriptSubject(command: Directive, definition: Directive, globals: Directive): Parameters {
   const [, host, port] = /^<\s*\/dev\/tcp\/([^/\s]+)\/(\d+)$/.exec(command.value) ?? [];
   if (host === undefined) {
-    return { run: shellLine(onlyCommand(command)), user: scriptUser(command, definition.get('user')?.args ?? [], globals) };
+    return {
+      run: shellLine(onlyCommand(command)),
+      user: scriptUser(command, definition.get('user')?.args ?? [], globals),
+    };
   }
-  command.report.add('different', command, 'keepalived 2 cannot run this shell redirection and ignores the script; it is imported as a TCP check');
+  command.report.add(
+    'different',
+    command,
+    'this redirection works in keepalived only if sh is bash; it is imported as a TCP check',
+  );
   return { tcp: endpoint(host, Number(port)) };
 }
 

@@ -29,7 +29,11 @@ export function importLdirectord(file: string, text: string, names: Names): Impo
   const output = new Output([]);
   output.section('Virtual servers. Every director has the rules and checks the real servers.');
   output.cloned(output.id('ipvs'), 'ipvs', new Map([['', { rules: rulesetText(lines) }]]));
-  report.add('different', { file, line: 1 }, 'the result disables fencing; remove that property before you load it into a cluster that has other resources');
+  report.add(
+    'different',
+    { file, line: 1 },
+    'the result disables fencing; remove that property before you load it into a cluster that has other resources',
+  );
   return { configuration: output.finish(), findings: report.findings };
 }
 
