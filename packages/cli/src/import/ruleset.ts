@@ -73,10 +73,29 @@ export function checkLine(kind: string, options: Parameters, place: Place, repor
   return [words.join(' ')];
 }
 
+/** Returns a `notify-up` or `notify-down` line, or no line if a ruleset cannot express the command. */
+export function notifyLine(
+  what: 'up' | 'down',
+  words: readonly string[],
+  place: Place,
+  report: Report,
+): readonly string[] {
+  if (words.some((word) => /[";]/.test(word))) {
+    report.add(
+      'lost',
+      place,
+      'this command is omitted, because a ruleset cannot contain a double quote or semicolon; move it into a script',
+    );
+    return [];
+  }
+  return [[`notify-${what}`, ...words.map((word) => (/^\S+$/.test(word) ? word : `"${word}"`))].join(' ')];
+}
+
 export interface RealServer {
   /** The arguments of `ipvsadm` from `-r` on. */
   readonly options: string;
   readonly checks: readonly string[];
+  readonly directives?: readonly string[];
 }
 
 /** The lines of one virtual service. Checks that all its servers share are written once. */
@@ -91,7 +110,11 @@ export function serviceLines(
     ['-A', service, ...options].join(' '),
     ...directives,
     ...(shared ?? []),
-    ...servers.flatMap((server) => [`-a ${service} ${server.options}`, ...(shared === undefined ? server.checks : [])]),
+    ...servers.flatMap((server) => [
+      `-a ${service} ${server.options}`,
+      ...(server.directives ?? []),
+      ...(shared === undefined ? server.checks : []),
+    ]),
   ];
 }
 

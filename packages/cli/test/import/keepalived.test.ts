@@ -148,8 +148,9 @@ describe('virtual servers', () => {
     const file = `virtual_server fd00::1 443 {
       lb_algo sh\nsh-port\nlb_kind DR\npersistence_timeout\ndelay_loop 0.5\nretry 2\nvirtualhost example.org\ninhibit_on_failure\nalpha\nquorum 2
       sorry_server ::1
+      quorum_down "/bin/route 'no quorum'"
       real_server fd00::2 443 { weight 3\nSSL_GET { url { path /a\nstatus_code 200 301-302\nregex "a;\\-b" } } }
-      real_server fd00::3 443 { MISC_CHECK { misc_path "/bin/ok http://x/?y" } }
+      real_server fd00::3 443 { notify_up /bin/back adm\nMISC_CHECK { misc_path "/bin/ok http://x/?y" } }
     }`;
     expect(rulesOf(imported({ a: file }))).toEqual([
       '-A -t [fd00::1]:443 -s sh -b sh-port -p 360',
@@ -157,9 +158,11 @@ describe('virtual servers', () => {
       'down-at-first',
       'quorum 2 hysteresis=0',
       'sorry [::1]:443 -g',
+      'notify-down /bin/route "no quorum"',
       '-a -t [fd00::1]:443 -r [fd00::2]:443 -g -w 3',
       String.raw`check https path=/a status=200,301-302 contains=a\x3b\x2db host=example.org every=500ms timeout=5s down=3 retry=3s`,
       '-a -t [fd00::1]:443 -r [fd00::3]:443 -g -w 1',
+      'notify-up runuser -u adm -- /bin/back',
       'check script run="/bin/ok http://x/?y" arguments=no weighted=no every=500ms timeout=500ms down=3 retry=1s',
     ]);
   });

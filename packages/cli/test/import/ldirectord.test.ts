@@ -48,10 +48,9 @@ test('a login is reported, and its password is not printed', () => {
   const result = imported(
     'virtual=10.0.0.1:3306\n real=10.1.0.1:3306 gate\n login="me"\n passwd="hunter2"\n fallbackcommand="/bin/x"',
   );
+  expect(rulesOf(result)).toContain('notify-down /bin/x start 10.0.0.1:3306 tcp');
   expect(JSON.stringify(result)).not.toContain('hunter2');
-  expect(reportOf(result)).toMatch(
-    /l.cf:5: lost: fallbackcommand[^]*l.cf:3: different: login[^]*l.cf:4: different: passwd/,
-  );
+  expect(reportOf(result)).toMatch(/l.cf:3: different: login[^]*l.cf:4: different: passwd/);
 });
 
 test.for([

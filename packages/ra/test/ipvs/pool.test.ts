@@ -249,7 +249,7 @@ describe('a ruleset', () => {
     ['-A -t 1.2.3.4:80\ncheck tcp every=soon', 'line 2: "soon" is not a time; write 500ms, 5s or 1min'],
     [
       '-A -t 1.2.3.4:80\nfrobnicate',
-      'line 2: "frobnicate" is not known; a line begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance or notify',
+      'line 2: "frobnicate" is not known; a line begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance, notify, notify-up or notify-down',
     ],
   ])('that is wrong is refused with its line: %s', ([text, message]) => {
     expect(() => parseRules(text)).toThrow(new RulesError(Number(message.slice(5, 6)), message.slice(8)));

@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net';
 import type { Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
 import { type Address, readAddress, readRouting } from './addresses.ts';
-import { commandWords, scriptUser, shellLine } from './scripts.ts';
+import { commandWords, scriptUser, shellLine, userAfter } from './scripts.ts';
 import type { Directive } from './syntax.ts';
 import { type Definitions, linkTracker, readTrackers, type Tracker } from './trackers.ts';
 
@@ -191,18 +191,12 @@ const notifyParameters = {
 function readNotify(block: Directive, globals: Directive): Parameters | undefined {
   const scripts = Object.entries(notifyParameters).flatMap(([keyword, parameter]) => {
     const script = block.get(keyword);
-    return script === undefined ? [] : [{ script, parameter, user: scriptUser(script, script.args.slice(1), globals) }];
+    return script === undefined ? [] : [{ script, parameter, user: scriptUser(script, userAfter(script), globals) }];
   });
   const [first] = scripts;
   if (first === undefined) return undefined;
   const hasOneUser = scripts.every(({ user }) => user === first.user);
   const commands = scripts.map(({ script, parameter, user }) => {
-    if (script.args.length > 3 || !/^[A-Za-z_][\w.-]*$/.test(script.args[1] ?? 'root')) {
-      throw malformed(
-        script,
-        `${script.keyword}: the words after the script must be a user and a group; to pass arguments, quote the whole command`,
-      );
-    }
     return [
       parameter,
       `${hasOneUser || user === undefined ? '' : `runuser -u ${user} -- `}${shellLine(commandWords(script))}`,

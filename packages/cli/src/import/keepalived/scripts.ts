@@ -1,4 +1,5 @@
 /** Translates the command lines of check and notify scripts. keepalived runs them without a shell. */
+import { malformed } from '../report.ts';
 import type { Directive } from './syntax.ts';
 
 /** Quotes a word so that no shell interprets it. */
@@ -61,4 +62,23 @@ export function scriptUser(script: Directive, own: readonly string[], globals: D
     );
   }
   return user === 'root' ? undefined : user;
+}
+
+/** The `USER [GROUP]` that may follow the command of a notify script. */
+export function userAfter(script: Directive): readonly string[] {
+  const names = script.args.slice(1);
+  if (names.length > 2 || !names.every((name) => /^[A-Za-z_][\w.-]*$/.test(name))) {
+    throw malformed(
+      script,
+      `${script.keyword}: the words after the script must be a user and a group; to pass arguments, quote the whole command`,
+    );
+  }
+  if (names.length > 0 && !/\s/.test(script.value) && names[0] !== 'root') {
+    script.report.add(
+      'known',
+      script,
+      `"${names[0]}" is the user that runs the script, as in keepalived; if it is meant as an argument, quote the whole command`,
+    );
+  }
+  return names;
 }

@@ -31,11 +31,6 @@ const explanations: readonly (readonly [keywords: string, head: Head, text: stri
   ['(vrrp_|lvs_)?notify_fifo(_script)?', 'lost', 'is not supported; use notify scripts or an alert'],
   ['(startup|shutdown)_script', 'lost', 'is not imported; run the script from a systemd unit'],
   [
-    'quorum_(up|down)|notify_(up|down)',
-    'lost',
-    'is not imported; add "notify PROGRAM" to the ruleset, which is called with up or down, the service and the server',
-  ],
-  [
     'notify_deleted|notify_master_rx_lower_pri|(vrrp_)?notify_priority_changes|omega|rs_init_notifies',
     'different',
     'is not supported: no script runs for this event',

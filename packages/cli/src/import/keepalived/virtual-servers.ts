@@ -2,7 +2,8 @@
 import { isIPv6 } from 'node:net';
 import type { Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
-import { addressRange, endpoint, notes, type RealServer, rulesetText, serviceLines } from '../ruleset.ts';
+import { addressRange, endpoint, notes, notifyLine, type RealServer, rulesetText, serviceLines } from '../ruleset.ts';
+import { commandWords, scriptUser, userAfter } from './scripts.ts';
 import { checkKeywords, checkLines, innermost } from './server-checks.ts';
 import type { Directive } from './syntax.ts';
 import type { Definitions } from './trackers.ts';
@@ -141,9 +142,10 @@ function translate(block: Directive, service: Service, definitions: Definitions)
     const checks = server
       .all(...checkKeywords)
       .flatMap((check) => checkLines(check, [server, block], port !== 0, definitions));
+    const hooks = notifyLines(server, 'notify', definitions);
     if (servers.has(address))
       server.report.add('known', server, `the real server ${address} is repeated, and is ignored, as in keepalived`);
-    else servers.set(address, { options: settings.join(' '), checks });
+    else servers.set(address, { options: settings.join(' '), checks, directives: hooks });
   }
   const quiesces = serviceFlag(
     'inhibit_on_failure',
@@ -164,8 +166,23 @@ function translate(block: Directive, service: Service, definitions: Definitions)
       : [
           `sorry ${endpoint(sorry.toAddress(sorry.value), portOf(sorry, sorry.args[1]) || service.port)} ${methodOf(block.get('sorry_server_lvs_method')) ?? method}`,
         ]),
+    ...notifyLines(block, 'quorum', definitions),
   ];
   return serviceLines(service.name, options, directives, [...servers.values()]);
+}
+
+function notifyLines(block: Directive, prefix: 'notify' | 'quorum', { globals }: Definitions): readonly string[] {
+  return (['up', 'down'] as const).flatMap((what) => {
+    const script = block.get(`${prefix}_${what}`);
+    if (script === undefined) return [];
+    const user = scriptUser(script, userAfter(script), globals);
+    return notifyLine(
+      what,
+      [...(user === undefined ? [] : ['runuser', '-u', user, '--']), ...commandWords(script)],
+      script,
+      script.report,
+    );
+  });
 }
 
 /** Reads a switch that keepalived allows per server or check, but that a ruleset has only per service. */

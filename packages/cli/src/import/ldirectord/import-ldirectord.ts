@@ -3,7 +3,7 @@ import { isIP, isIPv6 } from 'node:net';
 import type { Head } from '@systole/takeover/finding';
 import { Output } from '../output.ts';
 import { type ImportResult, malformed, Report } from '../report.ts';
-import { addressRange, endpoint, notes, type RealServer, rulesetText, serviceLines } from '../ruleset.ts';
+import { addressRange, endpoint, notes, notifyLine, type RealServer, rulesetText, serviceLines } from '../ruleset.ts';
 import { checkLines } from './checks.ts';
 import { parse, type Setting, type Virtual } from './syntax.ts';
 
@@ -137,10 +137,18 @@ function translate(virtual: Virtual, seen: Set<string>, names: Names, report: Re
     );
   }
   const fallback = section.get(header.name === 'virtual6' || isIPv6(virtualHost) ? 'fallback6' : 'fallback');
+  const command = section.get('fallbackcommand');
+  const hook = (what: 'up' | 'down', action: string): readonly string[] => {
+    if (command === undefined) return [];
+    const args = [action, endpoint(virtualHost, virtualPort), isMark ? 'fwm' : isUdp ? 'udp' : 'tcp'];
+    return notifyLine(what, [...command.value.split(/\s+/), ...args], command, report);
+  };
   const directives = [
     ...(quiesces ? ['on-down quiesce'] : []),
     ...(fallback === undefined || isOff ? [] : [sorryLine(fallback, virtualPort, names, report)]),
     ...(maintenance === undefined ? [] : [`maintenance ${maintenance.value}`]),
+    ...hook('down', 'start'),
+    ...hook('up', 'stop'),
   ];
   return serviceLines(service, options, directives, [...servers.values()]);
 }
@@ -176,11 +184,6 @@ const explanations: readonly (readonly [names: RegExp, head: Head, text: string]
     /^(?:passwd|secret)$/,
     'different',
     'is not imported, so the check does not log in; the ftp, imap and pop checks accept user= and password=',
-  ],
-  [
-    /^fallbackcommand$/,
-    'lost',
-    'is not imported; add "notify PROGRAM" to the ruleset, which is called with up or down and the service',
   ],
   [/^execute$/, 'lost', 'is not followed; import that configuration separately'],
   [

@@ -16,7 +16,7 @@ import { withDeadline } from './deadline.ts';
 import { commands, Pool, type PoolEvent, type WantedServer } from './pool.ts';
 import { killPrograms } from './program.ts';
 import { report } from './report.ts';
-import { checksOf, isNamedIn, parseRules, type RealServer, type Rules } from './rules.ts';
+import { checksOf, isNamedIn, notifyCommands, parseRules, type RealServer, type Rules } from './rules.ts';
 
 const [first = '', second = '', ...rest] = process.argv.slice(2);
 
@@ -118,17 +118,11 @@ function tell({ pool }: Watched, events: readonly PoolEvent[]): void {
   if (events.length > 0) writeHealth();
   for (const { what, service, server, reason } of events) {
     say(`${server ?? 'service'} of ${service} is ${what}: ${reason}`);
-    const { notify } = pool.service;
-    if (notify === undefined || notify === '') continue;
-    const [program = '', ...words] = notify.split(' ');
-    execFile(
-      program,
-      [...words, what, service, ...(server === undefined ? [] : [server])],
-      { timeout: 30_000, killSignal: 'SIGKILL' },
-      (error) => {
+    for (const [program = '', ...args] of notifyCommands(pool.service, what, server)) {
+      execFile(program, args, { timeout: 30_000, killSignal: 'SIGKILL' }, (error) => {
         if (error !== null) say(`notify: ${error.message}`);
-      },
-    );
+      });
+    }
   }
 }
 

@@ -41,6 +41,15 @@ export interface VirtualService {
   readonly drained: readonly string[];
   /** Run with `up` or `down`, the service and (for servers) the server as arguments. */
   readonly notify?: string;
+  readonly hooks: readonly Hook[];
+}
+
+/** A `notify-up` or `notify-down` line: a command that runs as written, for one event. */
+interface Hook {
+  readonly what: 'up' | 'down';
+  /** Undefined if the command is for the quorum of the service. */
+  readonly server: string | undefined;
+  readonly argv: readonly string[];
 }
 
 export interface SorryServer {
@@ -74,7 +83,7 @@ type ServiceBuilding = Omit<Building<VirtualService>, 'servers'> & { servers: Bu
 export function parseRules(text: string): Rules {
   const services: ServiceBuilding[] = [];
   const byName = new Map<string, ServiceBuilding>();
-  let latest: { checks: Check[] } | undefined;
+  let latest: { checks: Check[]; address?: string } | undefined;
   let current: ServiceBuilding | undefined;
   const drained: string[] = [];
 
@@ -107,6 +116,9 @@ export function parseRules(text: string): Rules {
       drained.push(...rest);
     } else if (word === 'check') {
       latest.checks.push(parseCheck(rest, number));
+    } else if (word === 'notify-up' || word === 'notify-down') {
+      if (rest.length === 0) throw new RulesError(number, `${word} requires a command`);
+      current.hooks.push({ what: word === 'notify-up' ? 'up' : 'down', server: latest.address, argv: rest });
     } else {
       applyDirective(current, word, rest, number);
     }
@@ -148,6 +160,7 @@ function newService(name: string, line: string): ServiceBuilding {
     slowStartMs: 0,
     isDownAtFirst: false,
     drained: [],
+    hooks: [],
   };
 }
 
@@ -189,7 +202,7 @@ function applyDirective(service: ServiceBuilding, word: string, rest: readonly s
     default:
       throw new RulesError(
         number,
-        `"${word}" is not known; a line begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance or notify`,
+        `"${word}" is not known; a line begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance, notify, notify-up or notify-down`,
       );
   }
 }
@@ -205,4 +218,17 @@ function serviceName(words: readonly string[], number: number): string {
 function after(words: readonly string[], ...flags: readonly string[]): string | undefined {
   const index = words.findIndex((word) => flags.includes(word));
   return index < 0 ? undefined : words[index + 1];
+}
+
+/** The commands to run when a server, or without `server` the service's quorum, goes up or down. */
+export function notifyCommands(
+  service: VirtualService,
+  what: 'up' | 'down',
+  server?: string,
+): readonly (readonly string[])[] {
+  const { notify, name, hooks } = service;
+  return [
+    ...(notify === undefined ? [] : [[...notify.split(' '), what, name, ...(server === undefined ? [] : [server])]]),
+    ...hooks.filter((hook) => hook.what === what && hook.server === server).map(({ argv }) => argv),
+  ];
 }
