@@ -407,6 +407,7 @@ export const records: Records = {
       goesOnWithout: true,
     },
     hosts: [{ node: 2, link: 0, host: '10.0.0.2' }],
+    peerAddresses: [{ node: 2, link: 0, host: '10.0.0.2' }],
   },
   'disk-notes': [{ disk: '/dev/sdb', uuid: 'u', deathS: 10, reachS: 5 }],
   fencing: { format: 'systole-fencing/1', history: [fencing] },

@@ -86,6 +86,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'messaging.died': 'The messaging thread crashed, and the daemon is stopping.',
   'messaging.problem': 'The messaging thread reported an error.',
   'migration.lost': 'The result of a live migration is unknown, so the target is probed first.',
+  'network.problem': 'This node cannot communicate normally with a peer. The message names the cause and the fix.',
   'node.broken': 'An internal invariant was violated, and the daemon is stopping. This is a bug.',
   'node.fenced': 'A node was fenced.',
   'node.joined': 'A node joined the cluster.',

@@ -102,6 +102,8 @@ class MessagingEngine implements Engine {
     this.#links = new Links(this.#context, this.#peers);
     this.#outbox = new Outbox(this.#context, this.#links);
     this.#names = new NameHolders(this.#context, this.#peers, options.saved?.hosts);
+    // A machine that may be a clone must not look for the original's peers, which may be in another network.
+    if (!this.#names.hasMoved) this.#peers.restoreAddresses(options.saved?.peerAddresses ?? []);
     const duplicateNodes = new DuplicateNodeDetector(this.#context, this.#peers, this.#outbox, () =>
       this.#isElsewhere(this.#context.self),
     );
@@ -202,6 +204,7 @@ class MessagingEngine implements Engine {
       wallOffset: this.#heartbeatReceiver.wallOffset,
       phase: this.#phase,
       names: this.#names,
+      rejectedSenders: this.#receiver.rejected.current,
       isNameUntold: this.#waitingForName.isUntold,
     };
     return statusOf(this.#context, this.#peers, this.#links, this.#membership, this.#quorum, facts);
@@ -305,7 +308,9 @@ class MessagingEngine implements Engine {
   }
 
   #record(incarnation: number, quorum: QuorumMemory): StateRecord {
-    return { incarnation, highestNumber: this.#membership.highestNumber, quorum, hosts: this.#names.hosts };
+    const record = { incarnation, highestNumber: this.#membership.highestNumber, quorum, hosts: this.#names.hosts };
+    const peerAddresses = this.#peers.addresses;
+    return peerAddresses.length === 0 ? record : { ...record, peerAddresses };
   }
 
   #saved(token: number): void {

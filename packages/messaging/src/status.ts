@@ -1,15 +1,16 @@
 /** Builds the engine's status for `systole net status` and the metrics. */
 import { type EngineContext, never } from './context/engine-context.ts';
-import type { Links } from './transport/links.ts';
+import { type Links, reducedMtu } from './transport/links.ts';
 import type { Membership } from './membership/membership.ts';
 import type { Peer, PeerLink, Peers } from './peers/peers.ts';
 import type { NameHolders } from './transport/name-holders.ts';
 import type { QuorumTracker } from './quorum/quorum-tracker.ts';
-import type { EngineStatus, PeerLinkStatus, PeerStatus } from './context/contract.ts';
+import type { EngineStatus, PeerLinkStatus, PeerStatus, RejectedSender } from './context/contract.ts';
 import { noView } from './view/view-tag.ts';
 
 export interface StatusFacts {
   readonly names: NameHolders;
+  readonly rejectedSenders: readonly RejectedSender[];
   readonly isNameUntold: boolean;
   readonly stallMs: number;
   readonly wallOffset: number | undefined;
@@ -46,6 +47,7 @@ export function statusOf(
     highestNumber: membership.highestNumber,
     peers: peers.all.map((peer) => peerStatus(context, peers, membership, peer, facts)),
     links: links.status(),
+    ...(facts.rejectedSenders.length === 0 ? {} : { rejectedSenders: facts.rejectedSenders }),
     order: {
       received: order.log.received,
       highest: order.log.highest,
@@ -71,6 +73,7 @@ function peerStatus(
 ): PeerStatus {
   const heldOut = membership.heldOutMs(peer.node);
   const claim = facts.names.claimOf(peer.node);
+  const isOneWay = context.now - peer.arrivedAt <= peers.limit(peer) && !peers.hearsMe(peer);
   const skew =
     peer.wallOffset === undefined || facts.wallOffset === undefined
       ? {}
@@ -83,6 +86,7 @@ function peerStatus(
     heard: peers.isHeard(peer),
     hearsMe: peers.hearsMe(peer),
     ...(peer.lastHeard === never ? {} : { silenceMs: peers.silence(peer) }),
+    ...(isOneWay ? { oneWayMs: context.now - Math.max(peer.arrivingSince, peer.echoedSentAt) } : {}),
     limitMs: peers.limit(peer),
     stallMs: peer.heartbeat?.stallMs ?? 0,
     view: peer.heartbeat?.view ?? noView,
@@ -102,6 +106,9 @@ function peerStatus(
         ...(link.rtt === undefined ? {} : { rttMs: round3(link.rtt) }),
         loss: round3(link.loss),
         ...(last === never ? {} : { lastHeardMs: context.now - last }),
+        ...(link.address !== undefined || link.savedHost === undefined ? {} : { savedAddress: link.savedHost }),
+        ...(link.fallback ? { multicastLostMs: context.now - link.fallbackSince } : {}),
+        ...(link.reduced ? { reducedMtu } : {}),
       };
     }),
   };

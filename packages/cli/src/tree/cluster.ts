@@ -189,7 +189,9 @@ export const quorum: Level = {
     {
       word: 'proceed',
       summary: 'stop waiting for all nodes when the cluster first starts',
-      details: 'Nodes that do not join within dc-deadtime are considered lost and are fenced.',
+      details:
+        'Nodes that do not join within dc-deadtime are considered lost and are fenced. ' +
+        'If one of them is running and fencing does not stop it, the result is a split brain.',
       arguments: [],
       needsCluster: true,
       run: async (context) => (await quorumCommands()).proceed(context),

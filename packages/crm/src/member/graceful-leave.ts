@@ -60,6 +60,9 @@ export class GracefulLeave {
       if (this.#localState.isEmpty) this.go(this.#reason, true);
       return;
     }
+    // Nodes are added to the configuration only with quorum, and the policy engine plans no shutdown for any other.
+    const isConfigured = cib.configuration.nodes.some(({ name }) => name === self);
+    if (!isConfigured && nodeState(cib, self)?.history.length === 0) return this.go(this.#reason, true);
     if (this.#hasAsked && transientAttributes(nodeState(cib, self)).has('shutdown')) return;
     this.#hasAsked = true;
     const shutdown = String(Math.floor(wallClock() / 1000));

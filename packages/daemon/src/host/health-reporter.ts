@@ -1,7 +1,8 @@
 /**
  * Reports this node's disk and DNS problems: in its log and history, and in private attributes from which every member builds
- * `status`, metrics and alerts.
+ * `status`, metrics and alerts. Network problems are only logged, because the other members may be unreachable.
  */
+import type { StatusFinding } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
 import type { NameProblem } from '@systole/node';
@@ -17,6 +18,7 @@ interface HealthReporterParts {
   readonly self: string;
   readonly disk: Pick<DiskWatch, 'check' | 'health'>;
   readonly nameProblems: () => readonly NameProblem[];
+  readonly networkFindings: () => readonly StatusFinding[];
   readonly cib: () => Cib;
   /** Resolves once all members have the attributes, or the update has failed. */
   readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
@@ -40,6 +42,8 @@ export class HealthReporter {
   #disk: DiskHealth | undefined;
   #failingNames = '';
   #names: string | undefined;
+  /** In how many consecutive checks each network problem was found, by its text. */
+  #network: ReadonlyMap<string, number> = new Map();
 
   constructor(parts: HealthReporterParts) {
     this.#parts = parts;
@@ -60,6 +64,7 @@ export class HealthReporter {
     if (this.#timer === undefined) return;
     this.#noteDisk();
     this.#noteNames();
+    this.#noteNetwork();
     await this.#publish();
   }
 
@@ -92,6 +97,16 @@ export class HealthReporter {
     this.#names = describeNames(problems);
     if (this.#names === undefined) record('info', 'dns.works', `${self} resolves all host names again`, { node: self });
     else record('warn', 'dns.failed', `${self} cannot resolve ${this.#names}`, { node: self });
+  }
+
+  /** Logs a problem once, when two checks in a row have found it, so that nodes starting together log nothing. */
+  #noteNetwork(): void {
+    const { self, networkFindings, record } = this.#parts;
+    const findings = networkFindings();
+    this.#network = new Map(findings.map(({ text }) => [text, (this.#network.get(text) ?? 0) + 1]));
+    for (const { text, advice } of findings) {
+      if (this.#network.get(text) === 2) record('warn', 'network.problem', `${text}. Fix: ${advice}`, { node: self });
+    }
   }
 
   /** Publishes changed attributes. A node that is not currently a member retries at the next check. */

@@ -19,6 +19,8 @@ import { answerRemote } from '../http/routes/agents.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { configuredPrimitives } from '@systole/status/configured-resources';
 import { memberNames, nodeAddresses } from '@systole/status/membership';
+import { networkFindings } from '@systole/diagnostics/findings/network';
+import { networkProblemsOf } from '@systole/status/network-problems';
 import { SharedStatus } from '@systole/status/shared-status';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
@@ -164,6 +166,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     self,
     disk,
     nameProblems: () => hostNames.resolver.problems,
+    networkFindings: () => networkFindings(self, networkProblemsOf(backend)),
     cib: () => node.cib,
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
     record: (...entry) => record('node', ...entry),

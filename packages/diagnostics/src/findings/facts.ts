@@ -30,9 +30,32 @@ export interface FindingFacts {
   readonly cibSize?: Finding;
   /** Links that are down to peers that are still reachable on another link. */
   readonly downLinks: readonly { readonly link: number; readonly peer: string }[];
+  readonly networkProblems?: readonly NetworkProblem[];
   /** How far each member's clock is ahead of this node's. */
   readonly clocks: readonly { readonly peer: string; readonly aheadMs: number }[];
 }
+
+/** A reason why this node cannot communicate normally. `ports` is a phrase such as "UDP port 5405". */
+export type NetworkProblem =
+  | { readonly type: 'wrongKey' | 'otherCluster'; readonly peer: string; readonly host: string }
+  | { readonly type: 'unknownNode' | 'ownName'; readonly host: string }
+  | { readonly type: 'oneWay'; readonly peers: readonly string[]; readonly ports: string }
+  /** `groups` is empty unless the peers can only be found by multicast. */
+  | {
+      readonly type: 'silent';
+      readonly peers: readonly string[];
+      readonly ports: string;
+      readonly groups: readonly string[];
+    }
+  | { readonly type: 'sendFails'; readonly link: number; readonly error: string; readonly ports: string }
+  | { readonly type: 'multicastLost'; readonly link: number; readonly peers: readonly string[] }
+  | {
+      readonly type: 'mtu';
+      readonly link: number;
+      readonly peers: readonly string[];
+      readonly mtu: number;
+      readonly reducedMtu: number;
+    };
 
 export interface Departure {
   /** Unix time in milliseconds. */

@@ -10,6 +10,7 @@ import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
 import { outdatedFindings } from './outdated-copies.ts';
 import { listed, groupNames } from './names.ts';
+import { networkFindings } from './network.ts';
 import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
@@ -28,6 +29,7 @@ export function troubles(
   const found: readonly StatusFinding[] = [
     ...corosyncFindings(report, facts),
     ...quorumLoss(report, facts),
+    ...networkFindings(report.node, facts.networkProblems),
     ...changeFindings(report),
     ...multipleActiveFindings(report),
     ...quorumFindings(report),

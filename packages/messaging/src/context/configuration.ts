@@ -37,6 +37,10 @@ export interface LinkConfiguration {
   readonly family: 4 | 6;
   /** This node's address on the link, if known. */
   readonly host?: string;
+  /** The UDP port on which all nodes receive unicast. Absent if they do not use the same one. */
+  readonly port?: number;
+  /** The multicast group, for diagnostics. */
+  readonly group?: string;
   /** Statically configured unicast addresses. Other addresses are learned from authenticated datagrams. */
   readonly peers?: readonly { readonly node: NodeId; readonly address: Address }[];
 }

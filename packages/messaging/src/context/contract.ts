@@ -49,6 +49,8 @@ export interface StateRecord {
   readonly quorum: QuorumMemory;
   /** The last known addresses of this node and of the members of its views. */
   readonly hosts?: readonly KnownHost[];
+  /** Where to look for peers if multicast does not reach them. Unlike `hosts`, it includes nodes that have shut down. */
+  readonly peerAddresses?: readonly KnownHost[];
 }
 
 export interface KnownHost {
@@ -275,6 +277,20 @@ export interface PeerLinkStatus {
   /** Fraction of the peer's heartbeats lost on this link, 0 … 1. */
   readonly loss: number;
   readonly lastHeardMs?: number;
+  /** The peer's address before this node restarted. Absent once `address` is known. */
+  readonly savedAddress?: string;
+  /** How long the peer has been served by unicast because multicast does not reach it. */
+  readonly multicastLostMs?: number;
+  /** The packet size in use, if the path drops packets as large as the link's MTU. */
+  readonly reducedMtu?: number;
+}
+
+/** A machine whose datagrams keep being rejected. */
+export interface RejectedSender {
+  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName';
+  /** The node id that the datagrams claim. */
+  readonly node: NodeId;
+  readonly host: string;
 }
 
 export interface PeerStatus {
@@ -285,6 +301,8 @@ export interface PeerStatus {
   readonly heard: boolean;
   readonly hearsMe: boolean;
   readonly silenceMs?: number;
+  /** How long the peer's heartbeats have been arriving without acknowledging ours. Absent if it hears this node. */
+  readonly oneWayMs?: number;
   /** The current heartbeat timeout for this peer. */
   readonly limitMs: number;
   readonly stallMs: number;
@@ -335,7 +353,11 @@ export interface EngineStatus {
     readonly up: boolean;
     readonly mtu: number;
     readonly sendFailures: number;
+    /** The error code, while sends keep failing. */
+    readonly sendError?: string;
   }[];
+  /** Absent if there are none. */
+  readonly rejectedSenders?: readonly RejectedSender[];
   readonly order: {
     readonly received: number;
     readonly highest: number;

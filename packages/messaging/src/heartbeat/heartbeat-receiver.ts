@@ -46,6 +46,7 @@ export class HeartbeatReceiver {
     const frame = number === written.number ? written : { ...written, number };
     this.#links.heard(peer, linkId, frame.number);
     if (frame.number > peer.arrivedNumber) {
+      if (arrivedAt - peer.arrivedAt > this.#context.timing.suspectMs) peer.arrivingSince = arrivedAt;
       peer.arrivedNumber = frame.number;
       peer.arrivedAt = arrivedAt;
     }

@@ -9,6 +9,7 @@
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never } from '../context/engine-context.ts';
+import type { KnownHost } from '../context/contract.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
 import { sessionsPerPeer } from '../wire/limits.ts';
 import type { ReplayWindow } from '../wire/replay-window.ts';
@@ -33,6 +34,8 @@ export interface Session {
 /** The state of one link to one peer. */
 export interface PeerLink {
   address: Address | undefined;
+  /** The peer's address before this node restarted. It is only a place to look, and gives no claim to the name. */
+  savedHost: string | undefined;
   /** When a datagram last arrived from `address`. */
   addressHeard: number;
   /** Whether this node and the peer hear each other on this link. */
@@ -60,6 +63,7 @@ export interface PeerLink {
 
 const newPeerLink = (): PeerLink => ({
   address: undefined,
+  savedHost: undefined,
   addressHeard: never,
   up: false,
   echoes: 0,
@@ -81,6 +85,9 @@ const newPeerLink = (): PeerLink => ({
 
 /** A longer run of missing heartbeats counts as an outage and is excluded from the loss rate. */
 const outage = 8;
+
+/** The membership record has a fixed size. This covers every peer on at least one link. */
+const savedAddressesMax = 32;
 
 export class Peer {
   readonly node: NodeId;
@@ -105,6 +112,8 @@ export class Peer {
    */
   arrivedNumber = 0;
   arrivedAt = never;
+  /** When its heartbeats began to arrive, or resumed after an outage. */
+  arrivingSince = never;
   /** Send time of our newest heartbeat that the peer has echoed. */
   echoedSentAt = never;
   /** This incarnation has reported a quorate view, so it knows the numbers of all earlier ones. */
@@ -208,6 +217,24 @@ export class Peers {
         if (link !== undefined) link.address ??= address;
       }
     }
+  }
+
+  restoreAddresses(saved: readonly KnownHost[]): void {
+    for (const { node, link: id, host } of saved) {
+      const link = this.#byNode.get(node)?.links[id];
+      if (link !== undefined) link.savedHost = host;
+    }
+  }
+
+  /** The addresses to save. Only links that fall back from multicast to unicast need them. */
+  get addresses(): readonly KnownHost[] {
+    const all = this.#context.configuration.links.flatMap(({ id, mode, port }) =>
+      this.#list.flatMap(({ node, links }) => {
+        const host = links[id]?.address?.host ?? links[id]?.savedHost;
+        return mode !== 'auto' || port === undefined || host === undefined ? [] : [{ node, link: id, host }];
+      }),
+    );
+    return all.slice(0, savedAddressesMax);
   }
 
   /** All peers, in ascending order of node id. */

@@ -7,6 +7,7 @@ import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, forever } from '../context/engine-context.ts';
 import type { DuplicateNodeDetector } from './duplicate-node.ts';
 import type { NameHolders } from './name-holders.ts';
+import { RejectedSenders } from './rejected-senders.ts';
 import { noIncarnation } from './waiting-for-name.ts';
 import type { Frame } from '../wire/frames.ts';
 import { derivationsPerSecond, sessionsPerPeer } from '../wire/limits.ts';
@@ -45,6 +46,7 @@ const isSameAddress = (a: Address | undefined, b: Address): boolean => a?.host =
 type Datagram = Extract<EngineInput, { type: 'datagram' }>;
 
 export class DatagramReceiver {
+  readonly rejected: RejectedSenders;
   readonly #context: EngineContext;
   readonly #peers: Peers;
   readonly #answerStale: (peer: Peer, linkId: number, to: Address) => void;
@@ -68,6 +70,7 @@ export class DatagramReceiver {
     this.#nameIsTaken = nameIsTaken;
     this.#duplicateNodes = duplicateNodes;
     this.#names = names;
+    this.rejected = new RejectedSenders(context);
     this.#tagFor = context.configuration.clusterName;
     this.#tag = context.seal.clusterTag(this.#tagFor);
   }
@@ -91,6 +94,7 @@ export class DatagramReceiver {
     const plain = cipher.open(datagram.bytes, header.counter);
     if (plain === undefined || plain.length < prefixBytes) {
       counters.add('unauthenticated');
+      if (known === undefined) this.rejected.add('wrongKey', header, datagram.from);
       return undefined;
     }
 
@@ -196,12 +200,17 @@ export class DatagramReceiver {
       this.#tagFor = configuration.clusterName;
       this.#tag = this.#context.seal.clusterTag(this.#tagFor);
     }
-    if (header.clusterTag !== this.#tag) counters.add('datagramsOtherCluster');
-    else if (header.sender === self) {
+    if (header.clusterTag !== this.#tag) {
+      counters.add('datagramsOtherCluster');
+      if (header.sender === self || this.#peers.get(header.sender) !== undefined)
+        this.rejected.add('otherCluster', header, from);
+    } else if (header.sender === self) {
       counters.add('datagramsOwn');
-      this.#duplicateNodes.consider(header, bytes, from);
-    } else if (this.#peers.get(header.sender) === undefined) counters.add('datagramsUnknownNode');
-    else if (!configuration.links.some(({ id }) => id === header.link)) counters.add('datagramsUnknownLink');
+      this.#duplicateNodes.consider(header, bytes, from, () => this.rejected.add('ownName', header, from));
+    } else if (this.#peers.get(header.sender) === undefined) {
+      counters.add('datagramsUnknownNode');
+      this.rejected.add('unknownNode', header, from);
+    } else if (!configuration.links.some(({ id }) => id === header.link)) counters.add('datagramsUnknownLink');
     else return header;
     return undefined;
   }
@@ -258,6 +267,7 @@ export class DatagramReceiver {
     const key = configuration.keys.find(({ id }) => id === header.keyId);
     if (key === undefined) {
       counters.add('datagramsUnknownKey');
+      this.rejected.add('wrongKey', header, from);
       this.#noteUnknownKey(peer, header.keyId);
       return undefined;
     }

@@ -44,9 +44,9 @@ export class DuplicateNodeDetector {
 
   /**
    * Examines a datagram that carries this node's id. At most five per second are examined, because each requires a key
-   * derivation.
+   * derivation. `onForeign` is called if the datagram is authentic and not from this run of the daemon.
    */
-  consider(header: Header, bytes: Uint8Array, from: Address): void {
+  consider(header: Header, bytes: Uint8Array, from: Address, onForeign: () => void): void {
     const { now, configuration, counters, incarnation, seal, self } = this.#context;
     if (this.#outbox.isOwnSession(header.session) || now - this.#consideredAt < considerEachMs) return;
     this.#consideredAt = now;
@@ -55,6 +55,7 @@ export class DuplicateNodeDetector {
     const plain = seal.cipher(key, configuration.clusterName, self, header.session).open(bytes, header.counter);
     if (plain === undefined || plain.length < prefixBytes) return;
     const theirs = readPrefix(plain).incarnation;
+    if (theirs !== incarnation) onForeign();
     if (this.#context.nameTakenUntil !== undefined) {
       // Traffic from the name's holder shows that it is alive, even if no other member remains to report that.
       if (theirs !== noIncarnation) this.#nameIsTaken();

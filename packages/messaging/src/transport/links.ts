@@ -12,11 +12,13 @@
  *
  * In `auto` mode, heartbeats are also unicast to each peer once a second, and every time if the peer's last echoes show
  * no multicast. A switch that drops the multicast group therefore causes no view change. A peer that reports unicast
- * but no multicast for three seconds is served by unicast until it reports multicast again.
+ * but no multicast for three seconds is served by unicast until it reports multicast again. After a restart, the unicast
+ * heartbeats go to the saved addresses, so the cluster also forms again without multicast.
  */
 import type { NodeId } from '@systole/kernel';
 import type { LinkConfiguration } from '../context/configuration.ts';
 import { type EngineContext, never } from '../context/engine-context.ts';
+import type { EngineStatus } from '../context/contract.ts';
 import type { Echo } from '../wire/frames.ts';
 import { datagramOverhead } from '../wire/limits.ts';
 import type { Peer, PeerLink, Peers } from '../peers/peers.ts';
@@ -32,7 +34,7 @@ const multicastLostMs = 3000;
 const multicastRetryMs = 10_000;
 const rejoinMs = 30_000;
 /** The packet size used on a path that silently drops larger packets (an MTU black hole). */
-const reducedMtu = 1200;
+export const reducedMtu = 1200;
 const probeMs = 30_000;
 const reducedRetryMs = 600_000;
 /** An MTU black hole is suspected when a node needs this many retransmissions within the window below. */
@@ -52,6 +54,8 @@ interface LinkState {
   failures: number;
   failuresTotal: number;
   failedAt: number;
+  /** The error code of the latest failed send. */
+  failure?: string;
   multicastAt: number;
   rejoinAt: number;
 }
@@ -91,13 +95,14 @@ export class Links {
       });
   }
 
-  status(): { link: number; up: boolean; mtu: number; sendFailures: number }[] {
+  status(): EngineStatus['links'] {
     return this.#states
       .map((state) => ({
         link: state.configuration.id,
         up: this.#usable(state),
         mtu: state.mtu,
         sendFailures: state.failuresTotal,
+        ...(state.failure === undefined || this.#usable(state) ? {} : { sendError: state.failure }),
       }))
       .toSorted((a, b) => a.link - b.link);
   }
@@ -118,6 +123,7 @@ export class Links {
     state.failures += 1;
     state.failuresTotal += 1;
     state.failedAt = this.#context.now;
+    state.failure = code;
     if (state.failures === failuresToDown) this.#context.report('linkFailing', { link, code });
   }
 
@@ -234,7 +240,7 @@ export class Links {
   }
 
   #toPeers(state: LinkState, peers: readonly Peer[], byUnicastToo: boolean, targets: Target[]): void {
-    const { id, mode } = state.configuration;
+    const { id, mode, port } = state.configuration;
     const byUnicast = (peer: Peer): boolean => mode === 'unicast' || (peer.links[id] as PeerLink).fallback;
     if (mode !== 'unicast') {
       const retry = this.#context.now - state.multicastAt >= multicastRetryMs;
@@ -244,8 +250,12 @@ export class Links {
       }
     }
     for (const peer of peers) {
-      const { address } = peer.links[id] as PeerLink;
-      if (address === undefined) continue;
+      const { address, savedHost: host } = peer.links[id] as PeerLink;
+      if (address === undefined) {
+        if (mode === 'auto' && byUnicastToo && host !== undefined && port !== undefined)
+          targets.push({ link: id, to: { host, port } });
+        continue;
+      }
       if (byUnicast(peer) || (mode === 'auto' && (byUnicastToo || this.#isDoubtful(peer.links[id] as PeerLink)))) {
         targets.push({ link: id, to: address });
       }
@@ -253,12 +263,13 @@ export class Links {
   }
 
   /**
-   * Whether the peer's recent echoes show no multicast from us. Until that is confirmed, heartbeats use both multicast
-   * and unicast.
+   * Whether the peer's recent echoes show no multicast from us or, before the first echo, whether it was found at its
+   * saved address and not by multicast. Until that is confirmed, heartbeats use both multicast and unicast.
    */
-  #isDoubtful({ multicastEchoed }: PeerLink): boolean {
+  #isDoubtful({ multicastEchoed, lastMulticast, savedHost }: PeerLink): boolean {
     const { now, timing } = this.#context;
-    return multicastEchoed !== never && now - multicastEchoed > 2 * timing.heartbeatMs;
+    if (multicastEchoed === never) return savedHost !== undefined && lastMulticast === never;
+    return now - multicastEchoed > 2 * timing.heartbeatMs;
   }
 
   #toPeer(state: LinkState, peer: Peer): Target | undefined {

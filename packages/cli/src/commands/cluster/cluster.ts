@@ -1,25 +1,18 @@
 /** `systole cluster`: starts, stops and waits for the local daemon, and reports cluster status and health. */
-import { spawnSync } from 'node:child_process';
 import type { StatusReport } from '@systole/api';
 import { SystoleError, parseDuration } from '@systole/kernel';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
-import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
+import type { Context } from '../../shell/context.ts';
 import { UsageError, exitStatus } from '../../shell/failure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { emptied } from '../../shell/wanted-state.ts';
+import { controlDaemon, type ServiceAction } from './daemon-service.ts';
 import { preflight } from './preflight.ts';
 
-export async function service(context: Context, action: 'start' | 'restart' | 'enable' | 'disable'): Promise<void> {
-  const { status: code, stderr, error } = spawnSync('systemctl', [action, 'systoled.service'], { encoding: 'utf8' });
-  if (error !== undefined) {
-    const file = context.options.config ?? DEFAULT_CONFIG;
-    throw new SystoleError('failed', `systemd is not available; start the daemon manually: systoled --config ${file}`, {
-      cause: error,
-    });
-  }
-  if (code !== 0) throw new SystoleError('failed', `systemctl ${action} systoled: ${stderr.trim()}`);
+export async function service(context: Context, action: ServiceAction): Promise<void> {
+  controlDaemon(action, context.options.config);
   const { waitMs } = context.options;
   if (waitMs !== undefined && (action === 'start' || action === 'restart'))
     await waitForStartup(context, [`${Math.ceil(waitMs / 1000)}s`]);
@@ -76,15 +69,20 @@ export async function waitForStartup(context: Context, args: readonly string[]):
   if (!limit.ok) throw new UsageError(limit.error);
   const end = performance.now() + limit.value;
   const { setTimeout: sleep } = await import('node:timers/promises');
+  let problems: readonly string[] = [];
   for (;;) {
     try {
       const report = await context.client.status();
       if (report.dc !== undefined && report.quorate) return;
+      problems = statusFindings(report).map(formatStatusFinding);
     } catch (error) {
       if (!(error instanceof SystoleError) || error.code !== 'unavailable') throw error;
     }
     if (performance.now() > end)
-      throw new SystoleError('timedOut', `timed out after ${text} waiting for quorum and a DC`);
+      throw new SystoleError(
+        'timedOut',
+        [`timed out after ${text} waiting for quorum and a DC`, ...problems].join('\n'),
+      );
     await sleep(200);
   }
 }
@@ -103,12 +101,13 @@ export async function status(context: Context): Promise<void> {
 export async function health(context: Context): Promise<number> {
   const report = await context.client.status();
   const found = statusFindings(report);
-  const [{ verifyFindings }, { quorumFacts }] = await Promise.all([
+  const [{ verifyFindings }, { quorumFacts }, { bootConflicts }] = await Promise.all([
     import('../../editing/verify-findings.ts'),
     import('@systole/diagnostics/lint/split'),
+    import('./boot-conflicts.ts'),
   ]);
   const findings = verifyFindings((await context.client.cib()).configuration, quorumFacts(report));
-  const machine = preflight();
+  const machine = [...bootConflicts(report.resources), ...preflight()];
   const lines = [
     ...found.map(formatStatusFinding),
     ...findings.map(formatLintFinding),

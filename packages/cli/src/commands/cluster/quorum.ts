@@ -8,7 +8,7 @@ export async function status(context: Context): Promise<void> {
   const rows = Object.entries(facts)
     .filter(([name, value]) => !['names', 'memory', 'reason', 'since'].includes(name) && typeof value !== 'object')
     .map(([name, value]) => [name, String(value)]);
-  const missing = report.nodes.filter((node) => node.state !== 'online').map((node) => node.name);
+  const missing = await missingNodes(context, report);
   const { device } = report.quorum;
   const lines = [
     `${report.quorate ? 'partition has quorum' : 'NO QUORUM'}: ${report.quorum.reason}`,
@@ -17,6 +17,13 @@ export async function status(context: Context): Promise<void> {
     missing.length === 0 ? 'all nodes are online' : `missing: ${missing.join(', ')}`,
   ];
   context.answer(facts, lines.filter((line) => line !== '').join('\n'));
+}
+
+/** Includes the nodes that are only in the configuration file, because a new cluster's CIB lists none until it has quorum. */
+async function missingNodes(context: Context, { nodes }: StatusReport): Promise<readonly string[]> {
+  const { members = [] } = await context.client.network();
+  const offline = nodes.filter(({ state }) => state !== 'online');
+  return [...new Set([...offline, ...members.filter(({ isOnline }) => !isOnline)].map(({ name }) => name))];
 }
 
 function describeDevice({ kind, hasVoted }: NonNullable<StatusReport['quorum']['device']>): string {
@@ -29,6 +36,13 @@ function describeDevice({ kind, hasVoted }: NonNullable<StatusReport['quorum']['
 }
 
 export async function proceed(context: Context): Promise<void> {
+  const missing = await missingNodes(context, await context.client.status());
+  if (missing.length > 0) {
+    const risk = `Missing nodes: ${missing.join(', ')}. If any of them is running but unreachable, and fencing does not stop it, resources may run twice (split brain). If this is a network problem, fix that instead: see systole status.`;
+    // Scripts run this command without --force, so they only get the warning.
+    if (!context.terminal.isInteractive || context.options.isForced) context.remark(`warning: ${risk}`);
+    else if (!(await context.confirm(`${risk}\nContinue without them?`))) return;
+  }
   await context.client.quorumProceed();
   context.answer(
     { done: true },
@@ -37,8 +51,9 @@ export async function proceed(context: Context): Promise<void> {
 }
 
 export async function force(context: Context): Promise<void> {
-  const { nodes, quorum, cibVersion } = await context.client.status();
-  const absent = nodes.filter((node) => node.state !== 'online').map((node) => node.name);
+  const report = await context.client.status();
+  const { quorum, cibVersion } = report;
+  const absent = await missingNodes(context, report);
   const stake =
     quorum.loss ??
     `The latest configuration in this partition is ${cibVersion}; any later changes made by other nodes will be lost.`;

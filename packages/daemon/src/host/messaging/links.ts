@@ -54,6 +54,8 @@ function prepareLink(settings: LinkSettings): { readonly sockets: LinkSockets; r
       mtu,
       family: isIPv6(multicast ?? (address === '' ? addressOf(peer, port).host : address)) ? 6 : 4,
       ...(host === '' ? {} : { host }),
+      ...(isLoopback ? {} : { port }),
+      ...(multicast === undefined ? {} : { group: multicast }),
     },
   };
 }

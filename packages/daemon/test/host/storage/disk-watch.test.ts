@@ -61,6 +61,7 @@ test('a problem is logged once, and published until the members know it', async 
   const events: string[] = [];
   const published: unknown[] = [];
   const reporter = new HealthReporter({
+    networkFindings: () => [],
     self: 'n1',
     disk: new DiskWatch({ directory: '/state', saveProblem: () => undefined, probe: () => Promise.resolve(probed) }),
     nameProblems: () => names,

@@ -1,0 +1,54 @@
+/** Controls the daemon's systemd unit, and reports the daemon's own error if it does not start. */
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { printable, SystoleError } from '@systole/kernel';
+import { DEFAULT_CONFIG } from '../../shell/context.ts';
+
+const UNIT = 'systoled.service';
+const JOURNAL_TIMEOUT_MS = 5000;
+/** Enough for a list of configuration errors or a stack trace. */
+const MAX_ERROR_LINES = 20;
+
+export type ServiceAction = 'start' | 'restart' | 'enable' | 'disable';
+
+/** @throws SystoleError `failed`. `file` is only used in the advice for machines without systemd. */
+export function controlDaemon(action: ServiceAction, file = DEFAULT_CONFIG): void {
+  const isStart = action === 'start' || action === 'restart';
+  // Clears the start limit that earlier failures have reached. It fails harmlessly if the unit is not loaded.
+  if (isStart) spawnSync('systemctl', ['reset-failed', UNIT], { stdio: 'ignore' });
+  const since = Date.now();
+  const { status, stderr, error } = spawnSync('systemctl', [action, UNIT], { encoding: 'utf8' });
+  if (error !== undefined) {
+    throw new SystoleError('failed', `systemd is not available; start the daemon manually: systoled --config ${file}`, {
+      cause: error,
+    });
+  }
+  if (status === 0) return;
+  const errors = isStart ? errorsIn(journalSince(since)) : [];
+  if (errors.length === 0) throw new SystoleError('failed', `systemctl ${action} systoled: ${stderr.trim()}`);
+  const advice = existsSync(DEFAULT_CONFIG)
+    ? 'Fix the cause, then run systole cluster start again. Full log: journalctl -u systoled'
+    : 'This node is not set up yet: run systole cluster init or systole cluster join first.';
+  throw new SystoleError(
+    'failed',
+    ['the daemon failed to start:', ...errors.map((line) => `  ${line}`), advice].join('\n'),
+  );
+}
+
+/** The daemon's output since a Unix time in milliseconds. Empty if the journal cannot be read. */
+function journalSince(since: number): string {
+  const options = { encoding: 'utf8', timeout: JOURNAL_TIMEOUT_MS } as const;
+  spawnSync('journalctl', ['--sync'], options);
+  const query = ['--identifier=systoled', `--since=@${(since / 1000).toFixed(3)}`, '--output=cat', '--quiet'];
+  return spawnSync('journalctl', query, options).stdout ?? '';
+}
+
+/** Extracts plain-text lines and logged errors. Each is listed once, although systemd retries the start. */
+function errorsIn(journal: string): readonly string[] {
+  const lines = journal.split('\n').flatMap((line) => {
+    if (!line.startsWith('{')) return line.trim() === '' ? [] : [line.replace(/^systoled: /u, '')];
+    const message = /"level":"(?:error|fatal)".*"msg":("(?:[^"\\]|\\.)*")/u.exec(line)?.[1];
+    return message === undefined ? [] : [JSON.parse(message) as string];
+  });
+  return [...new Set(lines)].slice(0, MAX_ERROR_LINES).map((line) => printable(line));
+}
