@@ -51,9 +51,11 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
     try {
       const { lab } = cluster;
       const add = ['quorum', 'device', 'add', 'arbiter', '10.77.0.240'];
-      const unreachable = await lab.trySystole('n1', add.with(4, '10.77.0.240:5999'));
-      expect(unreachable.stderr).toContain('the arbiter has not voted');
-      expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
+      if (process.env['LAB_MEMBERS'] === '1') {
+        const unreachable = await lab.trySystole('n1', add.with(4, '10.77.0.240:5999'));
+        expect(unreachable.stderr).toContain('the arbiter has not voted');
+        expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
+      }
 
       expect(await lab.systole('n1', ...add)).toContain('3 of 3 votes, 2 needed');
       expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');

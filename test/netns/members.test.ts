@@ -46,9 +46,17 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
     await lab.settled(['n1', 'n2', 'n3']);
 
     await lab.machine('n2').run('ip', 'address', 'add', '10.77.0.12/32', 'dev', 'eth0');
-    await lab.systole('n3', 'cluster', 'address', 'n2', '10.77.0.12');
-    await lab.machine('n2').run('nft', `add table ip old; add chain ip old in { type filter hook input priority 0; }`);
-    await lab.machine('n2').run('nft', 'add rule ip old in ip daddr 10.77.0.2 drop');
+    const nft = (command: string): Promise<string> => lab.machine('n2').run('nft', command);
+    await nft('add table ip test; add chain ip test in { type filter hook input priority 0; }');
+    const change = ['cluster', 'address', 'n2', '10.77.0.12'];
+    if (process.env['LAB_MEMBERS'] === '1') {
+      await nft('add chain ip test out { type filter hook output priority 0; }');
+      await nft('add rule ip test out ip saddr 10.77.0.12 udp dport 5405 drop');
+      expect((await lab.trySystole('n3', change)).stderr).toContain('n2 keeps its old address');
+      await nft('flush chain ip test out');
+    }
+    await lab.systole('n3', ...change);
+    await nft('add rule ip test in ip daddr 10.77.0.2 drop');
     const { links } = JSON.parse(await readFile(fileOf('n2'), 'utf8')) as { readonly links: unknown };
     expect(links).toMatchObject([{ id: 0, address: '10.77.0.12' }]);
 

@@ -387,8 +387,12 @@ export class QuorumTracker {
   #become(state: QuorumState['state'], view: View, reason: string): void {
     const before = this.#state;
     if (before.state === state && sameTag(before.view, view.tag) && before.reason === reason) return;
-    const isNews = before.state !== state || !sameTag(before.view, view.tag) || state === 'lost';
     const exclusive = this.decision?.exclusive === true && state === 'held';
+    const isNews =
+      before.state !== state ||
+      !sameTag(before.view, view.tag) ||
+      state === 'lost' ||
+      exclusive !== (before.exclusiveAfterMs !== undefined); // two-node mode has started or ended
     const lease = exclusiveAfter(this.#context.timing.leaseMs);
     this.#state = {
       state,

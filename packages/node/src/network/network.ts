@@ -32,6 +32,8 @@ export type NetworkEffect =
  */
 const checkIntervalMs = 250;
 const trialMs = 5000;
+/** The status of messaging may be this old. */
+const statusAgeMs = 700;
 
 export class Network {
   readonly #files: FileChanges;
@@ -96,15 +98,18 @@ export class Network {
       this.step({ type: 'done', id, step, ...(found === undefined ? {} : { problem: found }) }, status, now);
     if (step === 'check') return done(problem ?? (quorum && this.#quorumProblem(id, quorum, status)));
     const before = new Map(this.#settings.links.map((link) => [link.id, JSON.stringify(link)]));
-    const link = messaging?.links.find((one) => before.get(one.id) !== JSON.stringify(one))?.id;
+    const isLinkChange = this.#files.inProgress(id)?.change.type === 'setLink';
+    const link = messaging?.links.find((one) => isLinkChange && before.get(one.id) !== JSON.stringify(one))?.id;
     const hasNewArbiter = quorum?.device?.kind === 'arbiter' && this.#quorum.device === undefined;
     this.#settings = messaging ?? this.#settings;
     this.#quorum = quorum ?? this.#quorum;
     const effects: NetworkEffect[] = nodes === undefined ? [] : [{ type: 'expectNodes', nodes }];
     if (messaging !== undefined || quorum !== undefined) effects.push({ type: 'reconfigure' });
     if (step !== 'apply' || (link === undefined && !hasNewArbiter)) return [...effects, ...done(problem)];
-    this.#trial = { id, link, until: later(now, trialMs) };
-    return [...effects, { type: 'lookAgain', delayMs: checkIntervalMs }];
+    // An existing link is reported as up until it times out, even if its new settings do not work.
+    const staleMs = link !== undefined && before.has(link) ? 2 * this.#settings.timing.suspectMs + statusAgeMs : 0;
+    this.#trial = { id, link, until: later(now, staleMs + trialMs) };
+    return [...effects, { type: 'lookAgain', delayMs: staleMs + checkIntervalMs }];
   }
 
   /** Why the change in progress must not result in these quorum settings, if it must not. */

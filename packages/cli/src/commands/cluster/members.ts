@@ -2,7 +2,7 @@
 import type { NetworkChange } from '@systole/api';
 import { clusterMembersMax, SystoleError } from '@systole/kernel';
 import { setNodeAttribute } from '@systole/language/edits/edits';
-import { changeConfiguration, needNode } from '../../shell/change.ts';
+import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import {
@@ -12,6 +12,7 @@ import {
   remainingSteps,
   untilVotesSettle,
 } from './cluster-settings.ts';
+import { noNode } from './node.ts';
 import { fencingDelayStep, isFencingEnabled } from './quorum-settings.ts';
 
 const twoNodeMode = { type: 'setQuorum', settings: { two_node: 'auto' } } as const;
@@ -90,7 +91,6 @@ function lacksTieRule(
 }
 
 export async function remove(context: Context, [target = '']: readonly string[]): Promise<void> {
-  await needNode(context, target);
   const { nodes } = await context.client.status();
   const node = nodes.find((each) => each.name === target);
   if (node?.state === 'online') {
@@ -104,8 +104,11 @@ export async function remove(context: Context, [target = '']: readonly string[])
   const isLive = context.copy === undefined;
   const { isDryRun } = context.options;
   // Remove the node from the configuration files too. Otherwise it would be added back and its vote would still count.
-  if (!isDryRun) await context.client.changeNetwork({ type: 'removeNode', name: target });
-  await changeConfiguration(context, `node delete ${target}`, (draft) => draft.removeNode(target));
+  if (node !== undefined && !isDryRun) await context.client.changeNetwork({ type: 'removeNode', name: target });
+  await changeConfiguration(context, `node delete ${target}`, (draft) => {
+    if (!draft.nodeNames.includes(target)) throw noNode(target, draft.nodeNames);
+    draft.removeNode(target);
+  });
   if (!isLive || node?.kind !== 'member') return;
   const offline = nodes.filter(({ name, kind, state }) => name !== target && kind === 'member' && state === 'offline');
   if (offline.length > 0 && !isDryRun) {
@@ -136,7 +139,8 @@ async function adjustQuorum(context: Context, removed: string): Promise<void> {
     ...(isPair ? [isEnabled ? fencingDelayStep : bothNeededStep] : []),
   ];
   const mode = isEnabled ? ' Two nodes remain, so two-node mode is enabled.' : '';
-  context.answer({ node: removed, nextSteps: steps }, `Removed ${removed}.${mode}${remainingSteps(steps)}`);
+  const facts = { done: true, version: context.committed, node: removed, nextSteps: steps };
+  context.answer(facts, `Removed ${removed}.${mode}${remainingSteps(steps)}`);
 }
 
 /** The node is removed by now, so a refusal, for example during a rolling upgrade, must not fail the command. */

@@ -46,17 +46,24 @@ export async function changeAddress(context: Context, args: readonly string[]): 
     const isLeftOver = settings.links.length > 1;
     const first = isLeftOver ? update : bridge(settings, link, { [node]: address }, port);
     const detail = `${action}, using a temporary link on UDP port ${port}`;
-    const isDone = await changeOnAllNodes(context, first, detail).catch((error: unknown) => {
-      if (!(error instanceof SystoleError) || !error.message.includes(`over link ${temporaryLink}`)) throw error;
-      const advice = `nothing was changed; check that the nodes can reach each other on UDP port ${port}, or choose another with --port`;
-      throw new SystoleError(error.code, `${error.message}; ${advice}`, { cause: error });
-    });
-    if (!isDone) return;
-    if (!isLeftOver) await context.client.changeNetwork(update);
+    const unreachable = `nothing was changed; check that the nodes can reach each other on UDP port ${port}, or choose another with --port`;
+    const leftOver = `${node} keeps its old address; check the firewall rules for the new one and repeat the command, or remove the temporary link: systole net link remove ${temporaryLink}`;
+    if (!(await withAdvice(changeOnAllNodes(context, first, detail), isLeftOver ? leftOver : unreachable))) return;
+    if (!isLeftOver) await withAdvice(context.client.changeNetwork(update), leftOver);
     await context.client.changeNetwork(removal);
   }
   const steps = [`Update DNS, /etc/hosts and firewall rules, then remove the old address from ${node}`];
   context.answer({ node, link, address, nextSteps: steps }, `${node} now uses ${address}${remainingSteps(steps)}`);
+}
+
+/** Adds advice to the error of a change that was rolled back because a link did not work. */
+async function withAdvice<T>(change: Promise<T>, advice: string): Promise<T> {
+  try {
+    return await change;
+  } catch (error) {
+    if (!(error instanceof SystoleError) || !error.message.includes('does not respond over link')) throw error;
+    throw new SystoleError(error.code, `${error.message}; ${advice}`, { cause: error });
+  }
 }
 
 function bridge(

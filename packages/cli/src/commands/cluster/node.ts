@@ -49,7 +49,7 @@ const stateOf = (node: NodeRow): string =>
     .filter((word) => word !== '')
     .join(', ');
 
-const noNode = (name: string, names: readonly string[]): SystoleError =>
+export const noNode = (name: string, names: readonly string[]): SystoleError =>
   new SystoleError('notFound', `there is no node "${name}"${didYouMean(name, names)}`);
 
 /** With a final `reboot` argument, sets a transient attribute, which is cleared when the node leaves the cluster. */
