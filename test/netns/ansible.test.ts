@@ -36,7 +36,10 @@ describe.skipIf(reason !== undefined)('the Ansible role', () => {
     await Promise.all(nodes.map((node) => (lab.machine(node) as SystemdMachine).hasBooted()));
 
     // Stands in for ssh, whose last two arguments are the host and the command.
-    const entries = nodes.map((node) => `${node}) exec ${lab.machine(node).argv('sh', '-c').join(' ')} "$2" ;;`);
+    const entries = nodes.map(
+      (node) =>
+        `${node}) exec ${lab.machine(node).argv('env', 'PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'sh', '-c').join(' ')} "$2" ;;`,
+    );
     const ssh = await lab.file('ssh', `#!/bin/sh\nshift $(($# - 2))\ncase $1 in\n${entries.join('\n')}\nesac\n`);
     await chmod(ssh, 0o755);
 
@@ -74,7 +77,7 @@ describe.skipIf(reason !== undefined)('the Ansible role', () => {
 
     const pair = nodes.slice(0, 2);
     expect((await play(pair, '10s', '--check')).stdout).toContain('n2 would become a node of web');
-    expect(await lab.machine('n1').run('sh', '-c', 'command -v systole || echo absent')).toContain('absent');
+    expect(await lab.machine('n1').run('sh', '-c', 'test -e /usr/bin/systole || echo absent')).toContain('absent');
 
     const created = await play(pair, '10s');
     expect(created.stdout).not.toContain('systole1.');

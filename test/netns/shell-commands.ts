@@ -55,6 +55,8 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('status wait 30'),
   asks('resilience', /Survives the loss of any one node/),
   asks('verify'),
+  fails('backup /nosuch/cluster.backup', 1, /cannot/),
+  fails('restore /etc/hostname', 1, /is not a Systole backup/),
   fails('diff /nosuch', 3, /cannot read/),
   of('diff -', { input: '', status: 8, says: /^- primitive dummy/m }),
   of('apply -', { input: '', status: 1, says: /defines no resources/ }),

@@ -7,11 +7,11 @@ const before = { name: 'string', 'size?': 'number', list: { each: { id: 'string'
 test.for([
   ['nothing', before, [], []],
   ['one more field', { ...before, more: 'string' }, [], ['/more is new: "string"']],
-  ['a field less', { name: 'string', list: before.list }, ['/size? is gone; it was "number"'], []],
+  ['a field less', { name: 'string', list: before.list }, ['/size? was removed; it was "number"'], []],
   [
     'another name',
     { ...before, list: { each: { key: 'string' } } },
-    ['/list/each/id is gone; it was "string"'],
+    ['/list/each/id was removed; it was "string"'],
     ['/list/each/key is new: "string"'],
   ],
   ['another type', { ...before, name: 'number' }, ['/name was "string" and is "number"'], []],

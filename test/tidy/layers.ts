@@ -38,7 +38,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   cli: [
     '.',
     'prompt tree',
-    'commands/takeover',
+    'commands/takeover commands/backup',
     'commands commands/agents commands/configure',
     'commands/history commands/resource interpreter recipes',
     'commands/cluster',

@@ -22,7 +22,7 @@ export function readPacked(path: string): string {
   return decodeText(bytes, path);
 }
 
-function readBytes(path: string): Buffer {
+export function readBytes(path: string): Buffer {
   try {
     return path === '-' ? readStandardInput() : readFileSync(path);
   } catch (error) {

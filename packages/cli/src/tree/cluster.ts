@@ -1,13 +1,18 @@
 /** The `cluster`, `quorum`, `net` and `key` levels. */
 import { any, type Level, many, one, optional, type OptionHelp } from '../interpreter/command-tree.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
 import { memberCommands, quorumSettingCommands } from './members.ts';
 
 const setupCommands = () => import('../commands/cluster/setup.ts');
+const wholeCluster = () => import('../commands/cluster/whole-cluster.ts');
 const netCommands = () => import('../commands/cluster/net.ts');
 const keyCommands = () => import('../commands/cluster/key.ts');
 const clusterCommands = () => import('../commands/cluster/cluster.ts');
 const quorumCommands = () => import('../commands/cluster/quorum.ts');
 const nameCommands = () => import('../commands/cluster/rename-and-compare.ts');
+
+const isForAll = (args: readonly string[]): boolean =>
+  readCommandOptions(args, { options: { all: { type: 'boolean' } } }).values.all === true;
 
 const directoryOption: OptionHelp = [
   '--dir DIRECTORY',
@@ -57,12 +62,18 @@ export const cluster: Level = {
     {
       word: 'join',
       summary: 'add this machine to an existing cluster',
-      usage: ['TOKEN [--address ADDRESS | --interface NAME] [OPTION …]'],
+      usage: ['{TOKEN | --token-file FILE} [--address ADDRESS | --interface NAME] [OPTION …]'],
       details:
         'Writes the configuration file and the cluster key. To get TOKEN, run "systole cluster token" on an ' +
         'existing node. --address or --interface is required unless the cluster uses Corosync. If the cluster has ' +
         'several links, give one address per link, separated by commas.',
-      options: [...nodeOptions],
+      options: [
+        [
+          '--token-file FILE',
+          'read the token from a file, which keeps it out of the process list; - as FILE or TOKEN is standard input',
+        ],
+        ...nodeOptions,
+      ],
       arguments: [any('TOKEN', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).join(context, args),
@@ -70,27 +81,47 @@ export const cluster: Level = {
     {
       word: 'token',
       summary: 'print the join token for adding nodes',
-      usage: ['[--dir DIRECTORY]'],
-      details: 'The token contains the cluster key. Keep it secret.',
-      options: [directoryOption],
+      usage: ['[--single-use [--expires DURATION] [--port N]] [--dir DIRECTORY]'],
+      details:
+        'The plain token contains the cluster key, and is valid until the key is rotated. A single-use token does not: ' +
+        'the new machine exchanges it for the key over TLS, on a TCP port that this node opens until then.',
+      options: [
+        ['--single-use', 'print a token that works once, and expires'],
+        ['--expires DURATION', 'lifetime of a single-use token (default: 15m; at most 24h)'],
+        ['--port N', 'TCP port for a single-use token (default: 5405)'],
+        directoryOption,
+      ],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).token(context, args),
+    },
+    {
+      word: 'serve-token',
+      isHidden: true,
+      summary: 'hand out a join token once; used by cluster token --single-use',
+      arguments: [],
+      run: async () => (await import('../commands/cluster/invitation.ts')).serveFromInput(),
     },
     {
       word: 'start',
       needsCluster: true,
       summary: 'start the daemon on this node',
       details: 'With --wait, returns when the cluster has quorum and a designated controller (DC).',
-      arguments: [],
-      run: async (context) => (await clusterCommands()).service(context, 'start'),
+      options: [['--all', 'also wait until all other nodes are online; they must be started on their own machines']],
+      arguments: [optional('--all', ['--all'])],
+      isRaw: true,
+      run: async (context, args) =>
+        isForAll(args) ? (await wholeCluster()).startAll(context) : (await clusterCommands()).service(context, 'start'),
     },
     {
       word: 'stop',
       summary: 'shut down this node gracefully: move its resources away and stop the daemon',
       details: 'With --wait, returns when the daemon has exited.',
-      arguments: [],
-      run: async (context) => (await clusterCommands()).stop(context),
+      options: [['--all', 'stop all resources and the daemons on all nodes, without moving anything']],
+      arguments: [optional('--all', ['--all'])],
+      isRaw: true,
+      run: async (context, args) =>
+        isForAll(args) ? (await wholeCluster()).stopAll(context) : (await clusterCommands()).stop(context),
     },
     {
       word: 'restart',

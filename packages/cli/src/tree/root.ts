@@ -108,6 +108,34 @@ export const root: Level = {
       run: async (context, args) => (await import('../commands/apply.ts')).diff(context, args),
     },
     {
+      word: 'backup',
+      answers: true,
+      summary: "save the configuration, and this node's settings, keys and secrets, to one file",
+      details: 'The file contains the cluster key and passwords. It can restore every node of the cluster.',
+      examples: ['systole backup /root/cluster.backup'],
+      arguments: [one('FILE', 'file')],
+      run: async (context, args) =>
+        (await import('../commands/backup/backup.ts')).backup(context.withoutShadow(), args),
+    },
+    {
+      word: 'restore',
+      summary: 'restore a node or the configuration from a backup',
+      usage: ['FILE [--node NAME] [--address ADDRESS] [--peers A,B,…] [--dir DIRECTORY]'],
+      details:
+        'On a machine that is not a node yet, writes the settings, keys and secrets. On a running node, replaces the ' +
+        'cluster configuration. A damaged or newer backup is refused before anything is written.',
+      options: [
+        ['--node NAME', 'the node that this machine becomes (default: the short host name)'],
+        ['--address ADDRESS', "this machine's address on each link, separated by commas (default: detected)"],
+        ['--peers A,B,…', 'the new addresses of all nodes, if they have changed in a unicast cluster'],
+        ['--dir DIRECTORY', 'directory of the configuration file and key (default: /etc/systole)'],
+      ],
+      examples: ['systole restore /root/cluster.backup'],
+      arguments: [one('FILE', 'file'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/backup/restore.ts')).restore(context, args),
+    },
+    {
       word: 'verify',
       answers: true,
       summary: 'check the live configuration or a file for errors and common pitfalls',

@@ -6,6 +6,7 @@ import { serve } from '../http/server.ts';
 import { systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
 import { AddressTracker } from '../host/addresses/address-tracker.ts';
+import { ClusterStop } from '../host/cluster-stop.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
@@ -72,6 +73,12 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     if (site === undefined) leave();
     else void site.whenPinned().then(leave);
   };
+  const clusterStop = new ClusterStop();
+  daemon.afterTurn(() => {
+    const requester = clusterStop.check(node.cib);
+    if (requester !== undefined)
+      queueMicrotask(() => shutDown(`the whole cluster is stopping, as requested on ${requester}`));
+  });
   const backend: Backend = {
     get cluster() {
       return networkFile.clusterName;

@@ -40,7 +40,7 @@ export async function stop(context: Context): Promise<void> {
 }
 
 /** Waits until the daemon has exited. @throws SystoleError `timedOut`, listing the resources that are still running. */
-async function untilGone(context: Context, node: string, timeoutMs: number): Promise<void> {
+export async function untilGone(context: Context, node: string, timeoutMs: number): Promise<void> {
   const end = performance.now() + timeoutMs;
   const { setTimeout: sleep } = await import('node:timers/promises');
   for (;;) {

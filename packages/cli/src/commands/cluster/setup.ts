@@ -10,6 +10,8 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { checkNodeFile } from './check-node-file.ts';
 import { detectPlatform } from '../../shell/platform.ts';
+import { readPacked } from '../../shell/compressed-file.ts';
+import { isInvitation, newInvitation, redeem, startOffer, writeInvitation } from './invitation.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
 import { applySharedSettings, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
@@ -59,17 +61,10 @@ const initOptions = {
   corosync: { type: 'boolean' },
 } as const;
 
-type InitValues = ReturnType<typeof parseArgs<{ options: typeof initOptions }>>['values'];
+const joinOptions = { ...initOptions, 'token-file': { type: 'string' } } as const;
+const tokenOptions = { ...initOptions, 'single-use': { type: 'boolean' }, expires: { type: 'string' } } as const;
 
-function readInitOptions(
-  args: readonly string[],
-  wordsAllowed: number,
-): { readonly values: InitValues; readonly words: readonly string[] } {
-  const { values, positionals } = readCommandOptions(args, { options: initOptions, allowPositionals: true });
-  if (positionals.length > wordsAllowed)
-    throw new UsageError(`unexpected argument "${positionals[wordsAllowed] ?? ''}"`);
-  return { values, words: positionals };
-}
+type InitValues = ReturnType<typeof parseArgs<{ options: typeof initOptions }>>['values'];
 
 /** The content of a join token. It includes the cluster key and is therefore secret. */
 export interface Token {
@@ -129,7 +124,8 @@ export function readToken(text: string): Token {
 }
 
 export async function init(context: Context, args: readonly string[]): Promise<void> {
-  const { values } = readInitOptions(args, 0);
+  const { values, positionals } = readCommandOptions(args, { options: initOptions, allowPositionals: true });
+  if (positionals.length > 0) throw new UsageError(`unexpected argument "${positionals[0] ?? ''}"`);
   if (values.name === undefined)
     throw new UsageError(
       'cluster init: missing option --name CLUSTER',
@@ -184,8 +180,11 @@ function initialGrace(given: string | undefined): { readonly ms: number; readonl
 }
 
 export async function join(context: Context, args: readonly string[]): Promise<void> {
-  const { values, words } = readInitOptions(args, 1);
-  const [text] = words;
+  const { values, positionals } = readCommandOptions(args, { options: joinOptions, allowPositionals: true });
+  const { 'token-file': tokenFile } = values;
+  const [word, extra] = tokenFile === undefined ? positionals : [tokenFile, ...positionals];
+  if (extra !== undefined) throw new UsageError('cluster join: expected only one token');
+  const text = word === '-' || tokenFile !== undefined ? readPacked(word ?? '').trim() : word;
   if (text === undefined)
     throw new UsageError(
       'cluster join: missing argument TOKEN',
@@ -195,7 +194,9 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     throw new UsageError(
       '--fencing-grace applies to the whole cluster: systole configure property fencing-grace=DURATION',
     );
-  const token = readToken(text === '-' ? context.terminal.readInput().trim() : text);
+  // A single-use token is spent only after the mistakes that can be found without it.
+  if (isInvitation(text)) checkMachine(values, false);
+  const token = readToken(isInvitation(text) ? await redeem(text) : text);
   const file = await setUp(context, token, values, true);
   context.answer(
     { cluster: token.cluster, configuration: file },
@@ -209,25 +210,13 @@ function readPort(text: string | undefined): number {
   return port;
 }
 
-/**
- * Validates the options, writes the configuration file and key, and prints preflight warnings. @returns the file's
- * path.
- */
-async function setUp(context: Context, token: Token, values: InitValues, isJoining: boolean): Promise<string> {
-  const directory = values.dir ?? DIRECTORY;
-  const file = joinPath(directory, 'systole.yaml');
+/** Checks what does not depend on the cluster's settings. */
+function checkMachine(values: InitValues, isOverCorosync: boolean): void {
+  const file = joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   if (existsSync(file))
     throw new SystoleError('refused', `${file} already exists: this machine is already a cluster node`);
   const addresses = values.address?.split(',') ?? [];
-  const [address] = addresses;
-  if (addresses.length > 1 && token.shared === undefined)
-    throw new UsageError('expected one address; add further links later with systole net link add');
-  const { isOverCorosync = false } = token;
-  const strange =
-    isOverCorosync && (['address', 'interface', 'multicast', 'peers', 'port'] as const).find((name) => name in values);
-  if (typeof strange === 'string')
-    throw new UsageError(`--${strange} cannot be used with Corosync, which takes its addresses from corosync.conf`);
-  if (!isOverCorosync && address === undefined && values.interface === undefined)
+  if (!isOverCorosync && values.address === undefined && values.interface === undefined)
     throw new UsageError("specify this machine's network with --address ADDRESS or --interface NAME");
   const local = Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((each) => each.address));
   const foreign = addresses.find((one) => !local.includes(one));
@@ -237,6 +226,25 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
       `${foreign} is not an address of this machine; local addresses: ${local.join(', ')}`,
     );
   }
+}
+
+/**
+ * Validates the options, writes the configuration file and key, and prints preflight warnings. @returns the file's
+ * path.
+ */
+async function setUp(context: Context, token: Token, values: InitValues, isJoining: boolean): Promise<string> {
+  const directory = values.dir ?? DIRECTORY;
+  const file = joinPath(directory, 'systole.yaml');
+  const addresses = values.address?.split(',') ?? [];
+  const [address] = addresses;
+  if (addresses.length > 1 && token.shared === undefined)
+    throw new UsageError('expected one address; add further links later with systole net link add');
+  const { isOverCorosync = false } = token;
+  const strange =
+    isOverCorosync && (['address', 'interface', 'multicast', 'peers', 'port'] as const).find((name) => name in values);
+  if (typeof strange === 'string')
+    throw new UsageError(`--${strange} cannot be used with Corosync, which takes its addresses from corosync.conf`);
+  checkMachine(values, isOverCorosync);
   const node = values.node ?? hostname().split('.')[0] ?? hostname();
   try {
     mkdirSync(directory, { recursive: true, mode: 0o755 });
@@ -305,7 +313,9 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
 
 /** Prints the join token of this machine's cluster. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
-  const { values } = readInitOptions(args, 0);
+  const { values } = readCommandOptions(args, { options: tokenOptions });
+  if (values.expires !== undefined && values['single-use'] !== true)
+    throw new UsageError('--expires requires --single-use');
   const file = context.options.config ?? joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   const { parse } = await import('yaml');
   let settings: NodeFile;
@@ -336,7 +346,24 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(grace.ok ? { graceMs: grace.value } : {}),
     shared: sharedSettingsOf(settings),
   });
-  context.answer({ token: result }, result);
+  if (values['single-use'] !== true) return context.answer({ token: result }, result);
+  const host = link.address ?? networkInterfaces()[link.interface ?? '']?.[0]?.address;
+  if (host === undefined) throw new SystoleError('refused', 'a single-use token requires a link with an address');
+  const invitation = newInvitation(host, readPort(values.port), readLifetime(values.expires ?? '15m'));
+  await startOffer({ ...invitation, token: result });
+  const { port, expiresAt } = invitation;
+  context.remark(`valid once, until ${expiresAt}; the new machine must be able to reach TCP port ${port} of ${host}`);
+  context.answer({ token: writeInvitation(invitation), expiresAt }, writeInvitation(invitation));
+}
+
+const lifetimeMaxMs = 24 * 3_600_000;
+
+function readLifetime(text: string): number {
+  const parsed = parseDuration(text);
+  if (!parsed.ok) throw new UsageError(`--expires: ${parsed.error}`);
+  if (parsed.value <= 0 || parsed.value > lifetimeMaxMs)
+    throw new UsageError('--expires must be more than 0, and at most 24h');
+  return parsed.value;
 }
 
 /** The fields of the configuration file that go into a join token. The daemon has already validated the file. */
@@ -350,6 +377,7 @@ interface NodeFile {
   readonly initial_fencing_grace?: string | number;
   readonly links?: readonly {
     readonly address?: string;
+    readonly interface?: string;
     readonly multicast?: string;
     readonly peers?: readonly string[];
     readonly port?: number;

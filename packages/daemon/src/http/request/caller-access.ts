@@ -247,7 +247,7 @@ const loggedRequests: ReadonlySet<NodeRequest['type']> = new Set([
 ]);
 
 /** Agents set attributes constantly, so only these, which fence or evacuate a node, are logged. */
-const nodeCommands: ReadonlySet<string> = new Set(['terminate', 'standby', 'maintenance', 'shutdown']);
+const nodeCommands: ReadonlySet<string> = new Set(['terminate', 'standby', 'maintenance', 'shutdown', '#stop-cluster']);
 
 const isLogged = (request: NodeRequest): boolean =>
   request.type === 'setAttributes'

@@ -1,0 +1,90 @@
+/** The format of `systole backup`: gzip-compressed JSON, whose checksum detects damage. */
+import { isAbsolute, normalize } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { SystoleError } from '@systole/kernel';
+
+const formatName = 'systole-backup';
+const formatVersion = 1;
+/** Limit on the decompressed size; far larger than any real backup. */
+const bytesMax = 256 * 1024 * 1024;
+
+export interface ArchivedFile {
+  /** `settings`: relative to the directory of the configuration file. `secrets`: relative to the secrets directory. */
+  readonly place: 'settings' | 'secrets' | 'absolute';
+  readonly path: string;
+  readonly mode: number;
+  /** Base64. */
+  readonly content: string;
+}
+
+export interface Backup {
+  readonly cluster: string;
+  /** The node on which the backup was made. */
+  readonly node: string;
+  /** The names of all members. */
+  readonly nodes: readonly string[];
+  /** ISO 8601. */
+  readonly createdAt: string;
+  readonly cibVersion: string;
+  /** The CIB without its status, as XML. */
+  readonly configuration: string;
+  /** The node's configuration file, and the directory that it was in. */
+  readonly settings: string;
+  readonly directory: string;
+  readonly files: readonly ArchivedFile[];
+}
+
+export const packBackup = (backup: Backup): Uint8Array =>
+  gzipSync(JSON.stringify({ format: `${formatName}/${formatVersion}`, ...backup }));
+
+/** @throws SystoleError `invalid` if the archive is damaged, or was written by a newer release. */
+export function unpackBackup(bytes: Uint8Array, name: string): Backup {
+  const refuse = (why: string): never => {
+    throw new SystoleError('invalid', `${name} ${why}; nothing was restored`);
+  };
+  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) refuse('is not a Systole backup');
+  let text = '';
+  try {
+    text = gunzipSync(bytes, { maxOutputLength: bytesMax }).toString('utf8');
+  } catch (error) {
+    refuse(`is damaged (${(error as Error).message})`);
+  }
+  const parsed = parseObject(text);
+  const [kind, version] = typeof parsed['format'] === 'string' ? parsed['format'].split('/') : [];
+  if (kind !== formatName) refuse('is not a Systole backup');
+  if (version !== String(formatVersion))
+    refuse(`was written by a newer release (format ${kind}/${version}), so upgrade Systole on this machine`);
+  if (!isBackup(parsed)) return refuse('is damaged (unexpected structure)');
+  return parsed;
+}
+
+function parseObject(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return (JSON.parse(text) as Readonly<Record<string, unknown>> | null) ?? {};
+  } catch {
+    return {}; // some other compressed file
+  }
+}
+
+const isText = (value: unknown): value is string => typeof value === 'string';
+
+function isBackup(value: object): value is Backup {
+  const { cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory, files } = value as Partial<
+    Record<keyof Backup, unknown>
+  >;
+  return (
+    [cluster, node, createdAt, cibVersion, configuration, settings, directory].every(isText) &&
+    Array.isArray(nodes) &&
+    nodes.every(isText) &&
+    Array.isArray(files) &&
+    files.every(isFile)
+  );
+}
+
+function isFile(value: unknown): boolean {
+  const { place, path, mode, content } = (value ?? {}) as Partial<Record<keyof ArchivedFile, unknown>>;
+  if (!isText(path) || !isText(content) || !Number.isInteger(mode)) return false;
+  if (place === 'absolute') return isAbsolute(path);
+  const staysInside = !isAbsolute(path) && !normalize(path).startsWith('..');
+  return (place === 'settings' || place === 'secrets') && staysInside;
+}

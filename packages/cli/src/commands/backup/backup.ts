@@ -1,0 +1,102 @@
+/** `systole backup`: saves the cluster configuration, and this node's settings, keys and secrets. */
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import process from 'node:process';
+import { emptyCib, exportCib } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { parse } from 'yaml';
+import type { Context } from '../../shell/context.ts';
+import { nodeFilePath } from '../../shell/node-file.ts';
+import { secretsDirectory } from '../../shell/secret-files.ts';
+import { type ArchivedFile, packBackup } from './archive.ts';
+
+/** Keys, certificates and scripts are far smaller. A larger file in the directory is probably an earlier backup. */
+const fileBytesMax = 1024 * 1024;
+
+/** The settings whose value is the path of a file. */
+const fileSettings: ReadonlySet<string> = new Set(['key', 'certificate', 'http_token', 'environment_file']);
+
+function namedFiles(settings: unknown): readonly string[] {
+  if (typeof settings !== 'object' || settings === null) return [];
+  return Object.entries(settings).flatMap(([name, value]) =>
+    typeof value === 'string' && fileSettings.has(name) ? [value] : namedFiles(value),
+  );
+}
+
+const filesIn = (directory: string): readonly string[] =>
+  existsSync(directory)
+    ? readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((one) => join(directory, one))
+    : [];
+
+function collectFiles(context: Context, path: string, settings: string, output: string): readonly ArchivedFile[] {
+  const directory = dirname(path);
+  const written = parse(settings) as { readonly state?: string; readonly run?: string };
+  const named = namedFiles(written).map((one) => resolve(directory, one));
+  // The state and the membership note describe this machine's past. A restored node must start without them.
+  const state = [written.state, written.run].flatMap((one) => (one === undefined ? [] : `${resolve(directory, one)}/`));
+  const isWanted = (file: string): boolean =>
+    file !== output && !basename(file).startsWith(basename(path)) && !state.some((one) => file.startsWith(one));
+  const archived = (place: ArchivedFile['place'], base: string, file: string): readonly ArchivedFile[] => {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats?.isFile() !== true) return [];
+    if (stats.size > fileBytesMax) {
+      context.remark(`warning: ${file} is not included, because it is larger than 1 MiB`);
+      return [];
+    }
+    const name = place === 'absolute' ? file : relative(base, file);
+    return [{ place, path: name, mode: stats.mode & 0o777, content: readFileSync(file).toString('base64') }];
+  };
+  const outside = new Set(named.filter((file) => !file.startsWith(`${directory}/`)));
+  return [
+    ...filesIn(directory)
+      .filter(isWanted)
+      .flatMap((file) => archived('settings', directory, file)),
+    ...[...outside].flatMap((file) => archived('absolute', '/', file)),
+    ...filesIn(secretsDirectory).flatMap((file) => archived('secrets', secretsDirectory, file)),
+  ];
+}
+
+/** Replaces an earlier backup only once the new one is complete. */
+function writeArchive(file: string, bytes: Uint8Array): void {
+  const partial = `${file}.${process.pid}.partial`;
+  try {
+    if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) throw new Error('it is not a regular file');
+    writeFileSync(partial, bytes, { mode: 0o600, flag: 'wx', flush: true });
+    renameSync(partial, file);
+  } catch (error) {
+    rmSync(partial, { force: true });
+    throw new SystoleError('failed', `cannot write ${file}: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+export async function backup(context: Context, [file = '']: readonly string[]): Promise<void> {
+  const [cib, { cluster, node, quorate, cibVersion }] = await Promise.all([
+    context.client.cib(),
+    context.client.status(),
+  ]);
+  if (!quorate) context.remark('warning: this node has no quorum, so its configuration may be out of date');
+  const path = nodeFilePath(context);
+  let settings: string;
+  let files: readonly ArchivedFile[];
+  try {
+    settings = readFileSync(path, 'utf8');
+    files = collectFiles(context, path, settings, resolve(file));
+  } catch (error) {
+    const isDenied = (error as NodeJS.ErrnoException).code === 'EACCES';
+    const message = `cannot read this node's files: ${(error as Error).message}${isDenied ? '; run the backup as root' : ''}`;
+    throw new SystoleError(isDenied ? 'permission' : 'failed', message);
+  }
+  const nodes = cib.configuration.nodes.filter(({ type }) => type !== 'remote').map(({ name }) => name);
+  const configuration = exportCib({ ...emptyCib, configuration: cib.configuration });
+  const createdAt = new Date().toISOString();
+  const directory = dirname(path);
+  writeArchive(
+    file,
+    packBackup({ cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory, files }),
+  );
+  context.answer(
+    { file, cluster, node, cibVersion, files: files.map(({ place, path: name }) => ({ place, path: name })) },
+    `saved configuration ${cibVersion} of cluster ${cluster}, and the settings, keys and secrets of ${node}, to ${file}\n` +
+      'Keep it confidential, and copy it off the cluster.',
+  );
+}

@@ -1,0 +1,169 @@
+/**
+ * `systole restore`. On a machine that is not a node, it writes the settings, keys and secrets. On a running node, it
+ * restores the cluster configuration. These are separate steps, so that no service starts before its data is back.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname, networkInterfaces } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { type Cib, isEqual, type Json } from '@systole/cib';
+import { renderPlan } from '@systole/diagnostics/decision/plan';
+import { SystoleError } from '@systole/kernel';
+import { parse } from 'yaml';
+import { commit } from '../../shell/change.ts';
+import { readCibXml } from '../../shell/cib-xml.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
+import { readBytes } from '../../shell/compressed-file.ts';
+import type { Context } from '../../shell/context.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { nodeFilePath } from '../../shell/node-file.ts';
+import { secretsDirectory } from '../../shell/secret-files.ts';
+import { present } from '../../shell/time-zone.ts';
+import { checkNodeFile } from '../cluster/check-node-file.ts';
+import { configurationAfter } from '../configure/cib-import.ts';
+import { type Backup, unpackBackup } from './archive.ts';
+import { restoredSettings } from './restored-settings.ts';
+
+const options = {
+  node: { type: 'string' },
+  address: { type: 'string' },
+  peers: { type: 'string' },
+  dir: { type: 'string' },
+} as const;
+
+interface MachineOptions {
+  readonly node?: string;
+  readonly address?: string;
+  readonly peers?: string;
+}
+
+export async function restore(context: Context, args: readonly string[]): Promise<void> {
+  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const [file, extra] = positionals;
+  if (file === undefined || extra !== undefined)
+    throw new UsageError('restore: expected one backup file', '  usage: systole restore FILE [--node NAME]');
+  const backup = unpackBackup(readBytes(file), file);
+  const { cib } = readCibXml(backup.configuration, file);
+  const path = values.dir === undefined ? nodeFilePath(context) : resolve(values.dir, 'systole.yaml');
+  if (!existsSync(path)) return restoreMachine(context, backup, path, values, file);
+  if (Object.keys(values).length > 0)
+    throw new SystoleError(
+      'refused',
+      `${path} already exists, so this machine is a node; to restore the configuration, omit the options`,
+    );
+  await restoreConfiguration(context, backup, cib, file);
+}
+
+interface FileToWrite {
+  readonly path: string;
+  readonly mode: number;
+  readonly content: Buffer;
+}
+
+const filesOf = ({ files }: Backup, directory: string): readonly FileToWrite[] =>
+  files.map(({ place, path, mode, content }) => ({
+    path: join({ settings: directory, secrets: secretsDirectory, absolute: '/' }[place], path),
+    mode: mode & 0o777,
+    content: Buffer.from(content, 'base64'),
+  }));
+
+/** Writes all files and then calls `finish`. If anything fails, the files are removed again. */
+function writeAll(files: readonly FileToWrite[], finish: () => void): void {
+  const written: string[] = [];
+  try {
+    for (const { path, mode, content } of files) {
+      mkdirSync(dirname(path), { recursive: true, mode: dirname(dirname(path)) === secretsDirectory ? 0o700 : 0o755 });
+      writeFileSync(path, content, { mode, flag: 'wx', flush: true });
+      written.push(path);
+    }
+    finish();
+  } catch (error) {
+    for (const path of written) rmSync(path, { force: true });
+    if (error instanceof SystoleError) throw error;
+    const code = (error as NodeJS.ErrnoException).code === 'EACCES' ? 'permission' : 'failed';
+    throw new SystoleError(code, `nothing was restored: ${(error as Error).message}`);
+  }
+}
+
+function restoreMachine(context: Context, backup: Backup, path: string, given: MachineOptions, file: string): void {
+  const { cluster, nodes } = backup;
+  const node = given.node ?? hostname().split('.')[0] ?? '';
+  if (!nodes.includes(node))
+    throw new UsageError(
+      `${node} is not a node of cluster ${cluster}`,
+      `  Use --node with one of: ${nodes.join(', ')}`,
+    );
+  const directory = dirname(path);
+  const settings = restoredSettings(backup, {
+    node,
+    directory,
+    local: Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? [])),
+    addresses: given.address?.split(',') ?? [],
+    peers: given.peers?.split(','),
+  });
+  const state = resolve(directory, (parse(settings) as { readonly state?: string }).state ?? '/var/lib/systole');
+  if (existsSync(state) && readdirSync(state).length > 0)
+    throw new SystoleError(
+      'refused',
+      `${state} holds the state of an earlier node; stop its daemon and delete the directory first`,
+    );
+  const files = filesOf(backup, directory);
+  const conflict = files.find((one) => existsSync(one.path) && !readFileSync(one.path).equals(one.content));
+  if (conflict !== undefined)
+    throw new SystoleError('refused', `${conflict.path} exists and differs from the backup; move it away first`);
+  const missing = files.filter((one) => !existsSync(one.path));
+  const paths = [...missing.map((one) => one.path), path];
+  const facts = { cluster, node, createdAt: backup.createdAt, files: paths };
+  if (context.options.isDryRun) return context.answer(facts, `would write:\n  ${paths.join('\n  ')}\n\n${settings}`);
+  writeAll(missing, () => {
+    mkdirSync(directory, { recursive: true, mode: 0o755 });
+    checkNodeFile(context, path, settings);
+    rmSync(`${path}.member`, { force: true });
+    writeFileSync(path, settings, { mode: 0o644, flag: 'wx', flush: true });
+  });
+  const others = nodes.filter((one) => one !== node);
+  const steps = [
+    ...(others.length === 0 ? [] : [`run this restore on ${others.join(', ')}, unless you already have`]),
+    'on every node: systole cluster enable && systole cluster start',
+    `when the services' data is in place, on one node: systole restore ${file}`,
+  ];
+  context.answer(
+    facts,
+    `This machine is now node ${node} of cluster ${cluster}, from the backup of ${backup.createdAt}.\n` +
+      `Make sure that the old machines are powered off. Then:\n${steps.map((step, at) => `  ${at + 1}. ${step}`).join('\n')}`,
+  );
+}
+
+async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, file: string): Promise<void> {
+  const { cluster } = await context.client.status();
+  const { isForced, isDryRun } = context.options;
+  if (cluster !== backup.cluster && !isForced)
+    throw new SystoleError(
+      'refused',
+      `${file} is a backup of cluster ${backup.cluster}, and this is ${cluster}; use --force to restore it anyway`,
+    );
+  // The backup may predate the removal of a member, which must not get its vote back.
+  const live = await context.client.cib();
+  const isKnown = (name: string): boolean => live.configuration.nodes.some((node) => node.name === name);
+  const nodes = cib.configuration.nodes.filter(({ name, type }) => type === 'remote' || isKnown(name));
+  for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
+    context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
+  const after = await configurationAfter(context, { ...cib, configuration: { ...cib.configuration, nodes } });
+  if (after === undefined) return;
+  const isSame = isEqual(after.live.configuration as unknown as Json, after.cib.configuration as unknown as Json);
+  if (!isSame && !isDryRun && after.live.configuration.resources.length > 0) {
+    const plan = renderPlan(after.live, after.cib, present());
+    if (!(await context.confirm(`${plan}Replace the configuration with the backup of ${backup.createdAt}?`))) return;
+  }
+  const secrets = filesOf({ ...backup, files: backup.files.filter(({ place }) => place === 'secrets') }, '');
+  const missing = secrets.filter(({ path }) => !existsSync(path));
+  if (missing.length > 0 && !isDryRun) {
+    writeAll(missing, () => undefined);
+    context.remark('restored missing secrets on this node; run the same command on the other nodes to restore theirs');
+  }
+  const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');
+  if (committed !== undefined)
+    context.answer(
+      { version: committed.version },
+      `restored the configuration of ${backup.createdAt} as ${committed.version}`,
+    );
+}

@@ -1,0 +1,93 @@
+/** Adapts the configuration file in a backup to the machine that it is restored on. */
+import { BlockList, isIP } from 'node:net';
+import { isMap, isSeq, parseDocument, visit, type YAMLMap } from 'yaml';
+import { UsageError } from '../../shell/failure.ts';
+import type { Backup } from './archive.ts';
+
+export interface RestoreTarget {
+  readonly node: string;
+  readonly directory: string;
+  /** This machine's addresses, as `ADDRESS/PREFIX`. */
+  readonly local: readonly string[];
+  /** From `--address`: one per link. */
+  readonly addresses: readonly string[];
+  /** From `--peers`: all nodes' addresses on the first link. */
+  readonly peers: readonly string[] | undefined;
+}
+
+const addressOf = (cidr: string): string => cidr.replace(/\/\d+$/, '');
+
+function contains(cidr: string, address: string): boolean {
+  const family = isIP(address);
+  if (family === 0 || family !== isIP(addressOf(cidr))) return false;
+  const subnet = new BlockList();
+  subnet.addSubnet(addressOf(cidr), Number(cidr.split('/')[1]), family === 4 ? 'ipv4' : 'ipv6');
+  return subnet.check(address, family === 4 ? 'ipv4' : 'ipv6');
+}
+
+/** The local address that is one of the link's known addresses or, with multicast, the only one in the same subnet. */
+function guessAddress(known: readonly string[], isUnicast: boolean, local: readonly string[]): string | undefined {
+  const listed = known.find((address) => local.some((cidr) => addressOf(cidr) === address));
+  if (listed !== undefined || isUnicast) return listed;
+  const near = local.filter((cidr) => known.some((address) => contains(cidr, address)));
+  return near.length === 1 ? near.map(addressOf)[0] : undefined;
+}
+
+function adaptLink(link: YAMLMap, index: number, target: RestoreTarget): void {
+  const written = link.toJSON() as { readonly address?: string; readonly peers?: readonly string[] };
+  const replaced = index === 0 ? target.peers : undefined;
+  if (replaced !== undefined && written.peers === undefined)
+    throw new UsageError('--peers applies only to unicast, and this cluster uses multicast');
+  const all = replaced ?? [...(written.address === undefined ? [] : [written.address]), ...(written.peers ?? [])];
+  const given = target.addresses[index];
+  if (given === undefined && written.address === undefined && replaced === undefined) return; // bound to an interface
+  const address = given ?? guessAddress(all, written.peers !== undefined, target.local);
+  const local = target.local.map(addressOf);
+  if (address === undefined || !local.includes(address))
+    throw new UsageError(
+      address === undefined
+        ? `cannot tell this machine's address on link ${index}; the backup has ${all.join(', ')}`
+        : `${address} is not an address of this machine`,
+      `  Use --address with one of: ${local.join(', ')}`,
+    );
+  if (written.peers !== undefined && !all.includes(address) && all.every((one) => isIP(one) !== 0))
+    throw new UsageError(
+      `${address} is not one of the nodes' addresses (${all.join(', ')})`,
+      '  If the addresses have changed, list all of them, in the order of the nodes, with --peers',
+    );
+  link.delete('interface');
+  link.set('address', address);
+  if (written.peers !== undefined)
+    link.set(
+      'peers',
+      all.filter((one) => one !== address),
+    );
+}
+
+/** @throws UsageError if the options do not determine this machine's addresses. */
+export function restoredSettings(backup: Backup, target: RestoreTarget): string {
+  const document = parseDocument(backup.settings);
+  document.set('node', target.node);
+  const links = document.get('links');
+  const list = isSeq(links) ? links.items.filter((one) => isMap(one)) : [];
+  if (target.addresses.length > list.length)
+    throw new UsageError(`expected one address per link (${list.length}), found ${target.addresses.length}`);
+  for (const [index, link] of list.entries()) {
+    // Keep the addresses in the order of the nodes, which `cluster remove` relies on.
+    const { address, peers } = link.toJSON() as { readonly address?: string; readonly peers?: readonly string[] };
+    const at = Math.max(0, ((document.toJS() as { nodes?: string[] }).nodes ?? []).indexOf(backup.node));
+    if (address !== undefined && peers !== undefined) {
+      const [first, ...others] = peers.toSpliced(at, 0, address);
+      link.set('address', first);
+      link.set('peers', others);
+    }
+    adaptLink(link, index, target);
+  }
+  visit(document, {
+    Scalar: (_, scalar) => {
+      if (typeof scalar.value === 'string' && scalar.value.startsWith(`${backup.directory}/`))
+        scalar.value = target.directory + scalar.value.slice(backup.directory.length);
+    },
+  });
+  return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
+}

@@ -1,0 +1,57 @@
+/** `systole cluster stop --all` and `cluster start --all`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clusterStopAttribute, type StatusReport } from '@systole/api';
+import { SystoleError } from '@systole/kernel';
+import type { Context } from '../../shell/context.ts';
+import { service, untilGone } from './cluster.ts';
+
+const defaultTimeoutMs = 300_000;
+
+const members = ({ nodes }: StatusReport): StatusReport['nodes'] => nodes.filter(({ kind }) => kind === 'member');
+
+export async function stopAll(context: Context): Promise<void> {
+  const report = await context.client.status();
+  const online = members(report)
+    .filter(({ state }) => state === 'online')
+    .map(({ name }) => name);
+  const absent = members(report)
+    .filter(({ state }) => state !== 'online')
+    .map(({ name }) => name);
+  if (absent.length > 0) context.remark(`warning: not online, and therefore not stopped: ${absent.join(', ')}`);
+  const what = `all resources, and the daemons on ${online.join(', ')}`;
+  if (context.options.isDryRun) return context.answer({ nodes: online }, `would stop ${what}`);
+  if (context.terminal.isInteractive && !(await context.confirm(`Stop ${what}?`))) return;
+  await context.client.setAttributes({ node: report.node, values: { [clusterStopAttribute]: String(Date.now()) } });
+  await untilGone(context, report.node, context.options.waitMs ?? defaultTimeoutMs);
+  context.answer(
+    { nodes: online },
+    `${report.node} has stopped. The other nodes stop as soon as their resources have.\n` +
+      'To start the cluster again, boot the nodes, or run systole cluster start on each.',
+  );
+}
+
+/** A stopped daemon cannot be reached over the cluster network, so this can only wait for the other nodes. */
+export async function startAll(context: Context): Promise<void> {
+  const { waitMs = defaultTimeoutMs, ...options } = context.options;
+  await service(context.withOptions({ ...options, format: 'text' }), 'start');
+  const end = performance.now() + waitMs;
+  for (let reported = ''; ; await sleep(200)) {
+    const report = await context.client.status();
+    const missing = members(report)
+      .filter(({ state }) => state !== 'online')
+      .map(({ name }) => name)
+      .join(', ');
+    if (missing === '' && report.quorate && report.transition.state === 'idle') {
+      const nodes = members(report).map(({ name }) => name);
+      return context.answer({ nodes }, `all nodes are online: ${nodes.join(', ')}`);
+    }
+    if (performance.now() > end)
+      throw new SystoleError(
+        'timedOut',
+        `timed out waiting for ${missing === '' ? 'the cluster to become idle' : missing}`,
+      );
+    if (missing !== reported && missing !== '')
+      context.remark(`waiting for ${missing}: boot them, or run systole cluster start there`);
+    reported = missing;
+  }
+}

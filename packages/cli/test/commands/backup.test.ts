@@ -1,0 +1,98 @@
+import { gzipSync } from 'node:zlib';
+import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { type Backup, packBackup, unpackBackup } from '../../src/commands/backup/archive.ts';
+import { restoredSettings, type RestoreTarget } from '../../src/commands/backup/restored-settings.ts';
+import { newInvitation, redeem, serveOffer, writeInvitation } from '../../src/commands/cluster/invitation.ts';
+
+const backup: Backup = {
+  cluster: 'web',
+  node: 'n2',
+  nodes: ['n1', 'n2', 'n3'],
+  createdAt: '2026-01-01T00:00:00.000Z',
+  cibVersion: '0.3.0',
+  configuration: '<cib/>',
+  directory: '/etc/systole',
+  settings: `cluster: web
+node: n2
+nodes: [n1, n2, n3]
+key: /etc/systole/key
+links:
+  - { address: 10.0.0.2, peers: [10.0.0.1, 10.0.0.3] }
+  - { address: 10.0.1.2, multicast: 239.255.77.1 }
+`,
+  files: [{ place: 'settings', path: 'key', mode: 0o600, content: 'YQ==' }],
+};
+
+describe('an archive', () => {
+  const bytes = packBackup(backup);
+
+  test('is read back, and refused if it is truncated or a bit is flipped', () => {
+    expect(unpackBackup(bytes, 'f')).toMatchObject(backup);
+    for (let at = 10; at < bytes.length; at += 7) {
+      expect(() => unpackBackup(bytes.subarray(0, at), 'f')).toThrow('nothing was restored');
+      expect(() => unpackBackup(bytes.with(at, (bytes[at] ?? 0) ^ 0xff), 'f')).toThrow('nothing was restored');
+    }
+  });
+
+  test.for([
+    [{ format: 'systole-backup/2' }, 'newer release'],
+    [{ format: 'systole-cib/1' }, 'is not a Systole backup'],
+    [{ format: 'systole-backup/1', files: [{ ...backup.files[0], path: 'a/../../passwd' }] }, 'unexpected structure'],
+  ] as const)('is refused: %o', ([changes, message]) => {
+    expect(() => unpackBackup(gzipSync(JSON.stringify({ ...backup, ...changes })), 'f')).toThrow(message);
+  });
+});
+
+describe("another node's settings", () => {
+  const restored = (target: Partial<RestoreTarget>): unknown =>
+    parse(
+      restoredSettings(backup, {
+        node: 'n3',
+        directory: '/opt/s',
+        local: [],
+        addresses: [],
+        peers: undefined,
+        ...target,
+      }),
+    );
+
+  test('are derived from its local addresses', () => {
+    expect(restored({ local: ['127.0.0.1/8', '10.0.0.3/24', '10.0.1.3/24'] })).toMatchObject({
+      node: 'n3',
+      key: '/opt/s/key',
+      links: [{ address: '10.0.0.3', peers: ['10.0.0.1', '10.0.0.2'] }, { address: '10.0.1.3' }],
+    });
+  });
+
+  test('need --peers if the unicast addresses have changed', () => {
+    const local = ['10.9.0.3/24', '10.0.1.3/24'];
+    expect(() => restored({ local })).toThrow("cannot tell this machine's address on link 0");
+    expect(() => restored({ local, addresses: ['10.9.0.3'] })).toThrow("is not one of the nodes' addresses");
+    expect(restored({ local, peers: ['10.9.0.1', '10.9.0.2', '10.9.0.3'] })).toMatchObject({
+      links: [{ address: '10.9.0.3', peers: ['10.9.0.1', '10.9.0.2'] }, {}],
+    });
+  });
+});
+
+describe('a single-use join token', () => {
+  async function offered(lifetimeMs: number) {
+    const invitation = newInvitation('127.0.0.1', 0, lifetimeMs);
+    const { port, finished } = await serveOffer({ ...invitation, token: 'the real token' });
+    return { invitation: { ...invitation, port }, finished };
+  }
+
+  test('works once, and is not spent by a client with the wrong secret', async () => {
+    const { invitation, finished } = await offered(60_000);
+    await expect(redeem(writeInvitation({ ...invitation, secret: '00'.repeat(32) }))).rejects.toThrow('join token');
+    expect(await redeem(writeInvitation(invitation))).toBe('the real token');
+    await finished;
+    await expect(redeem(writeInvitation(invitation))).rejects.toThrow('has already been used');
+  });
+
+  test('expires', async () => {
+    const { invitation, finished } = await offered(-1);
+    await finished;
+    await expect(redeem(writeInvitation(invitation))).rejects.toThrow('expired');
+  });
+});
