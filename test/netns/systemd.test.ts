@@ -81,6 +81,10 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
         'crm, after its removal': { says: 'crmsh', completes: false },
         verified: '',
         enabled: 'enabled',
+        'a start before the setup': expect.stringMatching(
+          /cannot read \/etc\/systole\/systole.yaml.*cluster init/s,
+        ) as string,
+        'health, with a unit enabled at boot': expect.stringContaining('witness.service is enabled at boot') as string,
         started: { active: 'active', answers: 0 },
         status: expect.stringContaining('alpha') as string,
         'nothing listens': 'inactive',

@@ -268,6 +268,9 @@ async function daemonCases(debianPackage: string): Promise<void> {
       ])
     ).stderr.trim(),
   );
+  await run(['systemctl', 'start', 'systemd-journald.service']);
+  found('a start before the setup', (await systole('cluster', 'start')).stderr);
+  await until('systemd gives up', async () => (await show('systoled', 'ActiveState')) === 'failed');
   await must('cluster', 'init', '--name', 'trial', '--address', '127.0.0.1', '--nodes', 'alpha');
   await must('cluster', 'enable');
   found('enabled', (await tryRun(['systemctl', 'is-enabled', 'systoled'])).stdout.trim());
@@ -305,12 +308,15 @@ async function daemonCases(debianPackage: string): Promise<void> {
   });
   writeFileSync(
     '/etc/systemd/system/witness.service',
-    "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sh -c 'systemctl is-active systoled >/run/at-stop'\n",
+    "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sh -c 'systemctl is-active systoled >/run/at-stop'\n[Install]\nWantedBy=multi-user.target\n",
   );
   await run(['systemctl', 'daemon-reload']);
   writeFileSync(file, 'primitive witness systemd:witness op monitor interval=1h op stop timeout=15s\n');
   await must('configure', 'load', 'update', file);
   await until('the unit runs', async () => /witness.*Started/.test((await systole('status')).stdout));
+  await run(['systemctl', 'enable', 'witness']);
+  found('health, with a unit enabled at boot', (await systole('cluster', 'health')).stdout);
+  await run(['systemctl', 'disable', 'witness']);
   const main = await show('witness', 'MainPID');
   await run(['systemctl', 'kill', '-s', 'KILL', 'witness']);
   await until('it runs again', async () => !['0', main].includes(await show('witness', 'MainPID')));
