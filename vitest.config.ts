@@ -16,7 +16,7 @@ const maxWorkers = availableParallelism() + 1;
 const project = (name: string, include: readonly string[], testTimeout = 30 * seconds) => ({
   test: {
     name,
-    // Files share a process, and with it what they import: loading that anew for each took longer than the tests.
+    // Files share a process, and with it what they import: loading that again for each took longer than the tests.
     isolate: false,
     maxWorkers,
     include: [...include],

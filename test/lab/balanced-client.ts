@@ -36,7 +36,7 @@ function keepOpen(url: URL, connection: number): void {
   }, byteEveryMs);
 }
 
-const [page = '', every = '50', patience = '1000', connections = '0'] = process.argv.slice(2);
+const [page = '', every = '50', timeoutMs = '1000', connections = '0'] = process.argv.slice(2);
 const url = new URL(page);
 for (let index = 0; index < Number(connections); index += 1) keepOpen(url, index);
-setInterval(() => ask(page, Number(patience), tell), Number(every));
+setInterval(() => ask(page, Number(timeoutMs), tell), Number(every));

@@ -46,7 +46,7 @@ describe.skipIf(notHere !== undefined)('a guest node', () => {
 
       const isConnected = (since: number): Promise<unknown> =>
         lab.until(
-          'g1 is connected anew',
+          'g1 is reconnected',
           () => lab.log.slice(since).some(({ event, msg }) => event === 'node.joined' && msg.startsWith('g1')),
           60_000,
           50,

@@ -60,7 +60,7 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
       const lostAt = lab.log.length;
       await remote.start();
       await lab.until(
-        'the link is made anew',
+        'the link is re-established',
         () => lab.log.slice(lostAt).some(({ event, msg }) => event === 'node.joined' && msg.startsWith('r1')),
         60_000,
         50,

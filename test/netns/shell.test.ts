@@ -124,9 +124,9 @@ test.skipIf(notHere !== undefined)(
     await lab.settled(['n1', 'n2', 'n3']);
 
     // n1 was down during the incident, but shows all of it, including events that only the others saw.
-    const story = await lab.systole('n1', 'history');
-    expect(story).toMatch(/fencing\.ok|node\.fenced/);
-    expect(story).toMatch(/n1 +daemon\.started +.*after a reboot; it was last alive/);
+    const timeline = await lab.systole('n1', 'history');
+    expect(timeline).toMatch(/fencing\.ok|node\.fenced/);
+    expect(timeline).toMatch(/n1 +daemon\.started +.*after a reboot; it was last alive/);
     expect(await lab.systole('n1', 'history', 'transitions')).toMatch(/ n[23] +\d+ actions/);
     const [row] = JSON.parse(await lab.systole('n1', '--format', 'json', 'availability', 'www')) as [
       { outages: object[] },

@@ -61,7 +61,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
         // Either the driver or the executor times out first.
         reason: expect.stringMatching(/still activating|did not finish within/) as string,
       },
-      'monitors while systemd executes itself anew': ['0 0'],
+      'monitors while systemd re-executes itself': ['0 0'],
       'a stop and a start meanwhile': '0 0, 0 0',
       'a service is the init script where there is one: start': '0 0',
       'its script ran': 'start',

@@ -1,39 +1,32 @@
-/** One word for one thing: words that the glossary has replaced do not come back, neither in names nor in comments. */
+/** Names, comments and messages use the field's standard terms. Strings on the wire, on disk and in JSON keep their released names. */
 import { expect, test } from 'vitest';
 import { filesBelow, read } from '../support/repository.ts';
 
-/** Each with what is said now; `docs/reference/glossary.md` explains it. A word leaves this list only with a row there. */
+/** Nonstandard terms, and what to use instead. */
 const retired: Readonly<Record<string, string>> = {
-  asker: 'caller, or who asks by name',
-  breath: 'backoff',
-  deed: 'action',
-  desk: 'router, context or service',
-  doom: 'reset',
-  door: 'receiver (datagrams), caller access (HTTP)',
-  errand: 'disk command',
-  farewell: 'clean departure',
-  hearing: 'heartbeat receiver',
-  heed: 'mailbox action',
+  anew: 'again, restart, recreate',
+  asker: 'caller',
+  'circle of orders': 'ordering cycle',
+  errand: 'command',
+  farewell: 'graceful departure',
+  'gave way to': 'was superseded by',
+  'he|him': 'the caller, the user',
   'in vain': 'failed attempt',
-  lens: 'filter',
+  'leaves? in order': 'shut down gracefully',
   likeness: 'node profile',
-  outlet: 'context',
-  paper: 'CIB file',
-  pardon: 'clear a message',
-  pulse: 'heartbeat',
-  seat: 'node slot',
-  wish: 'request, or decision',
+  patience: 'timeout',
+  story: 'timeline',
 };
 
-/** Public names and ordinary meanings. */
+/** Released names. */
 const allowed: readonly RegExp[] = [
   /\blikeness\b/g, // a field of the cluster query
-  /\bdeeds\b(?=[?:.,)]| (?:=|\?|\}))/g, // a field that the shell prints as JSON
+  /\bslotsAnew\b/g, // a fault in saved simulator plans
 ];
 
-/** Examples of configurations, in which resources may be called anything; and what has real outlets. */
+/** Sample configurations may use any resource names. */
 const isSample = (file: string): boolean =>
-  file.endsWith('/examples.ts') || file.endsWith('/power-switch.ts') || file.startsWith('test/tidy/');
+  file.endsWith('/examples.ts') || file.startsWith('test/tidy/');
 
 const sources = ['packages', 'test', 'examples', 'packaging']
   .flatMap((folder) => filesBelow(folder, ['.ts']))
@@ -46,20 +39,20 @@ const partOf = (file: string): string =>
     .slice(0, file.startsWith('packages/') ? 3 : 2)
     .join('/');
 
-const patterns = Object.keys(retired).map((word) => [word, new RegExp(`\\b${word}s?\\b`, 'i')] as const);
+const patterns = Object.keys(retired).map((word) => [word, new RegExp(`\\b(?:${word})s?\\b`, 'i')] as const);
 
-/** Lines with a retired word, each with what is said now. */
+/** The lines that contain a nonstandard term, each with its replacement. */
 function findings(file: string): readonly string[] {
   const text = allowed.reduce((left, each) => left.replaceAll(each, ''), read(file));
   const lines = text.replaceAll(/([a-z])([A-Z])/g, '$1 $2').split('\n');
   return lines.flatMap((line, index) =>
     patterns.flatMap(([word, pattern]) =>
-      pattern.test(line) ? [`${file}:${index + 1}: ${word} is now ${retired[word]}`] : [],
+      pattern.test(line) ? [`${file}:${index + 1}: instead of "${word}", use: ${retired[word]}`] : [],
     ),
   );
 }
 
-test.for([...new Set(sources.map(partOf))])('%s uses the words of the glossary', (part) => {
+test.for([...new Set(sources.map(partOf))])('%s uses standard terms', (part) => {
   expect(sources.filter((file) => partOf(file) === part).flatMap(findings)).toEqual([]);
 });
 

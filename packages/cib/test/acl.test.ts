@@ -46,7 +46,7 @@ const deny = (about: Permission): AclPermission => ({ kind: 'deny', ...about });
 /** A CIB in which Bob has one role with these permissions. */
 const when = (...permissions: readonly AclPermission[]): Cib =>
   configured(plain, {
-    acls: { roles: [{ id: 'his', permissions }], targets: [{ id: 'bob', roles: ['his'] }], groups: [] },
+    acls: { roles: [{ id: 'own', permissions }], targets: [{ id: 'bob', roles: ['own'] }], groups: [] },
   });
 const configured = (cib: Cib, part: Partial<Configuration>): Cib => ({
   ...cib,
@@ -178,7 +178,7 @@ describe('permissions', () => {
         acls: {
           ...now.configuration.acls,
           roles: [...now.configuration.acls.roles, { id: 'admin', permissions: [write(all)] }],
-          targets: [{ id: 'bob', roles: ['his', 'admin'] }],
+          targets: [{ id: 'bob', roles: ['own', 'admin'] }],
         },
       });
     expect(change(cib, raised)?.refused).toEqual(['write acls']);
@@ -188,9 +188,9 @@ describe('permissions', () => {
   test("are granted through groups, by the system's group name", () => {
     const shared: Cib = configured(when(), {
       acls: {
-        roles: [{ id: 'his', permissions: [write(all)] }],
+        roles: [{ id: 'own', permissions: [write(all)] }],
         targets: [],
-        groups: [{ id: 'operators', name: 'ops', roles: ['his'] }],
+        groups: [{ id: 'operators', name: 'ops', roles: ['own'] }],
       },
     });
     expect(change(shared, stopped)).toBeUndefined();

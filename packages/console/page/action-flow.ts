@@ -215,7 +215,7 @@ export function progressOf(step: PlanStep, { resources, transition }: ConsoleSta
   const rows = resources.filter(({ rsc }) => baseName(rsc) === resource);
   if (transition.running?.some((action) => baseName(action.resource ?? '') === resource) === true) return 'running';
   if (rows.some(({ role }) => role.endsWith('ing'))) return 'running';
-  // A restart cannot be told from its final state, so it counts as done only with the whole action.
+  // A restart cannot be recognized by its final state, so it counts as done only with the whole action.
   if (resource === undefined || from === to) return 'pending';
   const isThere = to === undefined || nodesOf(rows, resource).includes(to);
   return isThere && !isOnSource(step, rows) ? 'done' : 'pending';

@@ -103,10 +103,10 @@ export class Port {
       if (left === 0) this.#open.delete(from);
       else this.#open.set(from, left);
     });
-    const patience = setTimeout(() => socket.destroy(), firstByteMs);
-    socket.once('close', () => clearTimeout(patience));
+    const firstByteTimer = setTimeout(() => socket.destroy(), firstByteMs);
+    socket.once('close', () => clearTimeout(firstByteTimer));
     socket.once('readable', () => {
-      clearTimeout(patience);
+      clearTimeout(firstByteTimer);
       const first = socket.read() as Buffer | null;
       if (first === null) return;
       socket.unshift(first);

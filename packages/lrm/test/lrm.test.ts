@@ -240,8 +240,8 @@ describe('a recurring operation', () => {
     host.expire('lrm/interval/web/monitor_10000');
     host.finish('web', 0);
     expect(host.lrm.history()[0]?.operations.map(({ id }) => id)).toContain('web_last_failure_0');
-    host.give(execute('monitor', { intervalMs: 10_000, operationId: 'anew', transitionKey: '3:9:0:te' }));
-    expect(endedOf(host.finish('web', 0))).toMatchObject([{ operationId: 'anew', removed: ['web_last_failure_0'] }]);
+    host.give(execute('monitor', { intervalMs: 10_000, operationId: 'again', transitionKey: '3:9:0:te' }));
+    expect(endedOf(host.finish('web', 0))).toMatchObject([{ operationId: 'again', removed: ['web_last_failure_0'] }]);
     expect(host.lrm.history()[0]?.operations.map(({ id }) => id)).toEqual(['web_last_0', 'web_monitor_10000']);
   });
 
@@ -253,8 +253,8 @@ describe('a recurring operation', () => {
     host.finish('web', 0);
     host.give(execute('start'));
     host.finish('web', 0);
-    host.give(execute('monitor', { intervalMs: 10_000, operationId: 'anew', transitionKey: '3:9:0:te' }));
-    expect(endedOf(host.finish('web', 0))).toMatchObject([{ operationId: 'anew', removed: [] }]);
+    host.give(execute('monitor', { intervalMs: 10_000, operationId: 'again', transitionKey: '3:9:0:te' }));
+    expect(endedOf(host.finish('web', 0))).toMatchObject([{ operationId: 'again', removed: [] }]);
     expect(host.lrm.history()[0]?.operations.map(({ id }) => id)).toContain('web_last_failure_0');
   });
 

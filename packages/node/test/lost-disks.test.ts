@@ -66,11 +66,11 @@ describe('two of three nodes that have lost their disks', () => {
     nodes.run(3000);
     expect(nodes.ask('n2', { type: 'quorumForce' }).ok).toBe(true);
     nodes.run(2000);
-    expect(change('n1', 'anew').ok).toBe(true);
+    expect(change('n1', 'afresh').ok).toBe(true);
     expect(change('n2', 'and-more').ok).toBe(true);
     nodes.start('n3');
     nodes.run(3000);
-    for (const name of names) expect(tagsOn(name)).toEqual(['anew', 'and-more']);
+    for (const name of names) expect(tagsOn(name)).toEqual(['afresh', 'and-more']);
   });
 });
 

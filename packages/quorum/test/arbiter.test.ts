@@ -375,8 +375,8 @@ describe('a change acknowledged by one partition alone', () => {
 
   test('does not block a re-created cluster of this or an older release', () => {
     const record = { grantNumber: 3, view: { number: 500, hash: 1 }, members: [1], newestOn: [1], newestSince: 500 };
-    const anew = play(new ArbiterServer(record, 0), [half([1, 2], 2, { ...two, storedOn: [1, 2] })], 0, 8000);
-    expect(anew.verdicts.get(1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
+    const restarted = play(new ArbiterServer(record, 0), [half([1, 2], 2, { ...two, storedOn: [1, 2] })], 0, 8000);
+    expect(restarted.verdicts.get(1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
     const server = new ArbiterServer(record, 0);
     play(server, [half([1, 2], 2, two)], 0, 8000);
     expect(play(server, [alone(2, 3, { lineage: 2 })], 20_000, 25_000).votes).toEqual({ 2: 'grant' });

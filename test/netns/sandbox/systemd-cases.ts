@@ -193,7 +193,7 @@ async function unitCases(): Promise<void> {
   do answers.add(await results('systemd:lab@9', 'monitor'));
   while (!isOver);
   await reexecutions;
-  found('monitors while systemd executes itself anew', [...answers]);
+  found('monitors while systemd re-executes itself', [...answers]);
   const again = tryRun(['systemctl', 'daemon-reexec']);
   found('a stop and a start meanwhile', await results('systemd:lab@9', 'stop', 'start'));
   await again;

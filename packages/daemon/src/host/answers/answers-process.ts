@@ -21,11 +21,11 @@ const post = (message: AnswerMessage): void => {
 };
 
 async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
-  if ('story' in message) {
-    const { story, history, ...now } = message;
+  if ('timeline' in message) {
+    const { timeline, history, ...now } = message;
     if (history !== undefined) knownHistory = new MemberHistory(history);
     if (knownHistory === undefined) throw new Error('no history has been received');
-    return { ok: true, value: answerTimelineQuestion(story, await knownHistory.upTo(now)) };
+    return { ok: true, value: answerTimelineQuestion(timeline, await knownHistory.upTo(now)) };
   }
   const { question, present, cib } = message;
   knownCib = cib ?? knownCib;

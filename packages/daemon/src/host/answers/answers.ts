@@ -62,13 +62,13 @@ export class Answers {
 
   /** Pass the same history object until the members are queried again, so that it is sent only once. */
   async askHistory<Query extends TimelineQuestion>(
-    story: Query,
+    timeline: Query,
     history: PackedHistory,
     now: HistoryContext,
     shell: string,
   ): Promise<QuestionOutcome<TimelineAnswerTo<Query>>> {
     const outcome = await this.#inTurn(() => {
-      const message = { story, ...now, ...(history === this.#history ? {} : { history }) };
+      const message = { timeline, ...now, ...(history === this.#history ? {} : { history }) };
       this.#history = history;
       return message;
     }, shell);

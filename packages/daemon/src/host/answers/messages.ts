@@ -23,7 +23,7 @@ export interface HistoryContext extends Pick<MergedHistory, 'now' | 'resources'>
 /** If the CIB or the history is omitted, the process uses the last one that it received. */
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
-  | ({ readonly story: TimelineQuestion; readonly history?: PackedHistory } & HistoryContext)
+  | ({ readonly timeline: TimelineQuestion; readonly history?: PackedHistory } & HistoryContext)
 );
 
 export interface AnswerMessage {

@@ -98,7 +98,7 @@ export class KernelFiles {
   }
 
   /**
-   * Sets a lockspace's members. Those in `anew` are removed and added again, because they have rebooted or been
+   * Sets a lockspace's members. Those in `rejoined` are removed and added again, because they have rebooted or been
    * replaced.
    */
   async setMembers(space: string, ids: readonly number[], rejoined: readonly number[]): Promise<void> {

@@ -25,10 +25,10 @@ async function enforce(...permissions: readonly AclPermission[]): Promise<void> 
     options: [{ id: 'o', pairs: [{ id: 'o-acl', name: 'enable-acl', value: 'true' }] }],
     acls: {
       roles: [
-        { id: 'his', permissions: [{ kind: 'read', xpath: '//crm_config' }, ...permissions] },
+        { id: 'own', permissions: [{ kind: 'read', xpath: '//crm_config' }, ...permissions] },
         { id: 'admin', permissions: [{ kind: 'write', xpath: '/cib' }] },
       ],
-      targets: [{ id: 'bob', roles: ['his'] }],
+      targets: [{ id: 'bob', roles: ['own'] }],
       groups: [],
     },
   });
