@@ -25,8 +25,7 @@ const allowed: readonly RegExp[] = [
 ];
 
 /** Sample configurations may use any resource names. */
-const isSample = (file: string): boolean =>
-  file.endsWith('/examples.ts') || file.startsWith('test/tidy/');
+const isSample = (file: string): boolean => file.endsWith('/examples.ts') || file.startsWith('test/tidy/');
 
 const sources = ['packages', 'test', 'examples', 'packaging']
   .flatMap((folder) => filesBelow(folder, ['.ts']))
