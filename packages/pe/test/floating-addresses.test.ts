@@ -49,6 +49,12 @@ describe('allow-duplicates', () => {
     });
   });
 
+  test('does not add an address first if its parameters depend on the node', () => {
+    const rule = '<rule id="r"><expression id="e" attribute="#uname" operation="eq" value="a"/></rule>';
+    const nic = `<instance_attributes id="i">${rule}<nvpair id="n" name="nic" value="eth1"/></instance_attributes>`;
+    expect(settingsOf(address(duplicates('ip') + nic))).toEqual({ ip: [false, 'stop_unexpected', false] });
+  });
+
   test('of one member does not extend to its group', () => {
     expect(settingsOf(`<group id="g">${address(duplicates('ip'))}${dummy('d')}</group>`)).toMatchObject({
       g: [true, 'stop_start', false],

@@ -118,6 +118,9 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
   const isPromotable = subject.isInClone && metaAttribute(meta, 'promotable');
   const isAddress = isAddressAgent(subject.agent);
   const mayRunTwice = !isFenceDevice && !isConnection && allowsDuplicates(reader.cib.configuration, subject.id);
+  // An address migrates by being added on the target before it is removed from the source. A migration passes the
+  // source's parameters to the target, so it cannot be used if a rule gives each node its own interface.
+  const isAddedFirst = isAddress && mayRunTwice && subject.parameters.every(({ rule }) => rule === undefined);
   const requires = metaAttribute(meta, 'requires') ?? (mayRunTwice ? 'nothing' : undefined);
   const required = needs(requires, isFenceDevice, isConnection, options);
   return {
@@ -131,9 +134,8 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
     multipleActive:
       metaAttribute(meta, 'multiple-active') ?? (isAddress || mayRunTwice ? 'stop_unexpected' : 'stop_start'),
     isCritical: metaAttribute(meta, 'critical'),
-    // An address migrates by being added on the target before it is removed from the source.
     allowsMigration:
-      metaAttribute(meta, 'allow-migrate') ?? (isConnection ? !meta.has('container') : isAddress && mayRunTwice),
+      metaAttribute(meta, 'allow-migrate') ?? (isConnection ? !meta.has('container') : isAddedFirst),
     needsQuorum: required.needsQuorum,
     needsFencing: required.needsFencing,
     needsUnfencing: required.needsUnfencing,
