@@ -134,8 +134,7 @@ export function readSettings(reader: Reader, subject: Subject, parent: DraftInst
     multipleActive:
       metaAttribute(meta, 'multiple-active') ?? (isAddress || mayRunTwice ? 'stop_unexpected' : 'stop_start'),
     isCritical: metaAttribute(meta, 'critical'),
-    allowsMigration:
-      metaAttribute(meta, 'allow-migrate') ?? (isConnection ? !meta.has('container') : isAddedFirst),
+    allowsMigration: metaAttribute(meta, 'allow-migrate') ?? (isConnection ? !meta.has('container') : isAddedFirst),
     needsQuorum: required.needsQuorum,
     needsFencing: required.needsFencing,
     needsUnfencing: required.needsUnfencing,
