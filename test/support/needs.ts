@@ -8,8 +8,11 @@ import { join } from 'node:path';
 /** The Debian package that provides each program. */
 const packages = {
   aiosmtpd: 'python3-aiosmtpd',
+  bash: 'bash',
+  busybox: 'busybox-static',
   bzip2: 'bzip2',
   chromium: 'chromium',
+  dash: 'dash',
   fence_dummy: 'fence-agents',
   ip: 'iproute2',
   matchpathcon: 'selinux-utils',
@@ -17,6 +20,7 @@ const packages = {
   ping: 'iputils-ping',
   promtool: 'prometheus',
   secilc: 'secilc',
+  shellcheck: 'shellcheck',
   tmux: 'tmux',
 } as const;
 

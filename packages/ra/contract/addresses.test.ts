@@ -1,4 +1,4 @@
-/** What the address's agents do to a machine's interfaces, seen on machines made of namespaces. Needs root. */
+/** Tests the address agents on network namespaces. Needs root. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -44,7 +44,7 @@ function act(
   return { code: done.status, said: done.stderr.trim().replace('ocf-exit-reason:', '') };
 }
 
-/** A setting of the kernel's. */
+/** Reads a sysctl. */
 const setting = (name: string): string => run(here, 'cat', `/proc/sys/net/ipv4/conf/${name}`).trim();
 const set = (name: string, value: number): string =>
   run(here, 'sh', '-c', `echo ${value} >/proc/sys/net/ipv4/conf/${name}`);
@@ -77,17 +77,17 @@ afterEach(() => {
 describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
   const vip = { ip: '10.77.7.100', cidr_netmask: '24', nic: 'eth0' };
 
-  test('that was there first leaves the others of its network in place when it goes', () => {
+  test('that is the primary one leaves the other addresses of its subnet in place when it is removed', () => {
     set('all/promote_secondaries', 0);
     set('eth0/promote_secondaries', 0);
     expect(act('vip', 'start', vip).code).toBe(0);
-    run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0'); // now a secondary one
+    run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0'); // becomes a secondary address
     expect(act('vip', 'stop', vip).code).toBe(0);
     expect(addresses()).toEqual(['10.77.7.1/24', 'fd77::1/64']);
     expect(setting('eth0/promote_secondaries')).toBe('0');
   });
 
-  test('goes whatever prefix it was given meanwhile, and from wherever it is if no interface is named', () => {
+  test('is removed even if its prefix has changed, and from any interface if none is configured', () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     run(here, 'ip', 'address', 'add', '10.77.7.100/32', 'dev', 'eth0');
     expect(act('vip', 'stop', vip).code).toBe(0);
@@ -97,7 +97,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     expect(addresses()).toEqual(['10.77.7.1/24', 'fd77::1/64']);
   });
 
-  test('that is gone already is stopped by one call of ip', () => {
+  test('that is already gone is stopped with one call of ip', () => {
     const programs = join(work, 'counting');
     mkdirSync(programs);
     const ip = run(here, 'sh', '-c', 'command -v ip').trim();
@@ -106,7 +106,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     expect(readFileSync(join(programs, 'ip.calls'), 'utf8')).toBe('called\n');
   });
 
-  test('of a real server, on lo, is not taken for it', () => {
+  test('on lo, which belongs to a real server, is ignored', () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     run(here, 'ip', 'address', 'add', '10.77.7.100/32', 'dev', 'lo');
     expect(act('vip', 'monitor', { ip: '10.77.7.100' }).code).toBe(7);
@@ -114,7 +114,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     expect(addresses()).toContain('10.77.7.100/32');
   });
 
-  test('that a neighbour has is not taken when it was to look first, by IPv4 or IPv6', { timeout: 20_000 }, () => {
+  test('that a neighbour has is refused with check_duplicates=before, for IPv4 and IPv6', { timeout: 20_000 }, () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     run(neighbour, 'ip', 'address', 'add', '10.77.7.100/24', 'dev', 'eth0');
     run(neighbour, 'ip', 'address', 'add', 'fd77::100/64', 'dev', 'eth0', 'nodad');
@@ -130,18 +130,18 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     ['10.77.7.100', vip],
     ['fd77::100', { ip: 'fd77::100', cidr_netmask: '64', nic: 'eth0' }],
   ] as const)(
-    'that has moved is announced, again and again: a neighbour learns where %s is now',
+    'that has moved is announced repeatedly, so a neighbour learns the new location of %s',
     { timeout: 20_000 },
     async ([address, parameters]) => {
       run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
       const own = run(here, 'cat', '/sys/class/net/eth0/address').trim();
       const known = (): string | undefined => /lladdr (\S+)/u.exec(run(neighbour, 'ip', 'neigh', 'show', address))?.[1];
-      // Another machine had it for a while: its neighbours still believe so.
+      // Give the neighbour a stale entry, as if another machine had had the address.
       const mislead = (): string =>
         run(neighbour, 'ip', 'neigh', 'replace', address, 'lladdr', '02:00:00:00:00:99', 'dev', 'eth0', 'nud', 'stale');
       mislead();
       expect(act('vip', 'start', { ...parameters, arp_count: '1', arp_refresh: '1' }).code).toBe(0);
-      // The first two times it is told in any case.
+      // The first two announcements are sent regardless of arp_refresh.
       for (const time of [1, 2, 3, 4]) {
         await expect.poll(known, { timeout: 8000, message: `announcement ${time}` }).toBe(own);
         mislead();
@@ -150,7 +150,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     },
   );
 
-  test('that somebody else has, too, is shown as degraded', { timeout: 20_000 }, async () => {
+  test('that another host also has is reported as degraded', { timeout: 20_000 }, async () => {
     run(neighbour, 'ip', 'address', 'add', '10.77.7.100/24', 'dev', 'eth0');
     const other = run(neighbour, 'cat', '/sys/class/net/eth0/address').trim();
     expect(act('vip', 'start', vip).code).toBe(0);
@@ -159,7 +159,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     expect(act('vip', 'stop', vip).code).toBe(0);
   });
 
-  describe('where our own announcer cannot run', () => {
+  describe('if the announcer cannot run', () => {
     const programs = (): string => join(work, 'programs');
     const path = (): string => `${programs()}:${process.env['PATH'] ?? ''}`;
     const told = (): string => join(work, 'told');
@@ -185,7 +185,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
       expect(act('vip', 'stop', vip, 'other', path()).code).toBe(0);
     });
 
-    test('is not announced any more once it has stopped', { timeout: 20_000 }, async () => {
+    test('is no longer announced after a stop', { timeout: 20_000 }, async () => {
       program('arping', `sleep 2\necho "$*" >>${told()}`);
       expect(act('vip', 'start', vip, 'other', path()).code).toBe(0);
       expect(act('vip', 'stop', vip, 'other', path()).code).toBe(0);
@@ -193,7 +193,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
       expect(existsSync(told())).toBe(false);
     });
 
-    test('start and monitor say that it is not announced if there is no arping either', () => {
+    test('start and monitor report that it is not announced if arping is missing too', () => {
       const real = (name: string): string => execFileSync('which', [name], { encoding: 'utf8' }).trim();
       for (const name of ['ip', 'cat', 'mkdir', 'setsid']) symlinkSync(real(name), join(programs(), name));
       const said = '10.77.7.100 is not announced, so neighbours will be slow to notice the move: there is no koffi';
@@ -203,7 +203,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     });
   });
 
-  test('is not taken for gone because the program ip fails', () => {
+  test('is not reported as stopped when the ip command fails', () => {
     const programs = join(work, 'broken');
     mkdirSync(programs);
     writeFileSync(join(programs, 'ip'), '#!/bin/sh\necho out of memory >&2; exit 1\n', { mode: 0o755 });
@@ -282,7 +282,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
     });
   });
 
-  test('has the label and the lifetime that it is told to have', () => {
+  test('has the configured label and lifetime', () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     expect(act('vip', 'start', { ...vip, label: 'eth0:web', preferred_lft: '0' }).code).toBe(0);
     expect(run(here, 'ip', '-o', 'address', 'show', 'label', 'eth0:web')).toMatch(/10\.77\.7\.100\/24 .* deprecated /u);
@@ -319,14 +319,14 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
 });
 
 describe.skipIf(network.areMissing)(`a real server${network.note}`, () => {
-  test('has the address on lo and keeps quiet about it, until it stops', async () => {
+  test('has the address on lo and does not advertise it, until it stops', async () => {
     const server = { ip: '10.77.7.100 fd77::100' };
     const codes = (...actions: readonly string[]): readonly unknown[] =>
       actions.map((action) => act('realserver', action, server).code);
     expect(codes('monitor', 'start', 'start', 'monitor')).toEqual([7, 0, 0, 0]);
     expect(addresses()).toEqual(['10.77.7.100/32', 'fd77::100/128', 'fd77::1/64']);
     expect([setting('all/arp_ignore'), setting('all/arp_announce')]).toEqual(['1', '2']);
-    // A neighbour asks and gets no answer, by both versions.
+    // A neighbour gets no reply, over IPv4 or IPv6.
     run(neighbour, 'ip', 'neigh', 'flush', 'all');
     for (const address of server.ip.split(' ')) {
       spawnSync('ip', ['netns', 'exec', neighbour, 'bash', '-c', `echo >/dev/udp/${address}/9`]);
@@ -338,19 +338,19 @@ describe.skipIf(network.areMissing)(`a real server${network.note}`, () => {
     expect([setting('all/arp_ignore'), setting('all/arp_announce')]).toEqual(['0', '0']);
   });
 
-  test('tells which setting or address somebody has changed', () => {
+  test('reports which sysctl or address has been changed', () => {
     act('realserver', 'start', { ip: '10.77.7.100 10.77.7.101' });
     set('all/arp_ignore', 0);
     expect(act('realserver', 'monitor', { ip: '10.77.7.100 10.77.7.101' })).toEqual({
       code: 1,
-      said: "the kernel's setting net/ipv4/conf/all/arp_ignore is 0, not 1 any more",
+      said: "the sysctl net/ipv4/conf/all/arp_ignore is 0 instead of 1",
     });
     run(here, 'ip', 'address', 'delete', '10.77.7.101/32', 'dev', 'lo');
     expect(act('realserver', 'monitor', { ip: '10.77.7.100 10.77.7.101' }).said).toBe('missing: 10.77.7.101 on lo');
     expect(act('realserver', 'stop', { ip: '10.77.7.100 10.77.7.101' }).code).toBe(0);
   });
 
-  test('leaves the settings as long as another instance needs them, and then puts back what was', () => {
+  test('keeps the sysctls while another instance needs them, and then restores them', () => {
     set('all/arp_announce', 1);
     act('realserver', 'start', { ip: '10.77.7.100' }, 'one');
     act('realserver', 'start', { ip: '10.77.7.101' }, 'two');
@@ -362,9 +362,9 @@ describe.skipIf(network.areMissing)(`a real server${network.note}`, () => {
 
   test.for([
     [{}, 'parameter ip is missing'],
-    [{ ip: '10.77.7.100 web' }, 'parameter ip: "web" is no address'],
-    [{ ip: '10.77.7.100', method: 'nat' }, 'parameter method: "nat" is none of dr, tun, gre, gue'],
-    [{ ip: '10.77.7.100', method: 'gue', gue_port: '99999' }, 'parameter gue_port: "99999" is no port'],
+    [{ ip: '10.77.7.100 web' }, 'parameter ip: "web" is not an IP address'],
+    [{ ip: '10.77.7.100', method: 'nat' }, 'parameter method: "nat" must be dr, tun, gre or gue'],
+    [{ ip: '10.77.7.100', method: 'gue', gue_port: '99999' }, 'parameter gue_port: "99999" is not a port number'],
   ] as const)('is refused with the reason: %o', ([parameters, said]) => {
     expect(act('realserver', 'start', parameters)).toEqual({ code: 6, said });
     expect(act('realserver', 'stop', parameters).code).toBe(0);
@@ -374,9 +374,9 @@ describe.skipIf(network.areMissing)(`a real server${network.note}`, () => {
 describe('connection sync', () => {
   test.for([
     [{}, 'parameter interface is missing'],
-    [{ interface: 'eth0', syncid: '256' }, 'parameter syncid: "256" is no number from 0 to 255'],
-    [{ interface: 'eth0', role: 'slave' }, 'parameter role: "slave" is none of both, master, backup'],
-    [{ interface: 'eth0', ttl: 'x' }, 'parameters port, ttl and maxlen are whole numbers, not "x"'],
+    [{ interface: 'eth0', syncid: '256' }, 'parameter syncid: "256" is not a number from 0 to 255'],
+    [{ interface: 'eth0', role: 'slave' }, 'parameter role: "slave" must be both, master or backup'],
+    [{ interface: 'eth0', ttl: 'x' }, 'parameters port, ttl and maxlen must be integers, not "x"'],
   ] as const)('is refused with the reason: %o', ([parameters, said]) => {
     const named = Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value] as const);
     const environment = { ...process.env, ...Object.fromEntries(named) };

@@ -1,4 +1,4 @@
-/** Our own agents and a few of others, put through their contract; and agents that break it, to see that it is noticed. */
+/** Runs the contract checks on the bundled agents, on some third-party agents, and on deliberately broken ones. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,7 @@ import { ownPlaces } from '../../../test/support/executor.ts';
 import { root } from '../../../test/support/repository.ts';
 import { needs } from '../../../test/support/needs.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
+import { installFor, shells } from '../../../test/support/shells.ts';
 import {
   type AgentCommand,
   type AgentName,
@@ -31,19 +32,21 @@ afterAll(() => {
 interface Options {
   readonly parameters?: Readonly<Record<string, string>>;
   readonly meta?: Readonly<Record<string, string>>;
-  /** Put before the command, to run it elsewhere. */
+  /** A command prefix, for running the agent in a namespace. */
   readonly inside?: readonly string[];
   readonly folders?: readonly string[];
+  /** Replaces the directory of the bundled agents. */
+  readonly own?: string;
 }
 
 async function findings(
   name: string,
-  { parameters = {}, meta = {}, inside = [], folders = [] }: Options = {},
+  { parameters = {}, meta = {}, inside = [], folders = [], own = places.own }: Options = {},
 ): Promise<readonly Finding[]> {
   const parsed = parseAgentName(name);
   if (!parsed.ok) throw new Error(parsed.error);
   const agent: AgentName = parsed.value;
-  const all = { ...places, ocf: [...folders, ...places.ocf] };
+  const all = { ...places, own, node: process.execPath, ocf: [...folders, ...places.ocf] };
   const located = locateAgent(agent, all, (paths) => paths.find((path) => existsSync(path)));
   if (located === undefined) throw new Error(`${name} is not installed`);
   const run = (command: AgentCommand, timeoutMs: number): ReturnType<typeof runCommand> =>
@@ -63,7 +66,7 @@ async function findings(
 const broken = (all: readonly Finding[]): readonly string[] =>
   all.filter(({ verdict }) => verdict !== 'kept').map(({ check, text }) => `${check}: ${text}`);
 
-describe('our own agents keep their contract', () => {
+describe('the bundled agents follow the contract', () => {
   test('dummy', async () => {
     const all = await findings('ocf:systole:dummy');
     expect(broken(all)).toEqual([]);
@@ -74,7 +77,7 @@ describe('our own agents keep their contract', () => {
     expect(broken(await findings('ocf:systole:stateful', { meta: { promotable: 'true' } }))).toEqual([]);
   });
 
-  test('as the shell tries them: systole ra test', { timeout: 60_000 }, async () => {
+  test('through systole ra test', { timeout: 60_000 }, async () => {
     const shell = join(root, 'packages', 'cli', 'bin', 'systole.js');
     const environment = { ...process.env, HA_RSCTMP: work };
     for (const words of [['ocf:systole:dummy'], ['ocf:systole:stateful', 'promotable=true']]) {
@@ -107,12 +110,12 @@ describe('our own agents keep their contract', () => {
     ['IPv4 without a netmask', { ip: '10.77.7.8', nic: 'link0' }],
     ['an interface found by its route', { ip: '10.77.7.9', cidr_netmask: '24' }],
     ['IPv6', { ip: 'fd77::7', cidr_netmask: '64', nic: 'link0' }],
-    ['a look for duplicates first', { ip: '10.77.7.10', nic: 'link0', check_duplicates: 'before' }],
+    ['duplicate detection before the start', { ip: '10.77.7.10', nic: 'link0', check_duplicates: 'before' }],
     [
-      'a look for duplicates of IPv6 first',
+      'IPv6 duplicate detection before the start',
       { ip: 'fd77::8', cidr_netmask: '64', nic: 'link0', check_duplicates: 'before' },
     ],
-    ['a label, and announcements that go on', { ip: '10.77.7.11', nic: 'link0', label: 'link0:vip', arp_refresh: '1' }],
+    ['a label, and periodic announcements', { ip: '10.77.7.11', nic: 'link0', label: 'link0:vip', arp_refresh: '1' }],
   ] as const)(`vip with %s${network.note}`, { timeout: 30_000 }, async ([, parameters]) => {
     execFileSync('ip', ['netns', 'add', namespace]);
     try {
@@ -132,7 +135,40 @@ describe('our own agents keep their contract', () => {
   });
 });
 
-describe('agents of others keep their contract under us', () => {
+for (const shell of shells)
+  describe.skipIf(shell.areMissing)(`the bundled agents under ${shell.name}${shell.note}`, { timeout: 60_000 }, () => {
+    const own = (): string => join(work, shell.name, 'ra/agents');
+    beforeAll(() => installFor(shell.name, join(work, shell.name)));
+
+    test.for([
+      ['dummy', {}, {}],
+      ['stateful', {}, { promotable: 'true' }],
+      ['check', { run: 'exit 7' }, {}],
+      ['notify', { any: 'true', link: 'lo' }, { promotable: 'true' }],
+    ] as const)('%s follows the contract', async ([name, parameters, meta]) => {
+      expect(broken(await findings(`ocf:systole:${name}`, { parameters, meta, own: own() }))).toEqual([]);
+    });
+
+    const network = needs('root', 'ip');
+
+    test.skipIf(network.areMissing).for([
+      ['realserver', { ip: '10.77.7.7 fd77::7' }],
+      ['vip', { ip: '10.77.7.7', cidr_netmask: '24', nic: 'link0', additional_ips: '10.77.7.8/24 fd77::8/64' }],
+    ] as const)(`%s follows the contract${network.note}`, async ([name, parameters]) => {
+      const namespace = `systole-shell-${process.pid}`;
+      execFileSync('ip', ['netns', 'add', namespace]);
+      try {
+        const input = 'link add link0 type veth peer name link1\nlink set link0 up\nlink set link1 up\nlink set lo up\n';
+        execFileSync('ip', ['-n', namespace, '-batch', '-'], { input });
+        const inside = ['ip', 'netns', 'exec', namespace];
+        expect(broken(await findings(`ocf:systole:${name}`, { parameters, inside, own: own() }))).toEqual([]);
+      } finally {
+        execFileSync('ip', ['netns', 'delete', namespace]);
+      }
+    });
+  });
+
+describe('third-party agents follow the contract', () => {
   test.skipIf(!existsSync('/usr/lib/ocf/resource.d/heartbeat/Dummy')).for([
     ['ocf:heartbeat:Dummy', {}],
     ['ocf:pacemaker:Dummy', {}],
@@ -144,7 +180,7 @@ describe('agents of others keep their contract under us', () => {
   });
 });
 
-describe('an agent that breaks its contract is found out', () => {
+describe('the checks detect an agent', () => {
   const agent = (name: string, body: string): Options => {
     const folder = join(work, 'broken');
     mkdirSync(join(folder, 'trial'), { recursive: true });
@@ -155,14 +191,14 @@ describe('an agent that breaks its contract is found out', () => {
   };
   const metadata = `meta-data) echo '<resource-agent name="x"><parameters/><actions/></resource-agent>' ;;`;
 
-  test('that calls a stopped resource running', async () => {
+  test('that reports a stopped resource as running', async () => {
     const all = await findings('ocf:trial:always', agent('always', `case $1 in ${metadata} *) exit 0 ;; esac`));
     expect(
       broken(all).some((text) =>
-        text.startsWith('a probe before anything was started: ok (0); expected not running (7)'),
+        text.startsWith('probe before the start: ok (0); expected not running (7)'),
       ),
     ).toBe(true);
-    expect(all.at(-1)?.check).toBe('the state at the begin');
+    expect(all.at(-1)?.check).toBe('initial state');
   });
 
   test('that cannot be stopped twice', async () => {
@@ -177,10 +213,10 @@ describe('an agent that breaks its contract is found out', () => {
     expect(checks.some((text) => text.startsWith('monitor right after start: not running (7)'))).toBe(true);
   });
 
-  test('that prints a description that is none', async () => {
+  test('that prints invalid metadata', async () => {
     const body = `case $1 in meta-data) echo nothing ;; start) : >$state ;; stop) rm -f $state ;; monitor) [ -e $state ] || exit 7 ;; *) exit 3 ;; esac`;
     expect(broken(await findings('ocf:trial:mute', agent('mute', body)))).toEqual([
-      expect.stringContaining('its own description: no XML in what the agent printed'),
+      expect.stringContaining('metadata: the agent printed no XML'),
     ]);
   });
 });

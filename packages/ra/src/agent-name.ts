@@ -1,10 +1,13 @@
-/** Names of agents as people write them: `ocf:heartbeat:IPaddr2`, `lsb:nginx`, `stonith:external/ipmi`. */
+/** Parses and formats agent names, such as `ocf:heartbeat:IPaddr2`, `lsb:nginx` and `stonith:external/ipmi`. */
 import { fail, ok, type Result } from '@systole/kernel';
 
 export const agentClasses = ['ocf', 'lsb', 'systemd', 'service', 'stonith'] as const;
 export type AgentClass = (typeof agentClasses)[number];
 
-/** The same shape as in the CIB's model, whose class may be any word; `isAgentClass` tells ours from others. */
+/**
+ * Has the same shape as in the CIB model, where the class may be any string. `isAgentClass` recognizes the supported
+ * ones.
+ */
 export interface AgentName {
   readonly class: string;
   readonly provider?: string;
@@ -13,21 +16,21 @@ export interface AgentName {
 
 const isAgentClass = (text: string): text is AgentClass => (agentClasses as readonly string[]).includes(text);
 
-/** The provider of the agents that come with systole. */
+/** The provider of the bundled agents. */
 export const ourProvider = 'systole';
 
-/** An absolute path to an init script, or a name without anything that could lead out of the agents' folders. */
+/** An absolute path to an init script, or a name that cannot escape from the agent directories. */
 const safeType = /^(?:\/[^\0\n]+|[A-Za-z0-9_][A-Za-z0-9_.@:+\\-]*(?:\/[A-Za-z0-9_][A-Za-z0-9_.+-]*)?)$/;
 const safeProvider = /^[A-Za-z0-9_][A-Za-z0-9_.+-]*$/;
 
 /**
- * Reads `class:provider:type` or `class:type`. OCF agents need a provider, others have none (one that is written with
- * a fence agent is dropped, as Pacemaker does). `systemd:` units may hold colons of their own.
+ * Parses `class:provider:type` or `class:type`. Only OCF agents have a provider; as in Pacemaker, a fence agent's is
+ * ignored. The name of a systemd unit may contain colons.
  */
 export function parseAgentName(text: string): Result<AgentName, string> {
   const [agentClass = '', ...rest] = text.trim().split(':');
   if (!isAgentClass(agentClass)) {
-    return fail(`"${text}": the class of an agent is one of ${agentClasses.join(', ')}`);
+    return fail(`"${text}": the agent class must be one of ${agentClasses.join(', ')}`);
   }
   const provider = rest.length > 1 && agentClass !== 'systemd' ? rest[0] : undefined;
   const type = provider === undefined ? rest.join(':') : rest.slice(1).join(':');
@@ -38,18 +41,18 @@ export function parseAgentName(text: string): Result<AgentName, string> {
   });
 }
 
-/** Says why a name cannot be an agent's, in a sentence for its author. */
+/** Validates an agent name. The error is a message for the user. */
 export function checkAgentName(name: AgentName): Result<AgentName, string> {
   const text = formatAgentName(name);
-  if (!isAgentClass(name.class)) return fail(`"${text}": no class of agents is called ${name.class}`);
+  if (!isAgentClass(name.class)) return fail(`"${text}": unknown agent class ${name.class}`);
   if (name.class === 'ocf' && (name.provider ?? '') === '') {
     return fail(`"${text}": an OCF agent needs a provider, such as ocf:heartbeat:${name.type}`);
   }
   if (name.provider !== undefined && name.provider !== '' && !safeProvider.test(name.provider)) {
-    return fail(`"${text}": "${name.provider}" cannot be a provider`);
+    return fail(`"${text}": "${name.provider}" is not a valid provider`);
   }
   if (!safeType.test(name.type) || (name.type.startsWith('/') && name.class !== 'lsb') || name.type.includes('..')) {
-    return fail(`"${text}": "${name.type}" cannot be an agent's type`);
+    return fail(`"${text}": "${name.type}" is not a valid agent type`);
   }
   return ok(name);
 }

@@ -1,6 +1,6 @@
 /**
- * An operation as a program to run: path, arguments, environment, standard input. What differs between the classes is
- * here and in `exit-code.ts`, and nowhere else.
+ * Translates an operation into a command: path, arguments, environment and standard input. All differences between the
+ * agent classes are in this file and in `exit-code.ts`.
  */
 import type { OperationContext } from './environment.ts';
 import { baseEnvironment, ocfEnvironment } from './environment.ts';
@@ -10,11 +10,11 @@ import { unitName } from './places.ts';
 export interface AgentCommand {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** Empty: none is given. */
+  /** Empty if the command gets no input. */
   readonly stdin: string;
 }
 
-/** A located agent's command for an operation of a resource. */
+/** Returns the command for a resource operation. */
 export function agentCommand(context: OperationContext, located: LocatedAgent, places: AgentPlaces): AgentCommand {
   switch (located.kind) {
     case 'ocf':
@@ -45,36 +45,36 @@ export function agentCommand(context: OperationContext, located: LocatedAgent, p
   }
 }
 
-/** What a fence agent is asked. */
+/** A call of a fence agent. */
 export interface FenceCall {
   readonly located: LocatedAgent;
   readonly places: AgentPlaces;
-  /** In the words of fence agents: `off`, `on`, `reboot`, `status`, `monitor`, `list`, `metadata`, … */
+  /** A fence agent action: `off`, `on`, `reboot`, `status`, `monitor`, `list`, `metadata`, … */
   readonly action: string;
-  /** As configured; what is meant for the fencer and not for the agent is left out here. */
+  /** The configured parameters. Those for the fencer are filtered out before the call. */
   readonly parameters: Readonly<Record<string, string>>;
-  /** What the agent is told about the target: `plug=3`, `nodename=alpha`. */
+  /** The target, which the agent receives as `plug=3` and `nodename=alpha`, for example. */
   readonly target?: { readonly node: string; readonly argument?: string; readonly value: string };
 }
 
-/** Parameters of a device that its agent never sees. */
+/** Device parameters that are not passed to the agent. */
 const isForFencer = (name: string): boolean =>
   name.startsWith('pcmk_') || name.startsWith('CRM_meta_') || name === 'crm_feature_set' || name === 'action';
 
-/** Where cluster-glue keeps what its plugins share. */
-const glueFolder = '/usr/share/cluster-glue';
+/** The directory of the scripts that cluster-glue's plugins share. */
+const glueDirectory = '/usr/share/cluster-glue';
 
-/** cluster-glue's plugins have other words for what they do. */
+/** The names of the actions in cluster-glue's plugins. */
 const externalActions: Readonly<Record<string, string>> = { reboot: 'reset', monitor: 'status', list: 'gethosts' };
 
 /**
- * Fence agents read `name=value` lines from standard input: no value is ever an argument, where any user could see it.
- * A parameter set by hand wins over the one that would carry the target.
+ * Fence agents read `name=value` lines from standard input. Values are never passed as arguments, which any user could
+ * see. A configured parameter overrides the one that would carry the target.
  */
 export function fenceCommand(call: FenceCall): AgentCommand {
   const { target } = call;
   const own = Object.entries(call.parameters).filter(
-    // `dynamic` asks for the target, as if nothing were configured.
+    // The value `dynamic` selects the target, as if the parameter were not set.
     ([name, value]) => !isForFencer(name) && !(name === target?.argument && value === 'dynamic'),
   );
   const oneLine = (value: string): string => value.replaceAll('\n', ' ');
@@ -88,13 +88,13 @@ export function fenceCommand(call: FenceCall): AgentCommand {
     const action = externalActions[call.action] ?? call.action;
     return {
       argv: [call.located.path, action, ...(call.target === undefined ? [] : [call.target.value])],
-      // They call ha_log.sh, which only cluster-glue's own program finds without being told.
-      environment: { ...environment, PATH: `${environment['PATH'] ?? ''}:${glueFolder}`, ...Object.fromEntries(own) },
+      // The plugins call ha_log.sh, which is not in the standard PATH.
+      environment: { ...environment, PATH: `${environment['PATH'] ?? ''}:${glueDirectory}`, ...Object.fromEntries(own) },
       stdin: '',
     };
   }
   const lines = own.map(([name, value]) => `${name}=${oneLine(value)}`);
-  // Without a key it makes one for each node of the cluster's name and the node's number, which it asks corosync for.
+  // Without a key, fence_scsi derives one from the cluster name and node ID, which it gets from corosync-cmapctl.
   if (call.located.path.endsWith('/fence_scsi') && !('corosync_cmap_path' in call.parameters)) {
     lines.push(`corosync_cmap_path=${call.places.helpers}/corosync-cmapctl`);
   }
@@ -106,7 +106,9 @@ export function fenceCommand(call: FenceCall): AgentCommand {
   return { argv: [call.located.path], environment, stdin: `action=${call.action}\n${lines.join('\n')}\n` };
 }
 
-/** The command by which an agent describes itself; `undefined` where the description is made up without running it. */
+/**
+ * Returns the command that prints an agent's metadata, or undefined for an init script, whose metadata is generated.
+ */
 export function describeCommand(
   agent: OperationContext['agent'],
   located: LocatedAgent,

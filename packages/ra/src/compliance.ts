@@ -1,13 +1,12 @@
 /**
- * Puts an agent through its contract and says what it keeps of it. Behind `systole ra test AGENT`, and run on our own
- * agents by our own tests.
+ * Tests whether an agent follows the OCF contract. Used by `systole ra test AGENT` and by the tests of the bundled
+ * agents.
  *
- * An agent is worth running only if the cluster can believe it: start when started and stop when stopped succeed, a probe
- * tells stopped from started, and what has been started is there when start returns. Each check says what was done,
- * what came of it, and why it matters when it fails. The suite starts and stops the resource: it is not for a resource
- * that is in service.
+ * The cluster relies on these rules: start and stop are idempotent, a probe distinguishes stopped from started, and the
+ * service is up when start returns. Each finding states the check, its result, and why a failure matters. The suite
+ * starts and stops the resource, so it must not be run on one that is in service.
  *
- * How a command is run is given: this package starts no processes.
+ * The caller supplies the function that runs commands.
  */
 import { exitCodeWord, type ProcessEnded } from '@systole/kernel';
 import { type AgentName, formatAgentName } from './agent-name.ts';
@@ -20,20 +19,20 @@ import type { AgentPlaces, LocatedAgent } from './places.ts';
 import { operationResult } from './result.ts';
 
 export interface Finding {
-  /** What was looked at, in words. */
+  /** A description of the check. */
   readonly check: string;
-  /** A `warning` is a promise half kept: the agent works, but not everywhere or not well. */
+  /** A `warning` means that the agent works, but not in every situation. */
   readonly verdict: 'kept' | 'broken' | 'warning';
-  /** What came of it, and why it matters. */
+  /** The result, and why it matters. */
   readonly text: string;
-  /** What its author can do about it. */
+  /** How the agent's author can fix it. */
   readonly advice?: string;
   readonly durationMs?: number;
 }
 
-/** A run of the agent that is over. */
+/** A finished run of the agent. */
 export interface Run extends Pick<ProcessEnded, 'outcome' | 'stdout' | 'stderr' | 'durationMs'> {
-  /** Something that it left running still has its output. */
+  /** A process that the agent left running still holds its output open. */
   readonly keepsOutput?: boolean;
 }
 
@@ -42,13 +41,13 @@ export interface Trial {
   readonly located: LocatedAgent;
   readonly places: AgentPlaces;
   readonly parameters: Readonly<Record<string, string>>;
-  /** Beside what the suite says itself; `promotable` makes it promote and demote. */
+  /** Additional meta attributes. `promotable` enables the promote and demote checks. */
   readonly meta: Readonly<Record<string, string>>;
   readonly node: string;
-  /** For actions for which the agent advises no time. */
+  /** The timeout of actions for which the metadata suggests none. */
   readonly timeoutMs: number;
   readonly run: (command: AgentCommand, timeoutMs: number) => Promise<Run>;
-  /** The program's text, if it is a script. */
+  /** The source of the agent, if it is a script. */
   readonly script?: string;
 }
 
@@ -64,14 +63,14 @@ interface Tried {
 
 type Step = (action: string, intervalMs?: number) => Promise<Tried>;
 
-/** No agent gets less, whatever it advises: a busy machine is slow. */
+/** The minimum timeout, whatever the metadata suggests, because the machine may be busy. */
 const timeoutMinMs = 20_000;
 
-const fences = 'a stop that fails has its node fenced';
+const fences = 'a failed stop causes the node to be fenced';
 
-/** All findings, in the order of the checks. Stops early only where going on would mean nothing. */
+/** Yields the findings in the order of the checks. Stops early only if the remaining checks would be meaningless. */
 export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
-  const unfit = await findUnfit(trial);
+  const unfit = await checkExecutable(trial);
   if (unfit !== undefined) {
     yield unfit;
     return;
@@ -90,19 +89,19 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
   if (missing.length > 0) {
     const names = missing.map(({ name }) => name);
     yield {
-      check: 'its parameters',
+      check: 'required parameters',
       verdict: 'broken',
-      text: `it cannot do without ${names.join(', ')}; nothing more is tried`,
+      text: `missing ${names.join(', ')}; the remaining checks were skipped`,
       advice: `systole ra test ${formatAgentName(trial.agent)} ${names.map((name) => `${name}=…`).join(' ')}`,
     };
     return;
   }
 
   if (trial.located.kind === 'ocf') {
-    yield judge('an action that does not exist', await step('no-such-action'), [exitCode.unimplemented], {
+    yield judge('an unknown action', await step('no-such-action'), [exitCode.unimplemented], {
       tolerated: [exitCode.arguments],
-      why: 'the cluster tells "cannot" from "failed" by it',
-      advice: 'exit 3 for every action that the agent does not know',
+      why: 'the cluster uses this code to distinguish unsupported actions from failures',
+      advice: 'exit with 3 for every action that the agent does not support',
     });
     if (offers('validate-all')) {
       const validated = await step('validate-all');
@@ -110,30 +109,30 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
         yield* checkAbsence(step, validated.reason);
         return;
       }
-      yield judge('validate-all of these parameters', validated, [exitCode.ok], {
-        why: 'with them nothing else can work',
-        advice: 'give the parameters that it asks for, as NAME=VALUE',
+      yield judge('validate-all with these parameters', validated, [exitCode.ok], {
+        why: 'no other action can work with invalid parameters',
+        advice: 'pass the required parameters as NAME=VALUE',
       });
     }
   }
 
   const before = await step('monitor');
   const isActive = before.exitCode === exitCode.ok || before.exitCode === exitCode.promoted;
-  yield judge('a probe before anything was started', before, [exitCode.notRunning], {
+  yield judge('probe before the start', before, [exitCode.notRunning], {
     why: isActive
-      ? 'the cluster asks every node, and takes the resource for running on each that says so'
-      : 'the cluster asks every node, and recovers what has not cleanly stopped',
+      ? 'the cluster probes every node, and treats the resource as running wherever the probe succeeds'
+      : 'the cluster probes every node, and recovers a resource that is not cleanly stopped',
   });
   if (isActive) {
     yield {
-      check: 'the state at the begin',
+      check: 'initial state',
       verdict: 'broken',
-      text: 'the resource runs already, or its agent says so whatever is the case; nothing more is tried',
-      advice: 'stop the resource; if it does not run, let monitor look for the service itself and exit 7 without it',
+      text: 'the resource is already running, or the agent always reports that it is; the remaining checks were skipped',
+      advice: 'stop the resource; if it is not running, make monitor check the service and exit with 7 when it is absent',
     };
     return;
   }
-  const stopAdvice = 'let stop look first, and exit 0 when there is nothing to stop';
+  const stopAdvice = 'make stop exit with 0 when there is nothing to stop';
   yield judge('stop when stopped', await step('stop'), [exitCode.ok], { why: fences, advice: stopAdvice });
 
   const started = await step('start');
@@ -141,29 +140,29 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
   if (started.exitCode !== exitCode.ok) {
     yield judge('stop after the failed start', await step('stop'), [exitCode.ok], {
       why: fences,
-      advice: 'let stop clear away whatever a start left half-way',
+      advice: 'make stop clean up after an incomplete start',
     });
     return;
   }
   if (started.keepsOutput) {
     yield {
-      check: 'what start leaves running',
+      check: 'background processes',
       verdict: 'warning',
-      text: 'it still has the output of start, which is closed when the daemon restarts: the next word it writes there ends it',
-      advice: 'start it with >/dev/null 2>&1, or with a log of its own',
+      text: 'a process inherited the output of start, which closes when the daemon restarts; its next write would then kill it',
+      advice: 'start it with >/dev/null 2>&1, or redirect its output to a log file',
     };
   }
   const running = [exitCode.ok] as const;
   yield judge('monitor right after start', await step('monitor', 10_000), running, {
-    why: 'start has to return when the resource serves, not before',
-    advice: 'let start call monitor until it says 0; the cluster ends it when its time is up',
+    why: 'start must not return until the service is ready',
+    advice: 'make start call monitor until it returns 0; the cluster enforces the timeout',
   });
-  yield judge('a probe while it runs', await step('monitor'), running, {
-    why: 'a node that comes back finds its resources by it',
+  yield judge('probe while running', await step('monitor'), running, {
+    why: 'a node that rejoins the cluster uses probes to find its resources',
   });
   yield judge('start when started', await step('start'), [exitCode.ok], {
-    why: 'an answer that was lost is asked for again',
-    advice: 'let start look first, and exit 0 when it runs already',
+    why: 'the cluster repeats a start whose result was lost',
+    advice: 'make start exit with 0 when the resource is already running',
   });
   yield judge('monitor after the second start', await step('monitor', 10_000), running);
 
@@ -179,30 +178,30 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
 
   yield judge('stop', await step('stop'), [exitCode.ok], { why: fences });
   const after = await step('monitor');
-  yield judge('a probe after stop', after, [exitCode.notRunning], {
-    why: 'stop has to return when the resource is gone, not before: it is started elsewhere next',
-    ...(after.exitCode === exitCode.ok ? { advice: 'let stop call monitor until it says 7' } : {}),
+  yield judge('probe after the stop', after, [exitCode.notRunning], {
+    why: 'stop must not return until the service has stopped, because it may be started on another node next',
+    ...(after.exitCode === exitCode.ok ? { advice: 'make stop call monitor until it returns 7' } : {}),
   });
-  yield judge('stop once more', await step('stop'), [exitCode.ok], { why: fences, advice: stopAdvice });
+  yield judge('second stop', await step('stop'), [exitCode.ok], { why: fences, advice: stopAdvice });
 }
 
-/** Without what it manages an agent has still to answer: nodes that never run the resource are asked for it, too. */
+/** A probe must work even if the service is not installed, because nodes that never run the resource are probed too. */
 async function* checkAbsence(step: Step, reason: string): AsyncGenerator<Finding> {
   yield {
-    check: 'what it manages',
+    check: 'the managed software',
     verdict: 'broken',
-    text: `is not installed here${reason === '' ? '' : `: ${reason}`}`,
+    text: `is not installed on this node${reason === '' ? '' : `: ${reason}`}`,
     advice: 'install it, and try again',
   };
-  yield judge('a probe where it is not installed', await step('monitor'), [exitCode.notRunning, exitCode.installed], {
-    why: 'the cluster asks every node, and would recover there what cannot run there',
+  yield judge('probe without the software', await step('monitor'), [exitCode.notRunning, exitCode.installed], {
+    why: 'the cluster probes every node, and would try to recover the resource where it cannot run',
   });
 }
 
 async function* checkPromotion(step: Step): AsyncGenerator<Finding> {
   yield judge('promote', await step('promote'), [exitCode.ok]);
   yield judge('monitor when promoted', await step('monitor', 10_000), [exitCode.promoted], {
-    why: 'the cluster knows by it which instance is promoted',
+    why: 'the cluster uses this code to identify the promoted instance',
   });
   yield judge('promote when promoted', await step('promote'), [exitCode.ok]);
   yield judge('demote', await step('demote'), [exitCode.ok]);
@@ -210,8 +209,8 @@ async function* checkPromotion(step: Step): AsyncGenerator<Finding> {
   yield judge('demote when demoted', await step('demote'), [exitCode.ok]);
 }
 
-/** A program that cannot be started at all has one fault, not one for each action. */
-async function findUnfit(trial: Trial): Promise<Finding | undefined> {
+/** Reports an agent that cannot be executed at all once, instead of once for each action. */
+async function checkExecutable(trial: Trial): Promise<Finding | undefined> {
   if (trial.located.kind === 'systemd') return undefined;
   const { path } = trial.located;
   const command = describeCommand(trial.agent, trial.located, trial.places);
@@ -227,10 +226,10 @@ async function findUnfit(trial: Trial): Promise<Finding | undefined> {
   });
   if (ended.outcome.code === 'EACCES') return finding('it is not executable', `chmod +x ${path}`);
   if (first.endsWith('\r')) {
-    return finding('its lines end as on Windows, and no interpreter has such a name', `sed -i 's/\\r$//' ${path}`);
+    return finding('it has Windows line endings, so its interpreter is not found', `sed -i 's/\\r$//' ${path}`);
   }
   if (ended.outcome.code === 'ENOENT' && interpreter !== '') {
-    return finding(`there is no ${interpreter} here`, 'install it, or name another interpreter in the first line');
+    return finding(`its interpreter ${interpreter} is not installed`, 'install it, or name another interpreter in the first line');
   }
   return finding(ended.outcome.message, 'run it by hand to see what is wrong');
 }
@@ -261,13 +260,13 @@ async function attempt(trial: Trial, operation: string, intervalMs: number, time
   };
 }
 
-/** What an exit code that was not expected asks for, where the check has no better advice. */
+/** The default advice for an unexpected result. */
 function usualAdvice(tried: Tried, wanted: readonly number[]): string | undefined {
   if (tried.hasTimedOut) {
-    return `find out by hand what ${tried.action} waits for; if it needs the time, advise a longer timeout in meta-data`;
+    return `run ${tried.action} by hand to see what it waits for; if it needs the time, suggest a longer timeout in the metadata`;
   }
   if (wanted.includes(exitCode.notRunning) && tried.exitCode !== exitCode.ok) {
-    return 'let monitor exit 7 when there is nothing of it; other codes are for what is broken';
+    return 'make monitor exit with 7 when the resource is cleanly stopped; other codes indicate a failure';
   }
   return undefined;
 }
@@ -279,7 +278,7 @@ function judge(
   more: { readonly tolerated?: readonly number[]; readonly why?: string; readonly advice?: string } = {},
 ): Finding {
   const said = tried.hasTimedOut
-    ? `${tried.action} did not end within ${tried.timeoutMs / 1000} s`
+    ? `${tried.action} timed out after ${tried.timeoutMs / 1000} s`
     : `${exitCodeWord(tried.exitCode)} (${tried.exitCode})`;
   const { durationMs } = tried;
   if (!tried.hasTimedOut && wanted.includes(tried.exitCode)) return { check, verdict: 'kept', text: said, durationMs };
@@ -297,16 +296,16 @@ function judge(
   };
 }
 
-/** The agent's own description. Its findings do not stop the suite: an agent may run well and describe itself badly. */
+/** Checks the metadata. Its findings do not stop the suite, because an agent with bad metadata may still work. */
 async function* checkDescription(trial: Trial): AsyncGenerator<Finding, AgentDescription | undefined> {
-  const check = 'its own description';
+  const check = 'metadata';
   if (trial.located.kind === 'lsb') {
     const info = trial.script === undefined ? undefined : parseLsbInfo(trial.script);
     const verdict = info === undefined ? 'warning' : 'kept';
     yield {
       check,
       verdict,
-      text: info === undefined ? 'no block INIT INFO in the script' : 'the block INIT INFO is there',
+      text: info === undefined ? 'the script has no INIT INFO block' : 'the script has an INIT INFO block',
     };
     return undefined;
   }
@@ -314,23 +313,23 @@ async function* checkDescription(trial: Trial): AsyncGenerator<Finding, AgentDes
   if (command === undefined) return undefined;
   const ended = await trial.run(command, trial.timeoutMs);
   const { durationMs, outcome } = ended;
-  const why = 'without it nobody learns its parameters, and each change of one is a restart';
+  const why = 'without metadata the parameters are unknown, and every parameter change causes a restart';
   if (outcome.type !== 'exited' || outcome.code !== 0) {
     const { exitReason: said = `exit code ${outcome.type === 'exited' ? outcome.code : ''}` } =
       outcome.type === 'exited' ? {} : operationResult(trial.located.kind, 'meta-data', ended, trial.timeoutMs);
-    const advice = 'let the action meta-data print the description and exit 0, whatever the environment is';
+    const advice = 'make the meta-data action print the metadata and exit with 0 in any environment';
     yield { check, verdict: 'broken', text: `meta-data failed: ${said}; ${why}`, advice, durationMs };
     return undefined;
   }
   const parsed = parseDescription(ended.stdout);
   if (!parsed.ok) {
-    const advice = `see what ${trial.located.path} meta-data prints; xmllint finds the place`;
+    const advice = `check the output of ${trial.located.path} meta-data with xmllint`;
     yield { check, verdict: 'broken', text: `${parsed.error}; ${why}`, advice, durationMs };
     return undefined;
   }
   const problems = descriptionProblems(trial.agent, parsed.value);
   yield problems.length === 0
-    ? { check, verdict: 'kept', text: `${formatAgentName(trial.agent)} describes itself`, durationMs }
+    ? { check, verdict: 'kept', text: `${formatAgentName(trial.agent)} has valid metadata`, durationMs }
     : { check, verdict: 'warning', text: problems.join('; '), durationMs };
   return parsed.value;
 }
@@ -361,13 +360,13 @@ function descriptionProblems(agent: AgentName, description: AgentDescription): r
   );
   const list = (all: readonly { readonly name: string }[]): string => all.map(({ name }) => name).join(', ');
   return [
-    ...(description.name === agent.type ? [] : [`it calls itself "${description.name}"`]),
-    ...(missing.length === 0 ? [] : [`it does not offer ${missing.join(', ')}`]),
-    ...(untimed.length === 0 ? [] : [`it advises no timeout for ${list(untimed)}`]),
-    ...(silent.length === 0 ? [] : [`it does not say what ${list(silent)} mean`]),
+    ...(description.name === agent.type ? [] : [`the metadata names the agent "${description.name}"`]),
+    ...(missing.length === 0 ? [] : [`missing actions: ${missing.join(', ')}`]),
+    ...(untimed.length === 0 ? [] : [`no suggested timeout for ${list(untimed)}`]),
+    ...(silent.length === 0 ? [] : [`no description of ${list(silent)}`]),
     ...(unknownTypes.length === 0
       ? []
-      : [`types nobody knows: ${unknownTypes.map(({ name, type }) => `${name} ${type}`).join(', ')}`]),
-    ...(description.shortDescription === '' ? ['it has no short description'] : []),
+      : [`unknown parameter types: ${unknownTypes.map(({ name, type }) => `${name} ${type}`).join(', ')}`]),
+    ...(description.shortDescription === '' ? ['no short description'] : []),
   ];
 }

@@ -1,18 +1,19 @@
 /**
- * What agents find in their environment. Parameters are `OCF_RESKEY_name`; facts about the operation and the resource
- * are `OCF_RESKEY_CRM_meta_name`. Agents of the field test both the new and the old names of a renamed fact.
+ * Builds the environment of agents. Parameters become `OCF_RESKEY_name`, and meta attributes of the operation and
+ * resource become `OCF_RESKEY_CRM_meta_name`. A renamed attribute is passed under both names, because existing agents
+ * use either.
  *
- * Semantics: OCF resource agent API 1.1; Pacemaker's executor, from which unmodified agents expect the rest.
+ * Semantics: OCF resource agent API 1.1, and the additions of Pacemaker's executor that agents rely on.
  */
 import type { AgentName } from './agent-name.ts';
 import type { AgentPlaces } from './places.ts';
 
-/** What an operation is about, for the agent. */
+/** The information about an operation that is passed to the agent. */
 export interface OperationContext {
   readonly agent: AgentName;
-  /** The resource's name with its instance: `web:0`. */
+  /** The resource's name, with its instance number: `web:0`. */
   readonly resource: string;
-  /** `start`, `monitor`, … as asked, before a class translates it. */
+  /** The requested operation, such as `monitor`, before it is translated for the agent's class. */
   readonly operation: string;
   readonly intervalMs: number;
   readonly timeoutMs: number;
@@ -24,12 +25,12 @@ export interface OperationContext {
   readonly featureSet?: string;
 }
 
-/** The version of Pacemaker's contract with agents that we keep: at least 3.10.0 makes them use `crm_attribute -p`. */
+/** The Pacemaker feature set that is reported to agents. From 3.10.0 on, they use `crm_attribute -p`. */
 export const agentFeatureSet = '3.19.0';
 
 const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** For every agent of every class. */
+/** The variables that agents of all classes receive. */
 export function baseEnvironment(places: AgentPlaces): Readonly<Record<string, string>> {
   const { PATH: inheritedPath, ...inherited } = places.inherited ?? {};
   return {
@@ -37,7 +38,7 @@ export function baseEnvironment(places: AgentPlaces): Readonly<Record<string, st
     PATH: [places.helpers, inheritedPath ?? [], path].flat().join(':'),
     LC_ALL: 'C',
     OCF_OUTPUT_FORMAT: 'text',
-    // Agents that call Pacemaker's programs find ours.
+    // Agents that call Pacemaker's tools get our replacements.
     HA_SBIN_DIR: places.helpers,
     ...(places.socket === undefined ? {} : { SYSTOLE_SOCKET: places.socket }),
     ...(places.agentState === undefined ? {} : { HA_RSCTMP: places.agentState }),
@@ -46,7 +47,7 @@ export function baseEnvironment(places: AgentPlaces): Readonly<Record<string, st
   };
 }
 
-/** Names of meta attributes that were renamed; agents ask for either. */
+/** The former names of renamed meta attributes. */
 const olderNames: Readonly<Record<string, string>> = {
   promoted_max: 'master_max',
   promoted_node_max: 'master_node_max',
@@ -56,7 +57,7 @@ const olderNames: Readonly<Record<string, string>> = {
   notify_unpromoted_uname: 'notify_slave_uname',
 };
 
-/** Meta attributes under the names an agent sees, older ones included. */
+/** Returns the meta attributes under the names that agents use, including former names. */
 function metaForAgent(context: OperationContext): Readonly<Record<string, string>> {
   const meta: Record<string, string> = {};
   for (const [name, value] of Object.entries(context.meta)) meta[name.replaceAll('-', '_')] = value;
@@ -74,7 +75,7 @@ function metaForAgent(context: OperationContext): Readonly<Record<string, string
   };
 }
 
-/** For an OCF agent. A parameter `OCF_CHECK_LEVEL` is passed under that very name. */
+/** The environment of an OCF agent. The parameter `OCF_CHECK_LEVEL` is passed without a prefix. */
 export function ocfEnvironment(context: OperationContext, places: AgentPlaces): Readonly<Record<string, string>> {
   const environment: Record<string, string> = {
     ...baseEnvironment(places),
@@ -89,7 +90,7 @@ export function ocfEnvironment(context: OperationContext, places: AgentPlaces): 
     HA_cluster_type: 'corosync',
     HA_quorum_type: 'corosync',
     HA_debug: '0',
-    // What agents ask most often (`crm_node -n`) is answered without asking the daemon.
+    // Lets `crm_node -n`, the most frequent query, work without calling the daemon.
     SYSTOLE_NODE_NAME: context.node,
   };
   for (const [name, value] of Object.entries(metaForAgent(context))) {

@@ -1,6 +1,6 @@
 /**
- * What an agent's exit code says, in OCF's numbers, whatever the class. LSB has two readings of one number: `status`
- * and everything else.
+ * Maps the exit codes of all agent classes to OCF codes. LSB defines different codes for `status` and for other
+ * actions.
  *
  * Semantics: OCF resource agent API 1.1; LSB Core 5.0, "Init Script Actions"; Pacemaker's services library.
  */
@@ -14,18 +14,18 @@ export const exitCode = {
   unimplemented: 3,
   permission: 4,
   installed: 5,
-  /** Invalid parameters everywhere. */
+  /** Invalid parameters on all nodes. */
   configured: 6,
   notRunning: 7,
   promoted: 8,
   failedPromoted: 9,
   degraded: 190,
   degradedPromoted: 191,
-  /** Never ran, or has not ended. */
+  /** The action never ran, or has not finished. */
   unknown: 193,
 } as const;
 
-/** What became of an attempt, apart from what the agent said. Numbers as in the status section. */
+/** The outcome of running an agent, independent of its exit code. The numbers are those of the status section. */
 export const executionStatus = {
   pending: -1,
   done: 0,
@@ -46,14 +46,14 @@ const known: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 190, 1
 
 const lsbStatus: Readonly<Record<number, number>> = {
   0: exitCode.ok,
-  1: exitCode.notRunning, // dead, pid file left
-  2: exitCode.notRunning, // dead, lock file left
+  1: exitCode.notRunning, // dead, but the pid file exists
+  2: exitCode.notRunning, // dead, but the lock file exists
   3: exitCode.notRunning,
   150: exitCode.installed,
   151: exitCode.permission,
 };
 
-/** The OCF reading of `code`, for an operation in the words of the one who asked (`monitor`, not `status`). */
+/** Returns the OCF equivalent of `code`. `operation` is the requested one (`monitor`, not `status`). */
 export function ocfExitCode(kind: LocatedAgent['kind'], operation: string, code: number): number {
   switch (kind) {
     case 'ocf':

@@ -1,4 +1,4 @@
-/** Resource agents and fence agents: their names, how each class is called, what their exit codes mean, how they describe themselves. Pure. */
+/** Resource agents and fence agents: their names, commands, exit codes and metadata. Contains no I/O. */
 export * from './agent-name.ts';
 export * from './command.ts';
 export * from './compliance.ts';

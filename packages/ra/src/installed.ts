@@ -1,4 +1,7 @@
-/** Looks at the agents of this machine, by listing their directories and running them. Running one blocks: not for a daemon's threads. */
+/**
+ * Lists the agents that are installed on this machine, and reads their metadata. These calls block, so the daemon's
+ * threads must not use them.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,15 +12,15 @@ import { describeLsb } from './lsb-info.ts';
 import { type AgentDescription, parseDescription } from './metadata.ts';
 import type { AgentPlaces, LocatedAgent } from './places.ts';
 
-/** Describing takes this long at most, as for the daemon. */
+/** The timeout of the meta-data action, as in the daemon. */
 const DESCRIBE_MS = 30_000;
 
-/** In the folder of fence agents, and none: it is what an administrator types. */
+/** Commands for administrators that are installed among the fence agents. */
 const notAgents: ReadonlySet<string> = new Set(['fence_ack_manual']);
 
-const filesIn = (folder: string): readonly string[] => {
+const filesIn = (directory: string): readonly string[] => {
   try {
-    return readdirSync(folder).toSorted();
+    return readdirSync(directory).toSorted();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'EACCES' || code === 'ENOTDIR') return [];
@@ -25,28 +28,28 @@ const filesIn = (folder: string): readonly string[] => {
   }
 };
 
-const many = (folders: string | readonly string[]): readonly string[] =>
-  typeof folders === 'string' ? [folders] : folders;
+const many = (directories: string | readonly string[]): readonly string[] =>
+  typeof directories === 'string' ? [directories] : directories;
 
 export function agentsIn({ own, ocf, lsb, systemdUnits, fence }: AgentPlaces): readonly AgentName[] {
   const agents: AgentName[] = filesIn(own)
     .filter((name) => existsSync(join(own, name, name)))
     .map((type) => ({ class: 'ocf', provider: 'systole', type }));
-  for (const folder of ocf) {
-    for (const provider of filesIn(folder)) {
-      for (const type of filesIn(join(folder, provider)))
+  for (const directory of ocf) {
+    for (const provider of filesIn(directory)) {
+      for (const type of filesIn(join(directory, provider)))
         if (!type.startsWith('.') && !type.endsWith('.sh')) agents.push({ class: 'ocf', provider, type });
     }
   }
-  for (const folder of many(lsb))
-    for (const type of filesIn(folder))
+  for (const directory of many(lsb))
+    for (const type of filesIn(directory))
       if (!/^(?:README|skeleton|rc.*|functions)$/.test(type)) agents.push({ class: 'lsb', type });
-  for (const folder of systemdUnits) {
-    for (const file of filesIn(folder))
+  for (const directory of systemdUnits) {
+    for (const file of filesIn(directory))
       if (file.endsWith('.service')) agents.push({ class: 'systemd', type: file.slice(0, -'.service'.length) });
   }
-  for (const folder of fence)
-    for (const type of filesIn(folder))
+  for (const directory of fence)
+    for (const type of filesIn(directory))
       if (type.startsWith('fence_') && !notAgents.has(type)) agents.push({ class: 'stonith', type });
   const seen = new Set<string>();
   return agents.filter((agent) => {
@@ -58,7 +61,7 @@ export function agentsIn({ own, ocf, lsb, systemdUnits, fence }: AgentPlaces): r
 /** `spawnSync` waits for its child even after the timeout. So the child is a shell, which exits even if the agent cannot. */
 const killableParent = ['/bin/sh', '-c', `exec 3<&0; "$@" <&3 3<&- & trap 'kill -KILL $!; exit 1' TERM; wait $!`, 'sh'];
 
-/** @throws SystoleError if it does not describe itself. */
+/** @throws SystoleError if the agent has no valid metadata. */
 export function describeLocated(
   agent: AgentName,
   located: LocatedAgent,
@@ -66,7 +69,7 @@ export function describeLocated(
   timeoutMs = DESCRIBE_MS,
 ): AgentDescription {
   const command = describeCommand(agent, located, places);
-  // An init script says in a comment what it is.
+  // An init script's metadata comes from its header comment.
   if (command === undefined) return describeLsb(agent.type, readFileSync(located.path, 'utf8'));
   const { stdout, stderr } = run({ ...command, argv: [...killableParent, ...command.argv] }, timeoutMs);
   const description = parseDescription(stdout);
@@ -74,7 +77,7 @@ export function describeLocated(
   const last = stderr.trim().split('\n').at(-1) ?? '';
   throw new SystoleError(
     'failed',
-    `${formatAgentName(agent)} (${located.path}): ${description.error}${last === '' ? '' : `; it said: ${last}`}`,
+    `${formatAgentName(agent)} (${located.path}): ${description.error}${last === '' ? '' : `; its last output: ${last}`}`,
   );
 }
 

@@ -1,19 +1,19 @@
 /**
- * An init script describes itself in a comment block between `### BEGIN INIT INFO` and `### END INIT INFO`.
+ * Parses the comment block between `### BEGIN INIT INFO` and `### END INIT INFO` in an init script.
  *
  * Semantics: LSB Core 5.0, "Comment Conventions for Init Scripts".
  */
 import type { AgentDescription } from './metadata.ts';
 
 export interface LsbInfo {
-  /** By keyword as written (`Required-Start`); a continued description is joined with newlines. */
+  /** Values by keyword, such as `Required-Start`. The lines of a description are joined with newlines. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
 const field = /^#\s*([A-Za-z][A-Za-z0-9-]*):\s*(.*?)\s*$/;
 const continuation = /^#(?:\t| {2,})\s*(.*?)\s*$/;
 
-/** `undefined` if the script has no such block. */
+/** Returns undefined if the script has no such block. */
 export function parseLsbInfo(script: string): LsbInfo | undefined {
   const lines = script.split('\n');
   const begin = lines.findIndex((line) => line.startsWith('### BEGIN INIT INFO'));
@@ -37,7 +37,7 @@ export function parseLsbInfo(script: string): LsbInfo | undefined {
 
 const seconds = 1000;
 
-/** An init script's description in the form of an OCF agent's. Works without a block, too: then it is bare. */
+/** Generates OCF-style metadata for an init script. Without an INIT INFO block, the descriptions are empty. */
 export function describeLsb(type: string, script: string): AgentDescription {
   const fields = parseLsbInfo(script)?.fields ?? {};
   const relations = Object.entries(fields)

@@ -1,9 +1,9 @@
 /**
- * An agent's own description: which parameters it takes, which actions it offers. One model for OCF agents and fence
- * agents, whose XML differs in details only.
+ * Parses agent metadata: parameters and actions. OCF agents and fence agents share one model, because their XML differs
+ * only in details.
  *
- * Descriptions are foreign text: size is checked before parsing, and one that is broken says why and is as good as none.
- * Nothing branches on the version an agent claims: nearly all claim a wrong one. What it offers counts.
+ * Metadata is untrusted, so its size is checked before parsing. Invalid metadata is reported and then treated as
+ * absent. Most agents declare a wrong version, so decisions are based on the actions that they offer wherever possible.
  */
 import { parseXml, type XmlElement, XmlText } from '@rgrove/parse-xml';
 import { fail, ok, readDuration, type Result } from '@systole/kernel';
@@ -11,7 +11,7 @@ import { fail, ok, readDuration, type Result } from '@systole/kernel';
 export interface AgentDescription {
   readonly name: string;
   readonly version?: string;
-  /** Of OCF, that the agent keeps to. */
+  /** The OCF version that the agent declares. */
   readonly standard?: string;
   readonly shortDescription: string;
   readonly longDescription: string;
@@ -23,19 +23,22 @@ export interface ParameterDescription {
   readonly name: string;
   readonly shortDescription: string;
   readonly longDescription: string;
-  /** `string`, `integer`, `boolean`, `select`, `time`, … as the agent says. */
+  /** The declared type: `string`, `integer`, `boolean`, `select`, `time`, … */
   readonly type: string;
   readonly default?: string;
-  /** Of a `select`. */
+  /** The allowed values of a `select`. */
   readonly options: readonly string[];
   readonly isRequired: boolean;
-  /** Only one resource may have a value of it (older `unique=1`), or a group of parameters together. */
+  /**
+   * The values of the parameters in this group must together be unique to one resource. Also set by the older
+   * `unique=1`.
+   */
   readonly uniqueGroup?: string;
-  /** May change while the resource runs, by `reload-agent`. */
+  /** A change can be applied to a running resource with `reload-agent`. */
   readonly isReloadable: boolean;
   readonly isPrivate: boolean;
   readonly isDeprecated: boolean;
-  /** The newer name, where this one is deprecated. */
+  /** The replacement for a deprecated parameter. */
   readonly replacedBy?: string;
 }
 
@@ -46,30 +49,30 @@ export interface ActionDescription {
   readonly startDelayMs?: number;
   readonly depth?: string;
   readonly role?: string;
-  /** All attributes as written; fence agents say `automatic` and `on_target` here. */
+  /** All XML attributes, including `automatic` and `on_target` of fence agents. */
   readonly attributes: Readonly<Record<string, string>>;
 }
 
-/** More than any agent prints (the largest of Debian's has 60 kB); a description beyond it is refused. */
+/** The size limit for metadata. The largest among Debian's agents is 60 kB. */
 export const descriptionBytesMax = 1024 * 1024;
 
 const closing = '</resource-agent>';
 
-/** Fails with a sentence for the agent's author. */
+/** The error is a message for the agent's author. */
 export function parseDescription(text: string): Result<AgentDescription, string> {
-  if (text.length > descriptionBytesMax) return fail(`a description of ${text.length} bytes is more than is read`);
+  if (text.length > descriptionBytesMax) return fail(`the metadata is too large (${text.length} bytes)`);
   const begin = text.search(/<(?:\?xml|!DOCTYPE|!--|resource-agent)/);
-  if (begin === -1) return fail('no XML in what the agent printed');
+  if (begin === -1) return fail('the agent printed no XML');
   let root: XmlElement | null;
   try {
-    // Some print more before it, some after it.
+    // Some agents print other text before or after the XML.
     const end = text.lastIndexOf(closing);
     const xml = end < begin ? text.slice(begin).trimEnd() : text.slice(begin, end + closing.length);
     root = parseXml(xml, { ignoreUndefinedEntities: true }).root;
   } catch (error) {
-    return fail(`its description is not XML: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`);
+    return fail(`the metadata is not valid XML: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`);
   }
-  if (root === null || root.name !== 'resource-agent') return fail('its description has no element resource-agent');
+  if (root === null || root.name !== 'resource-agent') return fail('the metadata has no resource-agent element');
   return ok({
     name: root.attributes['name'] ?? '',
     ...present('version', childText(root, 'version') || root.attributes['version']),
@@ -82,8 +85,8 @@ export function parseDescription(text: string): Result<AgentDescription, string>
 }
 
 /**
- * The action by which an agent takes changed parameters while its resource runs. Since OCF 1.1 that is `reload-agent`, and `reload`
- * has the service read its own files; agents of OCF 1.0 have only that.
+ * The action that applies changed parameters to a running resource: `reload-agent` since OCF 1.1, and `reload` before.
+ * In OCF 1.1, `reload` makes the service reread its own configuration.
  */
 export function reloadAction({ actions, standard }: AgentDescription): 'reload-agent' | 'reload' | undefined {
   const offers = (name: string): boolean => actions.some((action) => action.name === name);
@@ -93,7 +96,7 @@ export function reloadAction({ actions, standard }: AgentDescription): 'reload-a
   return isBefore11 && offers('reload') ? 'reload' : undefined;
 }
 
-/** Names of the parameters whose change needs a restart where the agent offers a reload; `undefined` if it offers none. */
+/** The parameters whose change requires a restart, or undefined if the agent cannot reload at all. */
 export function restartParameters(description: AgentDescription): readonly string[] | undefined {
   switch (reloadAction(description)) {
     case 'reload-agent':
@@ -105,7 +108,10 @@ export function restartParameters(description: AgentDescription): readonly strin
   }
 }
 
-/** Parameters that must not be shown: those the agent calls private, and what every agent means by these names. */
+/**
+ * The parameters that must not be displayed: those that the agent marks as private, and the usual names for
+ * credentials.
+ */
 export function privateParameters(description: AgentDescription | undefined): ReadonlySet<string> {
   const usual = ['password', 'passwd', 'user'];
   return new Set([
@@ -162,7 +168,7 @@ const elements = (element: XmlElement | undefined, name: string): readonly XmlEl
     (node): node is XmlElement => node.type === 'element' && (node as XmlElement).name === name,
   );
 
-/** Text of the first child of that name, paragraphs kept, indentation dropped. */
+/** Returns the text of the first child with that name, with its line breaks and without indentation. */
 function childText(element: XmlElement, name: string): string {
   const found = child(element, name);
   if (found === undefined) return '';

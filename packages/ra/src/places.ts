@@ -1,54 +1,60 @@
 /**
- * Where agents are found. Which files exist only the host knows: this package names the candidates in order, and the
- * host says which is the first that exists.
+ * Defines where agents are installed. This module lists the candidate paths in order, and the caller checks which
+ * exist.
  */
 import type { AgentName } from './agent-name.ts';
 import { checkAgentName, ourProvider } from './agent-name.ts';
 
 export interface AgentPlaces {
-  /** `OCF_ROOT`: where agents find their shared functions. */
+  /** `OCF_ROOT`, under which agents find their shared shell functions. */
   readonly ocfRoot: string;
-  /** Folders with a folder for each provider; the first hit wins. */
+  /** Directories with one subdirectory per provider. The first match is used. */
   readonly ocf: readonly string[];
-  /** Our own agents, provider `systole`: a folder for each, with a program of the same name. */
+  /** The bundled agents (provider `systole`). Each has a directory that contains a program of the same name. */
   readonly own: string;
-  /** Folders of init scripts; the first hit wins. */
+  /** Directories of init scripts. The first match is used. */
   readonly lsb: readonly string[];
-  /** Folders of systemd units, to tell a `service` that is a unit from one that is an init script. */
+  /** Directories of systemd units, used to decide whether a `service` is a unit or an init script. */
   readonly systemdUnits: readonly string[];
   /** The program that runs one action on a unit. */
   readonly systemdDriver: string;
-  /** Folders of fence agents; the first hit wins. */
+  /** Directories of fence agents. The first match is used. */
   readonly fence: readonly string[];
-  /** Folder of cluster-glue's `external/` plugins. */
+  /** The directory of cluster-glue's `external/` plugins. */
   readonly external: string;
-  /** Our stand-ins for the programs that agents call; first in their PATH. */
+  /** Our replacements for the Pacemaker tools that agents call. This directory comes first in their PATH. */
   readonly helpers: string;
-  /** The daemon's local socket, which those programs ask. */
+  /** The daemon's local socket, which those tools use. */
   readonly socket?: string;
-  /** `HA_RSCTMP`: where agents keep state that must not outlive a boot; /run/resource-agents if not given. */
+  /** `HA_RSCTMP`, where agents keep state until the next boot. Defaults to /run/resource-agents. */
   readonly agentState?: string;
-  /** Where agents write which addresses the daemon is to announce; without it they do that themselves. */
+  /**
+   * The directory in which agents request address announcements from the daemon. If absent, they announce addresses
+   * themselves.
+   */
   readonly announcements?: string;
-  /** The program, in JavaScript, that sends messages to people. */
+  /** The JavaScript program that sends notifications. */
   readonly alertSender?: string;
-  /** A program that runs JavaScript, for the helper programs where nothing quicker can talk to the socket. */
+  /** The Node.js executable for agents and helper programs. */
   readonly node?: string;
   /** More variables for agents: those of `environment_file`, or a container's own environment. */
   readonly inherited?: Readonly<Record<string, string>>;
-  /** Absent on a machine that is no member. */
+  /** Absent on a machine that is not a cluster member. */
   readonly replicas?: ReplicaPlaces;
 }
 
-/** What a member has for replicas of bundles that run a primitive inside. */
+/** The paths that a member needs for bundle replicas that contain a primitive. */
 export interface ReplicaPlaces {
-  /** A command that gives a container its executor. The replica's node and the command of the container's agent follow it. */
+  /**
+   * The command that adds an executor to a container. Its arguments are the replica's node and the container agent's
+   * command.
+   */
   readonly starter: readonly string[];
-  /** The folder below which each replica has its socket. */
+  /** The directory that contains each replica's socket. */
   readonly sockets: string;
 }
 
-/** The places of a Debian or Red Hat system. `ours` are the folders of this package and of `stonith`, as installed. */
+/** The standard paths on Debian and Red Hat. `ours` has the installed directories of this package and of `stonith`. */
 export function standardPlaces(ours: { readonly ra: string; readonly stonith: string }): AgentPlaces {
   return {
     ocfRoot: '/usr/lib/ocf',
@@ -70,14 +76,14 @@ export function standardPlaces(ours: { readonly ra: string; readonly stonith: st
 }
 
 /**
- * The places, with the folders that a node's file names searched first: those called `init.d` for init scripts, others as an OCF
- * root (`resource.d` in it, or of that name) and for fence agents.
+ * Puts the agent directories from the configuration file first. One named `init.d` is searched for init scripts. Any
+ * other is searched for fence agents, and for OCF agents in its `resource.d` (or in itself, if it has that name).
  */
-export function searchedFirst(folders: readonly string[], places: AgentPlaces): AgentPlaces {
-  const name = (folder: string): string => folder.replace(/\/+$/, '').split('/').at(-1) ?? '';
-  const lsb = folders.filter((folder) => name(folder) === 'init.d');
-  const others = folders.filter((folder) => name(folder) !== 'init.d');
-  const ocf = others.map((folder) => (name(folder) === 'resource.d' ? folder : `${folder}/resource.d`));
+export function searchedFirst(directories: readonly string[], places: AgentPlaces): AgentPlaces {
+  const name = (directory: string): string => directory.replace(/\/+$/, '').split('/').at(-1) ?? '';
+  const lsb = directories.filter((directory) => name(directory) === 'init.d');
+  const others = directories.filter((directory) => name(directory) !== 'init.d');
+  const ocf = others.map((directory) => (name(directory) === 'resource.d' ? directory : `${directory}/resource.d`));
   return {
     ...places,
     lsb: [...lsb, ...places.lsb],
@@ -86,10 +92,10 @@ export function searchedFirst(folders: readonly string[], places: AgentPlaces): 
   };
 }
 
-/** Answers with the first of the paths that is there, whatever it is. The host's word; nothing is opened. */
+/** Returns the first path that exists, without opening it. */
 export type FirstExisting = (paths: readonly string[]) => string | undefined;
 
-/** How an agent is run: its class after `service` has been resolved, and its program. */
+/** An agent's program and class, with `service` resolved to `lsb` or `systemd`. */
 export interface LocatedAgent {
   readonly kind: 'ocf' | 'lsb' | 'systemd' | 'fence' | 'external';
   readonly path: string;
@@ -97,37 +103,42 @@ export interface LocatedAgent {
 
 const unitSuffix = /\.(?:service|socket|target|mount|automount|timer|path|slice|scope|swap|device)$/;
 
-/** A unit's full name: `.service` unless it has a suffix of systemd's. */
+/** Adds `.service` to a unit name that has no type suffix. */
 export const unitName = (type: string): string => (unitSuffix.test(type) ? type : `${type}.service`);
 
-/** A template's file for an instance: `dummy@3.service` is made from `dummy@.service`. */
+/**
+ * The files that may define a unit. An instance such as `dummy@3.service` may come from the template `dummy@.service`.
+ */
 const unitFiles = (type: string): readonly string[] => {
   const unit = unitName(type);
   const template = unit.replace(/@[^.]*\./, '@.');
   return template === unit ? [unit] : [unit, template];
 };
 
-/** Whether one of the folders of units has this one's file. */
+/** Whether a file for the unit is installed. */
 export const hasUnit = (type: string, { systemdUnits }: AgentPlaces, exists: (path: string) => boolean): boolean =>
-  systemdUnits.some((folder) => unitFiles(type).some((unit) => exists(`${folder}/${unit}`)));
+  systemdUnits.some((directory) => unitFiles(type).some((unit) => exists(`${directory}/${unit}`)));
 
-/** `undefined`: not installed. A `service` is the init script of that name if there is one, else the unit. */
+/**
+ * Returns undefined if the agent is not installed. A `service` is the init script of that name if it exists, and
+ * otherwise the unit.
+ */
 export function locateAgent(
   agent: AgentName,
   places: AgentPlaces,
   firstExisting: FirstExisting,
 ): LocatedAgent | undefined {
-  if (!checkAgentName(agent).ok) return undefined; // it could lead out of the agents' directories
+  if (!checkAgentName(agent).ok) return undefined; // the name could escape from the agent directories
   const found = (kind: LocatedAgent['kind'], paths: readonly string[]): LocatedAgent | undefined => {
     const path = firstExisting(paths);
     return path === undefined ? undefined : { kind, path };
   };
-  const initScripts = agent.type.startsWith('/') ? [agent.type] : places.lsb.map((folder) => `${folder}/${agent.type}`);
+  const initScripts = agent.type.startsWith('/') ? [agent.type] : places.lsb.map((directory) => `${directory}/${agent.type}`);
   switch (agent.class) {
     case 'ocf': {
       const provider = agent.provider ?? '';
       const own = provider === ourProvider ? [`${places.own}/${agent.type}/${agent.type}`] : [];
-      return found('ocf', [...own, ...places.ocf.map((folder) => `${folder}/${provider}/${agent.type}`)]);
+      return found('ocf', [...own, ...places.ocf.map((directory) => `${directory}/${provider}/${agent.type}`)]);
     }
     case 'lsb':
       return found('lsb', initScripts);
@@ -135,7 +146,7 @@ export function locateAgent(
       return { kind: 'systemd', path: places.systemdDriver };
     case 'service': {
       const isUnit = firstExisting(
-        places.systemdUnits.flatMap((folder) => unitFiles(agent.type).map((unit) => `${folder}/${unit}`)),
+        places.systemdUnits.flatMap((directory) => unitFiles(agent.type).map((unit) => `${directory}/${unit}`)),
       );
       return (
         found('lsb', initScripts) ??
@@ -147,7 +158,7 @@ export function locateAgent(
         ? found('external', [`${places.external}/${agent.type}`])
         : found(
             'fence',
-            places.fence.map((folder) => `${folder}/${agent.type}`),
+            places.fence.map((directory) => `${directory}/${agent.type}`),
           );
     default:
       return undefined;

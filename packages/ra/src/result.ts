@@ -1,11 +1,11 @@
-/** Reads the result of an operation from the process that has ended: its exit code, and its reason on standard error. */
+/** Derives an operation's result from the finished process: its exit code, and its exit reason on standard error. */
 import { type AgentResult, type ProcessEnded, describeStuck } from '@systole/kernel';
 import { executionStatus, exitCode, ocfExitCode } from './exit-code.ts';
 import type { LocatedAgent } from './places.ts';
 
 const reasonPrefix = 'ocf-exit-reason:';
 
-/** The last non-empty reason that an agent gave on standard error, anywhere in a line. */
+/** Returns the last non-empty exit reason. The prefix may appear anywhere in a line. */
 export function exitReason(stderr: string): string | undefined {
   for (const line of stderr.split('\n').toReversed()) {
     const at = line.lastIndexOf(reasonPrefix);
@@ -15,7 +15,7 @@ export function exitReason(stderr: string): string | undefined {
   return undefined;
 }
 
-/** What a process that ended says about an operation, in the words of the one who asked for it. */
+/** `operation` is the requested one, before it is translated for the agent's class. */
 export function operationResult(
   kind: LocatedAgent['kind'],
   operation: string,
@@ -27,7 +27,7 @@ export function operationResult(
   switch (outcome.type) {
     case 'exited':
       return {
-        // Every unit has the same program, so only the program's answer can say that the unit is missing.
+        // All units share one driver, so only its exit code shows that a unit is missing.
         status:
           kind === 'systemd' && outcome.code === exitCode.installed
             ? executionStatus.notInstalled
@@ -52,7 +52,7 @@ export function operationResult(
   }
 }
 
-/** A program that could not be run. The path was there, so a missing file is its interpreter. */
+/** The result for a program that could not be executed. Its path exists, so ENOENT refers to its interpreter. */
 function notStarted(code: string, message: string): AgentResult {
   switch (code) {
     case 'ENOENT':

@@ -14,7 +14,7 @@ import {
 
 const places = standardPlaces({ ra: '/opt/ra', stonith: '/opt/stonith' });
 
-test('folders that a node’s file names are searched first, each for what is in it', () => {
+test('the agent directories from the configuration file are searched first, according to their kind', () => {
   const found = searchedFirst(['/opt/ocf', '/srv/init.d/', '/opt/other/resource.d'], places);
   expect(found.lsb).toEqual(['/srv/init.d/', ...places.lsb]);
   expect(found.ocf).toEqual(['/opt/ocf/resource.d', '/opt/other/resource.d', ...places.ocf]);
@@ -38,7 +38,7 @@ const context = (agent: AgentName, fields: Partial<OperationContext> = {}): Oper
   ...fields,
 });
 
-describe('names of agents', () => {
+describe('agent names', () => {
   test.for([
     ['ocf:heartbeat:IPaddr2', { class: 'ocf', provider: 'heartbeat', type: 'IPaddr2' }],
     ['lsb:nginx', { class: 'lsb', type: 'nginx' }],
@@ -47,7 +47,7 @@ describe('names of agents', () => {
     ['stonith:fence_ipmilan', { class: 'stonith', type: 'fence_ipmilan' }],
     ['stonith:external/ipmi', { class: 'stonith', type: 'external/ipmi' }],
     ['stonith:pacemaker:fence_dummy', { class: 'stonith', type: 'fence_dummy' }],
-  ] as const)('%s is read', ([text, name]) => {
+  ] as const)('%s is parsed', ([text, name]) => {
     expect(parseAgentName(text)).toEqual({ ok: true, value: name });
   });
 
@@ -59,18 +59,18 @@ describe('names of agents', () => {
     'lsb:',
     'stonith:/bin/sh',
     'lsb:a/../b',
-  ])('%s cannot be one', (text) => {
+  ])('%s is refused', (text) => {
     expect(parseAgentName(text).ok).toBe(false);
   });
 
-  test('are written as they are read', () => {
+  test('are formatted as they were parsed', () => {
     expect(formatAgentName({ class: 'ocf', provider: 'systole', type: 'vip' })).toBe('ocf:systole:vip');
     expect(formatAgentName({ class: 'lsb', type: 'nginx' })).toBe('lsb:nginx');
   });
 });
 
-describe('where agents are', () => {
-  test('our own are in a folder each, others in their provider’s', () => {
+describe('locating agents', () => {
+  test("a bundled agent has its own directory, and others are in their provider's", () => {
     const own = '/opt/ra/agents/vip/vip';
     expect(locateAgent({ class: 'ocf', provider: 'systole', type: 'vip' }, places, only(own))?.path).toBe(own);
     const theirs = '/usr/lib/ocf/resource.d/heartbeat/IPaddr2';
@@ -98,8 +98,8 @@ describe('where agents are', () => {
   });
 });
 
-describe('how each class is called', () => {
-  test('an OCF agent has its parameters and facts in its environment, under new and old names', () => {
+describe('the command for each class', () => {
+  test('an OCF agent gets parameters and meta attributes in its environment, under new and old names', () => {
     const agent = { class: 'ocf', provider: 'trial', type: 'env' };
     const located = { kind: 'ocf', path: '/x/env' } as const;
     const parameters = { alpha: '1 2', OCF_CHECK_LEVEL: '10' };
@@ -136,7 +136,7 @@ describe('how each class is called', () => {
     expect(Object.keys(command.environment).filter((name) => name.startsWith('OCF_'))).toEqual(['OCF_OUTPUT_FORMAT']);
   });
 
-  test('fence_scsi is shown where it learns the number of which it makes a node’s key', () => {
+  test("fence_scsi gets the path of corosync-cmapctl, from which it derives a node's key", () => {
     const located = { kind: 'fence', path: '/usr/sbin/fence_scsi' } as const;
     const asked = (parameters: Readonly<Record<string, string>>): string =>
       fenceCommand({ located, places, action: 'on', parameters }).stdin;
@@ -150,7 +150,7 @@ describe('how each class is called', () => {
     expect(environment['PCMK_service']).toBe('pacemaker-fenced');
   });
 
-  test('a fence agent reads its parameters from standard input, and none that are meant for the fencer', () => {
+  test('a fence agent reads its parameters from standard input, without those for the fencer', () => {
     const parameters = { ip: '10.0.0.9', pcmk_host_map: 'a:1', action: 'reboot', passwd: 'two\nlines' };
     const target = { node: 'alpha', argument: 'plug', value: '7' };
     const located = { kind: 'fence', path: '/usr/sbin/fence_x' } as const;
@@ -159,7 +159,7 @@ describe('how each class is called', () => {
     expect(command.stdin).toBe('action=off\nip=10.0.0.9\npasswd=two lines\nplug=7\nnodename=alpha\n');
   });
 
-  test('a plug set by hand is not replaced by the target', () => {
+  test('a configured plug is not replaced by the target', () => {
     const target = { node: 'alpha', argument: 'plug', value: 'alpha' };
     const located = { kind: 'fence', path: '/usr/sbin/fence_x' } as const;
     expect(fenceCommand({ located, places, action: 'off', parameters: { plug: 'dynamic' }, target }).stdin).toBe(
@@ -170,7 +170,7 @@ describe('how each class is called', () => {
     );
   });
 
-  test('a plugin of cluster-glue has its own words and finds parameters in its environment', () => {
+  test('a cluster-glue plugin gets its own action names, and parameters in its environment', () => {
     const located = { kind: 'external', path: '/usr/lib/stonith/plugins/external/ipmi' } as const;
     const target = { node: 'alpha', value: 'alpha' };
     const command = fenceCommand({ located, places, action: 'reboot', parameters: { hostname: 'alpha' }, target });

@@ -5,7 +5,7 @@ const actions = ['start', 'stop', 'monitor', 'meta-data'].map((name) => `<action
 const description = `<resource-agent name="web"><shortdesc>A web</shortdesc><actions>${actions.join('')}</actions></resource-agent>`;
 
 type Reply = number | Partial<Run>;
-/** What an action does to the service, and how it ends. */
+/** The effect of each action on the service, and its result. */
 type Agent = Readonly<Record<string, (service: { runs: boolean }) => Reply>>;
 
 const good: Agent = {
@@ -19,7 +19,7 @@ const notStarted = (code: string): Agent => ({
   'meta-data': () => ({ outcome: { type: 'notStarted', code, message: `spawn ${code}` } }),
 });
 
-/** The agent's faults, as `systole ra test` tells them. */
+/** The problems that `systole ra test` reports for an agent. */
 async function faults(agent: Agent, script = '#!/bin/sh\n'): Promise<readonly Finding[]> {
   const service = { runs: false };
   const findings: Finding[] = [];
@@ -44,61 +44,61 @@ async function faults(agent: Agent, script = '#!/bin/sh\n'): Promise<readonly Fi
   return findings.filter(({ verdict }) => verdict !== 'kept');
 }
 
-test('an agent that keeps its contract has no faults', async () => {
+test('an agent that follows the contract has no findings', async () => {
   expect(await faults(good)).toEqual([]);
 });
 
-describe('a fault is told once for each promise it breaks, with what its author can do', () => {
+describe('each violated rule is reported once, with advice for the author', () => {
   test.for<readonly [fault: string, agent: Agent, checks: readonly string[], advice: RegExp]>([
     [
-      'monitor always says 0',
+      'monitor always returns 0',
       { ...good, monitor: () => 0 },
-      ['a probe before anything was started', 'the state at the begin'],
-      /exit 7 without it/,
+      ['probe before the start', 'initial state'],
+      /exit with 7 when it is absent/,
     ],
     [
-      'monitor says 1 for what has stopped',
+      'monitor returns 1 for a stopped service',
       { ...good, monitor: ({ runs }) => (runs ? 0 : 1) },
-      ['a probe before anything was started', 'a probe after stop'],
-      /exit 7 when there is nothing of it/,
+      ['probe before the start', 'probe after the stop'],
+      /exit with 7 when the resource is cleanly stopped/,
     ],
     [
       'stop fails when stopped',
       { ...good, stop: (service) => (service.runs ? ((service.runs = false), 0) : 1) },
-      ['stop when stopped', 'stop once more'],
-      /exit 0 when there is nothing to stop/,
+      ['stop when stopped', 'second stop'],
+      /exit with 0 when there is nothing to stop/,
     ],
     [
       'start fails when started',
       { ...good, start: (service) => (service.runs ? 1 : ((service.runs = true), 0)) },
       ['start when started'],
-      /exit 0 when it runs already/,
+      /exit with 0 when the resource is already running/,
     ],
-    ['stop stops nothing', { ...good, stop: () => 0 }, ['a probe after stop'], /call monitor until it says 7/],
+    ['stop stops nothing', { ...good, stop: () => 0 }, ['probe after the stop'], /call monitor until it returns 7/],
     [
       'start hangs',
       { ...good, start: () => ({ outcome: { type: 'timedOut' } }) },
       ['start'],
-      /what start waits for.*longer timeout/,
+      /run start by hand.*longer timeout/,
     ],
     [
       'a service keeps the output of start',
       { ...good, start: (service) => ((service.runs = true), { keepsOutput: true }) },
-      ['what start leaves running'],
+      ['background processes'],
       />\/dev\/null 2>&1/,
     ],
-    ['no description', { ...good, 'meta-data': () => 3 }, ['its own description'], /exit 0/],
+    ['no description', { ...good, 'meta-data': () => 3 }, ['metadata'], /exit with 0/],
     [
       'a broken description',
       { ...good, 'meta-data': () => ({ stdout: '<resource-agent><a></b></resource-agent>' }) },
-      ['its own description'],
+      ['metadata'],
       /\/opt\/web meta-data/,
     ],
     [
       'an action that is not known succeeds',
       { ...good, 'no-such-action': () => 0 },
-      ['an action that does not exist'],
-      /exit 3/,
+      ['an unknown action'],
+      /exit with 3/,
     ],
     ['the program is not executable', notStarted('EACCES'), ['the program'], /^chmod \+x \/opt\/web$/],
   ])('%s', async ([, agent, checks, advice]) => {
@@ -107,24 +107,24 @@ describe('a fault is told once for each promise it breaks, with what its author 
     expect(found.map((one) => one.advice ?? '').join('\n')).toMatch(advice);
   });
 
-  test('what a trial lacks is no fault of the agent, and ends the trial', async () => {
+  test('a missing prerequisite ends the test without blaming the agent', async () => {
     const ip = '<parameter name="ip" required="1"><shortdesc>An address</shortdesc></parameter>';
     const needy = description.replace('<actions>', `<parameters>${ip}</parameters><actions>`);
     expect(await faults({ ...good, 'meta-data': () => ({ stdout: needy }) })).toMatchObject([
-      { check: 'its parameters', advice: 'systole ra test ocf:mine:web ip=…' },
+      { check: 'required parameters', advice: 'systole ra test ocf:mine:web ip=…' },
     ]);
     const checking = description.replace('<actions>', '<actions><action name="validate-all"/>');
     const absent = { ...good, 'meta-data': () => ({ stdout: checking }), 'validate-all': () => 5, start: () => 5 };
-    expect((await faults(absent)).map(({ check }) => check)).toEqual(['what it manages']);
+    expect((await faults(absent)).map(({ check }) => check)).toEqual(['the managed software']);
     expect((await faults({ ...absent, monitor: () => 0 })).map(({ check }) => check)).toEqual([
-      'what it manages',
-      'a probe where it is not installed',
+      'the managed software',
+      'probe without the software',
     ]);
   });
 
-  test('the first line of a script is looked at when its interpreter is missing', async () => {
+  test('a missing interpreter is named from the first line of the script', async () => {
     const missing = await faults(notStarted('ENOENT'), '#!/bin/nosuch -e\n');
-    expect(missing).toMatchObject([{ text: expect.stringContaining('there is no /bin/nosuch here') as string }]);
+    expect(missing).toMatchObject([{ text: expect.stringContaining('its interpreter /bin/nosuch is not installed') as string }]);
     const windows = await faults(notStarted('ENOENT'), '#!/bin/sh\r\n');
     expect(windows).toMatchObject([{ advice: String.raw`sed -i 's/\r$//' /opt/web` }]);
   });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { formatEnvironment, parseEnvironment } from '../src/environment-file.ts';
 
-test('an environment file is read as people write it', () => {
+test('an environment file may have comments, quotes and any line endings', () => {
   const text =
     '\uFEFF# proxy\r\nexport https_proxy=http://u:p#1@proxy:3128\r\n\r\nA="x \\"y\\""\r\nB = \'$z\'\r\nC=\r\n';
   expect(parseEnvironment(text)).toEqual({
@@ -10,7 +10,7 @@ test('an environment file is read as people write it', () => {
   });
 });
 
-test('a line that is no assignment is reported by its number', () => {
+test('a line that is not an assignment is reported by its number', () => {
   const text = ['A=1', 'no assignment', 'B="open', 'C=“typographic”', 'D=continued \\', '1E=x'].join('\n');
   expect(parseEnvironment(text)).toEqual({ variables: { A: '1' }, invalidLines: [2, 3, 4, 5, 6] });
 });

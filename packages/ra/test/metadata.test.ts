@@ -35,12 +35,12 @@ const ocf = `<?xml version="1.0"?>
 </actions>
 </resource-agent>`;
 
-test('what an agent prints besides its description is no part of it', () => {
+test('other output around the metadata is ignored', () => {
   expect(described(`starting up\n${ocf}\ndone`)).toEqual(described(ocf));
 });
 
-describe('an agent’s description', () => {
-  test('is read: parameters, actions, times without unit in seconds', () => {
+describe('agent metadata', () => {
+  test('has parameters and actions, with times in seconds by default', () => {
     expect(described(ocf)).toMatchObject({
       name: 'vip',
       version: '1.1',
@@ -58,11 +58,11 @@ describe('an agent’s description', () => {
     });
   });
 
-  test('may stand after warnings that the agent printed', () => {
+  test('may follow warnings from the agent', () => {
     expect(described(`warning: something\n${ocf}`).name).toBe('vip');
   });
 
-  test('of a fence agent says which actions are automatic', () => {
+  test('of a fence agent marks automatic actions', () => {
     const xml =
       '<resource-agent name="fence_scsi" shortdesc="x"><parameters/><actions><action name="on" automatic="1" on_target="1"/></actions></resource-agent>';
     expect(described(xml).actions[0]?.attributes).toMatchObject({ automatic: '1', on_target: '1' });
@@ -74,17 +74,17 @@ describe('an agent’s description', () => {
     '<resource-agent name="x"><broken',
     '<other/>',
     `<resource-agent>${' '.repeat(descriptionBytesMax)}`,
-  ])('that is none says why (%#)', (text) => {
+  ])('that is invalid is refused with a reason (%#)', (text) => {
     const parsed = parseDescription(text);
     expect(parsed.ok).toBe(false);
   });
 
-  test('tells which parameters need a restart, by the newer or the older way to reload', () => {
+  test('determines which parameters need a restart, for both reload conventions', () => {
     expect(restartParameters(described(ocf))).toBeUndefined();
     const offering = (action: string): AgentDescription =>
       described(ocf.replace('</actions>', `<action name="${action}"/></actions>`));
     expect(restartParameters(offering('reload-agent'))).toEqual(['ip', 'old']);
-    // Since 1.1 that is the service's own reload.
+    // Since OCF 1.1, this action reloads the service's own configuration.
     expect(restartParameters(offering('reload'))).toBeUndefined();
     const older = described(
       ocf.replace('<version>1.1', '<version>1.0').replace('</actions>', '<action name="reload"/></actions>'),
@@ -93,12 +93,12 @@ describe('an agent’s description', () => {
     expect(reloadAction(older)).toBe('reload');
   });
 
-  test('tells which parameters are secret, beside the usual ones', () => {
+  test('marks parameters as secret, in addition to the usual ones', () => {
     expect([...privateParameters(described(ocf))]).toEqual(['password', 'passwd', 'user', 'old']);
   });
 });
 
-describe('an init script’s description', () => {
+describe('the metadata of an init script', () => {
   const script = `#!/bin/sh
 ### BEGIN INIT INFO
 # Provides:          nginx
@@ -111,7 +111,7 @@ describe('an init script’s description', () => {
 # Provides: not this
 `;
 
-  test('is made from its comment block', () => {
+  test('is generated from its comment block', () => {
     expect(describeLsb('nginx', script)).toMatchObject({
       name: 'nginx',
       shortDescription: 'starts the nginx web server',
@@ -122,7 +122,7 @@ describe('an init script’s description', () => {
     );
   });
 
-  test('without a block is bare, and still offers the usual actions', () => {
+  test('has the usual actions even without a block', () => {
     expect(describeLsb('old', '#!/bin/sh\n').actions.map(({ name }) => name)).toContain('monitor');
   });
 });

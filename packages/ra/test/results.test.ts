@@ -38,17 +38,17 @@ describe('exit codes', () => {
     [7, 7],
     [8, 1],
     [150, 1],
-  ] as const)('anything else of an init script: %i is %i', ([code, meaning]) => {
+  ] as const)('other actions of an init script: %i is %i', ([code, meaning]) => {
     expect(ocfExitCode('lsb', 'start', code)).toBe(meaning);
   });
 
-  test('a fence agent works or does not', () => {
+  test('a fence agent either succeeds or fails', () => {
     expect([0, 1, 2, 255].map((code) => ocfExitCode('fence', 'monitor', code))).toEqual([0, 1, 1, 1]);
   });
 });
 
 describe('exit reasons', () => {
-  test('the last one that is not empty counts, wherever in its line it begins', () => {
+  test('the last non-empty one is used, wherever it begins in its line', () => {
     expect(exitReason('ocf-exit-reason:first\nx ocf-exit-reason:second\nlog\nocf-exit-reason:\n')).toBe('second');
     expect(exitReason('only a log line\n')).toBeUndefined();
   });
@@ -58,7 +58,7 @@ describe('results', () => {
   const of = (outcome: Parameters<typeof operationResult>[2]['outcome']): unknown =>
     operationResult('ocf', 'start', { outcome, stderr: '' }, 1500);
 
-  test('a timeout, a foreign signal and a program that cannot run each say what they are', () => {
+  test('a timeout, a signal and a program that cannot run are each reported as such', () => {
     expect(of({ type: 'timedOut' })).toMatchObject({ status: 2, exitCode: 1 });
     expect(of({ type: 'signalled', signal: 'SIGTERM' })).toMatchObject({ status: 4, exitCode: 1 });
     expect(of({ type: 'notStarted', code: 'ENOENT', message: 'no interpreter' })).toMatchObject({

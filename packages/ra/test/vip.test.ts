@@ -1,11 +1,11 @@
-/** What the agent for floating addresses sees in its parameters alone. The rest needs root: `test/netns`. */
+/** Tests the parameter validation of the vip agent. The other tests need root, and are in `test/netns`. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const agent = join(import.meta.dirname, '../agents/vip/vip');
 
-/** With a prefix length that is refused, so that the machine is not looked at. */
+/** Uses an invalid prefix length, so that validation stops before it inspects the machine. */
 function refusal(ip: string): string {
   const env = { PATH: '/usr/bin:/bin', OCF_RESOURCE_INSTANCE: 'ip', OCF_RESKEY_ip: ip, OCF_RESKEY_cidr_netmask: '99' };
   const { status, stderr } = spawnSync(agent, ['validate-all'], { env, encoding: 'utf8' });
@@ -22,7 +22,7 @@ test.for([
   '192.0.2.',
   '192.0.2.1.1',
   '192.0.2.x',
-])('%s is not an IP address', (ip) => expect(refusal(ip)).toContain(`"${ip}" is no address`));
+])('%s is not an IP address', (ip) => expect(refusal(ip)).toContain(`"${ip}" is not an IP address`));
 
 test.for(['192.0.2.255', '10.0.0.1', '249.199.25.6'])('%s is an address', (ip) =>
   expect(refusal(ip)).toContain('is not a prefix length'),

@@ -201,7 +201,7 @@ describe('an invalid request', () => {
     ['is not JSON', routes.change, '{ half', 400],
     ['lacks a field', routes.change, {}, 400],
     ['has an unknown field', routes.fence, { target: 'n1', hard: true }, 400],
-    ['asks for an action that does not exist', routes.fence, { target: 'n1', action: 'explode' }, 400],
+    ['asks for an unknown action', routes.fence, { target: 'n1', action: 'explode' }, 400],
     ['has an unknown path', '/v1/nowhere', {}, 404],
   ] as const)('that %s is rejected with an explanation', async ([, path, body, status]) => {
     const answer = await one.post(path, body);
