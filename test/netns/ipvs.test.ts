@@ -29,6 +29,7 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
       expect(found.get('nat: 9 requests by round robin')).toEqual(evenly);
       expect(found.get('tun: 9 requests by round robin')).toEqual(evenly);
       expect(found.get('six: 9 requests by round robin')).toEqual(evenly);
+      expect(found.get('adopted settings')).toEqual(['1', '901']);
       expect(found.get('12 requests by weight')).toEqual({ r1: 6, r2: 4, r3: 2 });
       expect(Object.keys(found.get('6 requests without it') as object).toSorted()).toEqual(['r1', 'r3']);
       expect(found.get('6 requests through the other director')).toEqual({ r1: 3, r2: 2, r3: 1 });
@@ -50,7 +51,7 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
         // The monitor names what is missing.
         expect(changed.code, name).toBeGreaterThan(0);
         if (changed.code === 1)
-          expect(changed.said).toMatch(/^ocf-exit-reason:the kernel's rules are not the wanted ones: missing: -/u);
+          expect(changed.said).toMatch(/^ocf-exit-reason:the kernel's rules have been changed: missing: -/u);
       }
       for (const { name } of hostile) {
         const { code, said, left, stopped } = found.get(name) as RefusedRuleset;
@@ -100,7 +101,7 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
         0,
         0,
         [expect.stringContaining('backup sync daemon (mcast=lo, syncid=7'), expect.stringContaining('ttl=2')],
-        'ocf-exit-reason:the backup of the connection sync does not run',
+        'ocf-exit-reason:the backup sync daemon is not running',
         0,
         0,
         7,

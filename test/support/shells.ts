@@ -30,6 +30,9 @@ export function installFor(shell: string, target: string): void {
   const ip = ['/usr/sbin/ip', '/sbin/ip'].find((path) => existsSync(path)) ?? 'ip';
   for (const path of shellScripts().map((script) => join(target, script))) {
     const text = readFileSync(path, 'utf8').replace(/^#!\/bin\/sh/u, `#!${join(target, 'sh')}`);
-    writeFileSync(path, shell === 'busybox' ? text.replaceAll(/(?<=command |exec |\t|\) |\$\()ip (?=[-$a-z])/gu, `${ip} `) : text);
+    writeFileSync(
+      path,
+      shell === 'busybox' ? text.replaceAll(/(?<=command |exec |\t|\) |\$\()ip (?=[-$a-z])/gu, `${ip} `) : text,
+    );
   }
 }

@@ -46,5 +46,6 @@ stop_background() {
 
 # last_line FILE: sets `last` to the last line that is not empty.
 last_line() {
+	# shellcheck disable=SC2016 # the dollar sign belongs to sed
 	last=$(tail -n 20 "$1" 2>/dev/null | sed -n '/[^[:space:]]/h; ${x;p;}' | cut -c 1-200)
 }

@@ -1,7 +1,8 @@
-# What systole's own agents share: exit codes, reasons, the actions that are the same for all of them.
+# shellcheck disable=SC2034 # each agent uses only some of the variables
+# Common code of the bundled resource agents: exit codes, exit reasons and the dispatch of actions.
 #
-# Sourced, not run. POSIX sh, and no process is started here: an agent's start is part of every failover's outage.
-# An agent defines agent_start, agent_stop, agent_monitor, agent_validate and agent_metadata, then calls: run "$@"
+# Source this file. It is POSIX sh and starts no process when loaded, because an agent's start adds to every failover.
+# An agent defines agent_start, agent_stop, agent_monitor, agent_validate and agent_metadata, and then calls `run`.
 
 OCF_SUCCESS=0
 OCF_ERR_GENERIC=1
@@ -16,11 +17,11 @@ OCF_FAILED_PROMOTED=9
 OCF_DEGRADED=190
 OCF_DEGRADED_PROMOTED=191
 
-# Where agents keep state that must not outlive a boot.
+# Agents keep their state here until the next boot.
 state_dir=${HA_RSCTMP:-/run/resource-agents}
 instance=${OCF_RESOURCE_INSTANCE:-default}
 
-# Says why, for the operator; the last reason counts.
+# Reports the exit reason to the operator. If there are several, the last one is used.
 reason() {
 	printf '%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}$*" >&2
 }
@@ -29,7 +30,7 @@ log() {
 	echo "$*" >&2
 }
 
-# A monitor that only finds out whether the resource runs here; everything else may expect it to.
+# Whether this monitor is a probe, which does not expect the resource to be running.
 is_probe() {
 	[ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ]
 }
@@ -48,7 +49,7 @@ is_number() {
 	esac
 }
 
-# Whether the daemon is running this action. An agent must also work when it is run by hand.
+# Whether a daemon is available. An agent must also work when it is run by hand.
 has_cluster() {
 	[ -S "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" ] && command -v attrd_updater >/dev/null
 }
@@ -57,12 +58,12 @@ need_state_dir() {
 	[ -d "$state_dir" ] || mkdir -p "$state_dir"
 }
 
-# Milliseconds as sleep takes them.
+# Formats milliseconds as an argument for sleep.
 seconds() {
 	printf '%d.%03d' $(($1 / 1000)) $(($1 % 1000))
 }
 
-# Fills `node`. The daemon says which one runs itself; without a daemon, that of this folder's programs or the machine's.
+# Sets `node` to the Node.js executable: the daemon's, or else the bundled one, or else the system's.
 node_program() {
 	packages=${0%/*}/../../..
 	for node in "$SYSTOLE_NODE" "$packages/../node_modules/.bin/node" "$packages/../bin/node"; do
@@ -71,8 +72,8 @@ node_program() {
 	node=$(command -v node)
 }
 
-# Whether this host has an address, by the kernel's own lists: for when the program `ip` does not answer, or is not there. Lists
-# that cannot be read prove nothing, and count as yes.
+# Whether this host has an address, according to /proc. It is the fallback when `ip` fails or is missing. If the files
+# cannot be read, the address is assumed to be present.
 is_own_address() {
 	case $1 in
 	*:*.*) return 0 ;;
@@ -84,7 +85,7 @@ is_own_address() {
 		done </proc/net/if_inet6 || return 0
 		;;
 	*)
-		# The address, and in the line below what it is.
+		# Each address is followed by a line with its type.
 		while read -r mark what kind; do
 			[ "$mark" != '|--' ] || address=$what
 			[ "$address $what $kind" != "$1 host LOCAL" ] || return 0
@@ -94,7 +95,7 @@ is_own_address() {
 	return 1
 }
 
-# Fills `full` with an address of IPv6 as the kernel lists it: 32 digits.
+# Sets `full` to an IPv6 address in the kernel's notation of 32 hexadecimal digits.
 in_full() {
 	head=${1%%::*} tail=
 	case $1 in *::*) tail=${1#*::} ;; esac
@@ -119,7 +120,7 @@ usage() {
 	echo "usage: $0 start|stop|restart|status|monitor|validate-all|meta-data${1:+|$1}" >&2
 }
 
-# run ACTION [MORE ACTIONS THAT THE AGENT HAS]: a function agent_ACTION (with _ for -) for each of them.
+# run ACTION [EXTRA_ACTIONS]: calls the function agent_ACTION, with a hyphen in the name replaced by an underscore.
 run() {
 	case $1 in
 	meta-data)

@@ -343,7 +343,7 @@ describe.skipIf(network.areMissing)(`a real server${network.note}`, () => {
     set('all/arp_ignore', 0);
     expect(act('realserver', 'monitor', { ip: '10.77.7.100 10.77.7.101' })).toEqual({
       code: 1,
-      said: "the sysctl net/ipv4/conf/all/arp_ignore is 0 instead of 1",
+      said: 'the sysctl net/ipv4/conf/all/arp_ignore is 0 instead of 1',
     });
     run(here, 'ip', 'address', 'delete', '10.77.7.101/32', 'dev', 'lo');
     expect(act('realserver', 'monitor', { ip: '10.77.7.100 10.77.7.101' }).said).toBe('missing: 10.77.7.101 on lo');

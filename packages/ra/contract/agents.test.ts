@@ -158,7 +158,8 @@ for (const shell of shells)
       const namespace = `systole-shell-${process.pid}`;
       execFileSync('ip', ['netns', 'add', namespace]);
       try {
-        const input = 'link add link0 type veth peer name link1\nlink set link0 up\nlink set link1 up\nlink set lo up\n';
+        const input =
+          'link add link0 type veth peer name link1\nlink set link0 up\nlink set link1 up\nlink set lo up\n';
         execFileSync('ip', ['-n', namespace, '-batch', '-'], { input });
         const inside = ['ip', 'netns', 'exec', namespace];
         expect(broken(await findings(`ocf:systole:${name}`, { parameters, inside, own: own() }))).toEqual([]);
@@ -194,9 +195,7 @@ describe('the checks detect an agent', () => {
   test('that reports a stopped resource as running', async () => {
     const all = await findings('ocf:trial:always', agent('always', `case $1 in ${metadata} *) exit 0 ;; esac`));
     expect(
-      broken(all).some((text) =>
-        text.startsWith('probe before the start: ok (0); expected not running (7)'),
-      ),
+      broken(all).some((text) => text.startsWith('probe before the start: ok (0); expected not running (7)')),
     ).toBe(true);
     expect(all.at(-1)?.check).toBe('initial state');
   });

@@ -89,7 +89,11 @@ export function fenceCommand(call: FenceCall): AgentCommand {
     return {
       argv: [call.located.path, action, ...(call.target === undefined ? [] : [call.target.value])],
       // The plugins call ha_log.sh, which is not in the standard PATH.
-      environment: { ...environment, PATH: `${environment['PATH'] ?? ''}:${glueDirectory}`, ...Object.fromEntries(own) },
+      environment: {
+        ...environment,
+        PATH: `${environment['PATH'] ?? ''}:${glueDirectory}`,
+        ...Object.fromEntries(own),
+      },
       stdin: '',
     };
   }

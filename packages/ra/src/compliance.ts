@@ -128,7 +128,8 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
       check: 'initial state',
       verdict: 'broken',
       text: 'the resource is already running, or the agent always reports that it is; the remaining checks were skipped',
-      advice: 'stop the resource; if it is not running, make monitor check the service and exit with 7 when it is absent',
+      advice:
+        'stop the resource; if it is not running, make monitor check the service and exit with 7 when it is absent',
     };
     return;
   }
@@ -229,7 +230,10 @@ async function checkExecutable(trial: Trial): Promise<Finding | undefined> {
     return finding('it has Windows line endings, so its interpreter is not found', `sed -i 's/\\r$//' ${path}`);
   }
   if (ended.outcome.code === 'ENOENT' && interpreter !== '') {
-    return finding(`its interpreter ${interpreter} is not installed`, 'install it, or name another interpreter in the first line');
+    return finding(
+      `its interpreter ${interpreter} is not installed`,
+      'install it, or name another interpreter in the first line',
+    );
   }
   return finding(ended.outcome.message, 'run it by hand to see what is wrong');
 }

@@ -70,7 +70,9 @@ export function parseDescription(text: string): Result<AgentDescription, string>
     const xml = end < begin ? text.slice(begin).trimEnd() : text.slice(begin, end + closing.length);
     root = parseXml(xml, { ignoreUndefinedEntities: true }).root;
   } catch (error) {
-    return fail(`the metadata is not valid XML: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`);
+    return fail(
+      `the metadata is not valid XML: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`,
+    );
   }
   if (root === null || root.name !== 'resource-agent') return fail('the metadata has no resource-agent element');
   return ok({

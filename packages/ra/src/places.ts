@@ -133,7 +133,9 @@ export function locateAgent(
     const path = firstExisting(paths);
     return path === undefined ? undefined : { kind, path };
   };
-  const initScripts = agent.type.startsWith('/') ? [agent.type] : places.lsb.map((directory) => `${directory}/${agent.type}`);
+  const initScripts = agent.type.startsWith('/')
+    ? [agent.type]
+    : places.lsb.map((directory) => `${directory}/${agent.type}`);
   switch (agent.class) {
     case 'ocf': {
       const provider = agent.provider ?? '';

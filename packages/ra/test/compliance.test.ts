@@ -124,7 +124,9 @@ describe('each violated rule is reported once, with advice for the author', () =
 
   test('a missing interpreter is named from the first line of the script', async () => {
     const missing = await faults(notStarted('ENOENT'), '#!/bin/nosuch -e\n');
-    expect(missing).toMatchObject([{ text: expect.stringContaining('its interpreter /bin/nosuch is not installed') as string }]);
+    expect(missing).toMatchObject([
+      { text: expect.stringContaining('its interpreter /bin/nosuch is not installed') as string },
+    ]);
     const windows = await faults(notStarted('ENOENT'), '#!/bin/sh\r\n');
     expect(windows).toMatchObject([{ advice: String.raw`sed -i 's/\r$//' /opt/web` }]);
   });

@@ -51,7 +51,7 @@ is_plain_name() {
 run() {
 	read_options "$@"
 	[ -n "$option_plug" ] || option_plug=$option_nodename
-	case $(echo "$option_action" | tr 'A-Z' 'a-z') in
+	case $(echo "$option_action" | tr '[:upper:]' '[:lower:]') in
 	metadata | meta-data) fence_metadata && exit 0 ;;
 	on | off | reboot | status)
 		if ! is_plain_name "$option_plug"; then

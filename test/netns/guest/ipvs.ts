@@ -165,6 +165,39 @@ try {
     ]);
   }
 
+  // Adopt another program's table. With expire_nodest_conn, deleting a server would break the open connection.
+  const adopted: Agent = {
+    name: 'ipvs',
+    instance: 'adopted',
+    parameters: {
+      rules: rules(addresses.dr, '-g', '10.77.0.N', 'rr'),
+      expire_nodest_conn: 'true',
+      timeouts: '901 0 0',
+    },
+  };
+  await first.run('ipvsadm', '-A', '-t', `${addresses.dr}:80`, '-s', 'wlc');
+  await first.run('ipvsadm', '-a', '-t', `${addresses.dr}:80`, '-r', '10.77.0.21:80', '-g');
+  const responses: string[] = [];
+  const request = `exec 3<>/dev/tcp/${addresses.dr}/80; echo open; until [ -e /run/go ]; do sleep 0.1; done; printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3; echo`;
+  client.start(['bash', '-c', request], (line) => responses.push(line.trim()));
+  await until('the connection is open', () => responses.includes('open'), 30_000);
+  await expectActions(first, { ...adopted, parameters: { ...adopted.parameters, CRM_meta_interval: '0' } }, [
+    ['monitor', 0],
+  ]);
+  await until(
+    'all servers have passed a check',
+    async () =>
+      (await act(first, adopted, 'monitor')) === 0 && (await first.run('ipvsadm', '-Sn')).split('-r').length === 4,
+    30_000,
+  );
+  await client.run('touch', '/run/go');
+  await until('the open connection gets its response', () => responses.includes('r1'), 30_000);
+  found('adopted settings', [
+    (await first.run('sysctl', '-n', 'net.ipv4.vs.expire_nodest_conn')).trim(),
+    /\d+/u.exec(await first.run('ipvsadm', '-L', '--timeout'))?.[0],
+  ]);
+  await expectActions(first, adopted, [['stop', 0]]);
+
   // A server fails and returns.
   const web: Agent = {
     name: 'ipvs',

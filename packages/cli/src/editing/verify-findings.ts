@@ -2,6 +2,7 @@
  * Collects the findings of `verify`: configuration errors, common pitfalls, and mismatches with the metadata of local
  * agents.
  */
+import { readFileSync, statSync } from 'node:fs';
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
@@ -20,7 +21,17 @@ import { clusterTimeZone } from '../shell/time-zone.ts';
 import { statusNow } from '../shell/wait.ts';
 
 export const verifyFindings = (configuration: Configuration, facts: QuorumFacts): readonly Finding[] =>
-  lint(configuration, Date.now(), { ...facts, timeZone: clusterTimeZone() });
+  lint(configuration, Date.now(), { ...facts, timeZone: clusterTimeZone(), readFile: readLocalFile });
+
+/** The file may exist only on other nodes, or be readable only by root. */
+function readLocalFile(path: string): string | undefined {
+  try {
+    return statSync(path).isFile() ? readFileSync(path, 'utf8') : undefined;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === undefined) throw error;
+    return undefined;
+  }
+}
 
 /** @param facts Quorum facts of the cluster that the configuration is meant for. Defaults to the local cluster. */
 export async function verifyConfiguration(

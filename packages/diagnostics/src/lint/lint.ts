@@ -17,6 +17,7 @@ import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
 import { addedFindings, type Finding } from './finding.ts';
 import { grace } from './grace.ts';
+import { scriptChecks } from './ipvs.ts';
 import { probes } from './probes.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
@@ -28,6 +29,8 @@ import { tickets } from './tickets.ts';
 export interface LintFacts extends QuorumFacts {
   /** The time zone for dates in rules that have no offset; defaults to UTC. */
   readonly timeZone?: string;
+  /** Reads a file that a resource names. Returns undefined if it is not readable on this host. */
+  readonly readFile?: (path: string) => string | undefined;
 }
 
 const worstFirst = (findings: readonly Finding[]): readonly Finding[] =>
@@ -55,6 +58,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...quorum(items),
     ...split(configuration, items, facts),
     ...primitives.flatMap(monitors),
+    ...primitives.flatMap((primitive) => scriptChecks(primitive, facts.readFile)),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
     ...promotable(configuration.resources),

@@ -26,7 +26,7 @@ function check(text: string): Check {
 }
 
 describe('a check', () => {
-  test('by HTTP wants the status and the content', async () => {
+  test('over HTTP requires the status and the content', async () => {
     const address = await listen(
       createHttpServer((request, response) => {
         response.statusCode = request.url === '/health' ? 200 : 404;
@@ -39,7 +39,7 @@ describe('a check', () => {
     expect(await perform(check('http path=/health lacks=all'), address)).toMatchObject({ ok: false });
   });
 
-  test('by TCP fails where nobody listens, and where the answer is not the expected one', async () => {
+  test('over TCP fails if nothing is listening, or if the response is unexpected', async () => {
     const address = await listen(createServer((socket) => socket.end('PONG\r\n')));
     expect(await perform(check('tcp'), address)).toMatchObject({ ok: true });
     expect(await perform(check('tcp send=PING\\r\\n expect=PONG'), address)).toMatchObject({ ok: true });
@@ -47,13 +47,13 @@ describe('a check', () => {
     expect(await perform(check('tcp port=1'), address)).toMatchObject({ ok: false });
   });
 
-  test('gives up when its time is over', async () => {
+  test('fails at its timeout', async () => {
     const address = await listen(createServer(() => undefined));
     expect(await perform(check('smtp'), address)).toEqual({ ok: false, reason: 'no answer in 300 ms' });
     expect(await perform(check('http'), address)).toEqual({ ok: false, reason: 'no answer in 300 ms' });
   });
 
-  test('by SMTP greets and takes its leave', async () => {
+  test('over SMTP sends HELO and QUIT', async () => {
     const heard: string[] = [];
     const address = await listen(
       createServer((socket) => {
@@ -69,8 +69,14 @@ describe('a check', () => {
     expect(heard[0]).toBe('HELO localhost\r\n');
   });
 
-  test('by a script takes its exit status: 0 well, 1 not, more a weight', async () => {
+  test('by script uses the exit code: 0 is up, 1 is down, and higher codes are weights unless weighted=no', async () => {
     expect(await perform(check('script run=/bin/true'), '1.2.3.4:80')).toMatchObject({ ok: true });
+    const counting = `script run="sh -c 'exit $(($# + 7))' sh"`;
+    expect(await perform(check(counting), '1.2.3.4:80')).toMatchObject({ ok: true, weight: 7 });
+    expect(await perform(check(`${counting} weighted=no arguments=no`), '1.2.3.4:80')).toEqual({
+      ok: false,
+      reason: 'exit code 7',
+    });
     expect(await perform(check('script run=/bin/false'), '1.2.3.4:80')).toEqual({ ok: false, reason: 'exit code 1' });
     expect(await perform(check('script run=/nowhere'), '1.2.3.4:80')).toMatchObject({ ok: false });
   });

@@ -1,4 +1,4 @@
-/** Checks by protocol, each against a server that speaks just as much of it. */
+/** Tests each protocol check against a minimal server. */
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -61,7 +61,7 @@ async function listen(server: Server, host = '127.0.0.1'): Promise<string> {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Greets, then answers each question by the first rule that matches it. */
+/** Sends a greeting, and then answers each request with the first matching rule. */
 function speak(socket: Socket, greeting: string, answers: readonly (readonly [RegExp, string])[] = []): void {
   socket.setEncoding('latin1');
   socket.on('error', () => undefined);
@@ -115,7 +115,7 @@ describe('a check by protocol', () => {
     ],
     ['tcp expect=^hello', 'hello there'],
     [String.raw`tcp send=\x01go\r\n expect=gone`, '', [[/^.go\r\n$/u, 'gone']]],
-  ])('%s is content with a server that answers as it should', async ([text, greeting, answers]) => {
+  ])('%s accepts a correct response', async ([text, greeting, answers]) => {
     const address = await listen(createServer((socket) => speak(socket, greeting, answers)));
     expect(await perform(check(text), address)).toEqual({ ok: true, reason: 'answers' });
   });
@@ -133,7 +133,7 @@ describe('a check by protocol', () => {
     ['redis', '', [[/^PING/u, '-LOADING\r\n']]],
     ['redis password=y', '', [[/^AUTH/u, '-WRONGPASS\r\n']]],
     ['tcp expect=^hello', 'go away'],
-  ])('%s is not content with a server that answers otherwise', async ([text, greeting, answers]) => {
+  ])('%s rejects a wrong response', async ([text, greeting, answers]) => {
     const address = await listen(createServer((socket) => speak(socket, greeting, answers)));
     expect(await perform(check(text), address)).toMatchObject({ ok: false });
   });
@@ -158,7 +158,7 @@ describe('a check by protocol', () => {
   );
 
   test.skipIf(openssl.areMissing)(
-    `https asks for the host by name, and looks at the certificate only when told${openssl.note}`,
+    `https sends the host name, and verifies the certificate only on request${openssl.note}`,
     async () => {
       const names: unknown[] = [];
       const server = createHttpsServer(
@@ -180,7 +180,7 @@ describe('a check by protocol', () => {
     },
   );
 
-  test('works over IPv6, and from the address that it is told', async () => {
+  test('works over IPv6, and from a configured source address', async () => {
     const from: unknown[] = [];
     const six = await listen(
       createServer((socket) => from.push(socket.remoteAddress)),
@@ -193,7 +193,7 @@ describe('a check by protocol', () => {
   });
 });
 
-describe('a check by datagrams', () => {
+describe('a check over UDP', () => {
   async function answer(reply: (question: Buffer) => Buffer | string | undefined): Promise<string> {
     const socket = createSocket('udp4');
     open.push({ close: () => socket.close() });
@@ -206,7 +206,7 @@ describe('a check by datagrams', () => {
     return `127.0.0.1:${socket.address().port}`;
   }
 
-  test('udp is content with silence unless it expects an answer, and never with a refusal', async () => {
+  test('udp accepts a timeout unless it expects a response, and never accepts a refusal', async () => {
     const mute = await answer(() => undefined);
     expect(await perform(check('udp'), mute)).toMatchObject({ ok: true });
     expect(await perform(check('udp expect=x'), mute)).toEqual({ ok: false, reason: 'no answer in 400 ms' });
@@ -215,7 +215,7 @@ describe('a check by datagrams', () => {
     expect(await perform(check(String.raw`udp send=\x01\xffgo expect=go$`), echo)).toMatchObject({ ok: true });
   });
 
-  test('sip asks for options', async () => {
+  test('sip sends an OPTIONS request', async () => {
     const said: string[] = [];
     const address = await answer((question) => (said.push(question.toString()), 'SIP/2.0 200 OK\r\n\r\n'));
     expect(await perform(check('sip'), address)).toMatchObject({ ok: true });
@@ -224,8 +224,8 @@ describe('a check by datagrams', () => {
     expect(await perform(check('sip'), busy)).toMatchObject({ ok: false });
   });
 
-  test('dns wants an answer without error, and in it what is expected', async () => {
-    /** The question again, with one answer of type A, or with an error code. */
+  test('dns requires a successful response with the expected content', async () => {
+    /** Echoes the question, with one A record or an error code. */
     const dns = (error: number) => (question: Buffer) => {
       const head = Buffer.from(question.subarray(0, 12));
       head[2] = 0x81;
@@ -247,27 +247,27 @@ describe('a check by datagrams', () => {
     expect(await perform(check('dns'), await answer(() => undefined))).toMatchObject({ ok: false });
   });
 
-  test.skipIf(ping.areMissing)(`ping reaches this machine, by both versions${ping.note}`, async () => {
+  test.skipIf(ping.areMissing)(`ping reaches this machine over IPv4 and IPv6${ping.note}`, async () => {
     expect(await perform(check('ping'), '127.0.0.1:80')).toMatchObject({ ok: true });
     expect(await perform(check('ping'), '[::1]:80')).toMatchObject({ ok: true });
     expect(await perform(check('ping address=nowhere.invalid'), '127.0.0.1:80')).toMatchObject({ ok: false });
   });
 });
 
-describe('a check by what is on the director itself', () => {
-  test('file: no file is well, a number is the weight, "down" is down, anything else is a mistake', async () => {
+describe('a check that runs on the director', () => {
+  test('file: absent means up, a number is the weight, "down" means down, and anything else is an error', async () => {
     const path = join(work, 'weight');
     const look = (): Promise<unknown> => perform(check(`file path=${path}`), '10.0.0.11:80');
     expect(await look()).toEqual({ ok: true, reason: 'answers' });
     writeFileSync(path, '7\n');
     expect(await look()).toEqual({ ok: true, reason: 'answers', weight: 7 });
     writeFileSync(path, 'down\n');
-    expect(await look()).toEqual({ ok: false, reason: 'its file says so' });
+    expect(await look()).toEqual({ ok: false, reason: 'the check file contains "down"' });
     writeFileSync(path, 'perhaps\n');
     expect(await look()).toMatchObject({ ok: false });
   });
 
-  test('script: gets words of its own, the server, and the service; ends with all that it started when its time is over', async () => {
+  test('script: gets its arguments, the server and the service, and is killed with its children at the timeout', async () => {
     const script = join(work, 'probe');
     const seen = join(work, 'seen');
     writeFileSync(script, `#!/bin/sh\necho "$*|$SYSTOLE_SERVER|$SYSTOLE_SERVICE" >${seen}\nexit 9\n`, { mode: 0o755 });

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 
-/** The agents as they are installed, away from a checkout, on a machine whose own Node is too old for them. */
+/** The agents as they are installed, outside a checkout, on a machine whose own Node.js is too old. */
 const folder = mkdtempSync(join(tmpdir(), 'systole-installed-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('health checks run with the Node that the daemon names, not with the machine’s', () => {
+test("health checks use the daemon's Node.js, not the system's", () => {
   cpSync(join(import.meta.dirname, '../../agents'), join(folder, 'agents'), { recursive: true });
   writeFileSync(join(folder, 'node'), '#!/bin/sh\necho "Unknown file extension .ts" >&2\nexit 1\n', { mode: 0o755 });
   const validate = (environment: Readonly<Record<string, string>>): string =>

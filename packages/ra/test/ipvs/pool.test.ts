@@ -36,7 +36,7 @@ const up = (of: Pool, address: string, now = 0) => [
 ];
 
 describe('a pool of real servers', () => {
-  test('takes a server out after as many failures in a row as the check says, and back in after successes', () => {
+  test('removes a server after the configured number of failures, and adds it again after the successes', () => {
     const servers = pool();
     servers.report(first, 0, fails, 0);
     servers.report(first, 0, passes, 0);
@@ -50,13 +50,13 @@ describe('a pool of real servers', () => {
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 1 });
   });
 
-  test('quiesces a server by weight 0 where its connections shall go on', () => {
+  test('gives a failed server weight 0 with on-down quiesce', () => {
     const servers = pool('on-down quiesce');
     down(servers, first);
     expect(weights(servers)).toEqual({ [first]: 0, [second]: 1 });
   });
 
-  test('puts the sorry server alone in when too few are up, and tells', () => {
+  test('uses only the sorry server when too few are up, and reports that', () => {
     const servers = pool('quorum 2\nsorry 127.0.0.1:8080');
     expect(down(servers, first).at(-1)).toMatchObject({ what: 'down', service: '-t 10.0.0.100:80' });
     expect(servers.wanted(0)).toEqual([
@@ -66,7 +66,30 @@ describe('a pool of real servers', () => {
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 1 });
   });
 
-  test('changes its mind about the quorum only beyond the hysteresis', () => {
+  test('restores a real server that has served as the sorry server', () => {
+    const servers = pool(`on-down quiesce\nsorry ${second} -m`);
+    down(servers, first);
+    down(servers, second);
+    const sorry = servers.wanted(0);
+    expect(sorry.map(({ address, weight }) => [address, weight])).toEqual([
+      [second, 1],
+      [first, 0],
+    ]);
+    up(servers, second);
+    expect(commands('-t 10.0.0.100:80', sorry, servers.wanted(0))).toEqual([
+      `-e -t 10.0.0.100:80 -r ${second} -g -w 1`,
+    ]);
+  });
+
+  test('reads attached option values and all kinds of quotes', () => {
+    const parsed = parseRules(
+      `-A --tcp-service 10.0.0.100:80\n-a -t 10.0.0.100:80 -r 10.0.0.11 -w3\n-a -t 10.0.0.100:80 -r 10.0.0.12 --weight=4\ncheck http contains="a; it's" lacks='b c' path=“/d”`,
+    ).services[0];
+    expect(parsed?.servers.map(({ weight }) => weight)).toEqual([3, 4]);
+    expect(parsed?.servers[1]?.checks[0]?.options).toEqual({ contains: "a; it's", lacks: 'b c', path: '/d' });
+  });
+
+  test('changes the quorum state only beyond the hysteresis', () => {
     const servers = pool('quorum 3 hysteresis=1\nsorry 127.0.0.1:8080');
     expect(servers.hasQuorum).toBe(true);
     down(servers, second); // 3 are left
@@ -79,7 +102,7 @@ describe('a pool of real servers', () => {
     expect(servers.hasQuorum).toBe(true);
   });
 
-  test('lets a server that comes back start slowly', () => {
+  test('raises the weight of a recovered server gradually', () => {
     const servers = pool('slow-start 10s');
     down(servers, first, 1000);
     up(servers, first, 2000);
@@ -89,13 +112,13 @@ describe('a pool of real servers', () => {
     expect(weights(servers, 12_000)[first]).toBe(3);
   });
 
-  test('takes the weight that a script answers with', () => {
+  test('uses the weight that a script returns', () => {
     const servers = pool();
     servers.report(first, 0, { ...passes, weight: 7 }, 0);
     expect(weights(servers)[first]).toBe(7);
   });
 
-  test('takes the least weight that a check says, and forgets it only when that check says otherwise', () => {
+  test('uses the lowest weight from any check, until that check changes it', () => {
     const parsed = parseRules(
       '-A -t 10.0.0.100:80\ncheck tcp\ncheck script run=/load\ncheck file path=/weight\n-a -t 10.0.0.100:80 -r 10.0.0.11:80 -g -w 9',
     ).services[0];
@@ -109,7 +132,7 @@ describe('a pool of real servers', () => {
     expect(weights(servers)).toEqual({ [first]: 7 });
   });
 
-  test('looks again soon while it is in doubt', () => {
+  test('uses the retry interval while a result contradicts the state', () => {
     const servers = pool();
     expect(servers.isInDoubt(first, 0)).toBe(false);
     servers.report(first, 0, fails, 0);
@@ -120,17 +143,17 @@ describe('a pool of real servers', () => {
     expect(servers.isInDoubt(first, 0)).toBe(true);
   });
 
-  test('lets a server rest: no new connections, and it does not count for the quorum', () => {
+  test('gives a drained server no new connections, and does not count it towards the quorum', () => {
     const servers = pool('quorum 2\nsorry 127.0.0.1:8080');
-    servers.rest(second, true);
+    servers.drain(second, true);
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 0 });
-    expect(servers.rest(first, true)).toMatchObject([{ what: 'down' }]);
+    expect(servers.drain(first, true)).toMatchObject([{ what: 'down' }]);
     expect(weights(servers)).toEqual({ '127.0.0.1:8080': 1 });
-    servers.rest(first, false);
+    servers.drain(first, false);
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 0 });
   });
 
-  test('keeps the servers with weight 0 beside the sorry server where connections shall go on', () => {
+  test('keeps quiesced servers beside the sorry server', () => {
     const servers = pool('on-down quiesce\nsorry 10.0.0.9:80 -i --tun-type gre');
     down(servers, first);
     down(servers, second);
@@ -138,14 +161,14 @@ describe('a pool of real servers', () => {
     expect(servers.wanted(0)[0]?.line).toBe('-a -t 10.0.0.100:80 -r 10.0.0.9:80 -i --tun-type gre -w 1');
   });
 
-  test('says who is down and why, and who was down stays so for who looks next', () => {
+  test('reports failed servers with their reasons, and the next checker continues from there', () => {
     const servers = pool();
     expect(servers.describe()).toEqual([]);
     down(servers, first);
     down(servers, second);
     const said = servers.describe();
     expect(said).toEqual([
-      'without quorum -t 10.0.0.100:80: servers that are up have a weight of 0; 1 are wanted',
+      'without quorum -t 10.0.0.100:80: the servers that are up have a total weight of 0, and the quorum is 1',
       `${first} of -t 10.0.0.100:80 is down: status 500`,
       `${second} of -t 10.0.0.100:80 is down: status 500`,
     ]);
@@ -157,7 +180,7 @@ describe('a pool of real servers', () => {
     expect(weights(next)).toEqual({ [first]: 3 });
   });
 
-  test('starts empty where servers are taken to be down at first', () => {
+  test('starts without servers with down-at-first', () => {
     const servers = pool('down-at-first');
     expect(servers.wanted(0)).toEqual([]);
     up(servers, second);
@@ -165,7 +188,7 @@ describe('a pool of real servers', () => {
   });
 });
 
-describe('the lines for ipvsadm', () => {
+describe('the ipvsadm commands', () => {
   test('add, change and remove just what differs', () => {
     const servers = pool();
     const before = servers.wanted(0);
@@ -185,7 +208,7 @@ describe('the lines for ipvsadm', () => {
 });
 
 describe('a changed ruleset', () => {
-  test('edits what stays, adds what is new and takes out what is gone', () => {
+  test('edits existing entries, adds new ones and deletes removed ones', () => {
     const kernel = [
       '-A -t 10.0.0.100:80 -s wlc',
       '-a -t 10.0.0.100:80 -r 10.0.0.11:80 -g -w 3',
@@ -208,7 +231,7 @@ describe('a changed ruleset', () => {
 });
 
 describe('a ruleset', () => {
-  test('may be what ipvsadm -S printed, for every kind of service', () => {
+  test('may be the output of ipvsadm -S, for every kind of service', () => {
     const { services } = parseRules(
       '-A -u 10.0.0.100:53 -s rr -o; -a -u 10.0.0.100:53 -r 10.0.0.11:53 -m -w 1\n-A -f 7 -s sh; -A -t [fd00::1]:80 -s rr -p 300',
     );
@@ -229,29 +252,29 @@ describe('a ruleset', () => {
   });
 
   test.for<[string, string]>([
-    ['check tcp', 'line 1: "check" must stand below a service (-A …)'],
-    ['-A -s rr', 'line 1: names no service: -t, -u, --sctp-service or -f'],
-    ['-a -t 1.2.3.4:80 -r 1.1.1.1:80', 'line 1: a server of -t 1.2.3.4:80, but no -A line for that service'],
-    ['-A -t 1.2.3.4:80\n-A -t 1.2.3.4:80', 'line 2: the service -t 1.2.3.4:80 is there already'],
+    ['check tcp', 'line 1: "check" must follow a service (-A …)'],
+    ['-A -s rr', 'line 1: the service is missing: use -t, -u, --sctp-service or -f'],
+    ['-a -t 1.2.3.4:80 -r 1.1.1.1:80', 'line 1: the service -t 1.2.3.4:80 has no -A line above its server'],
+    ['-A -t 1.2.3.4:80\n-A -t 1.2.3.4:80', 'line 2: the service -t 1.2.3.4:80 is defined twice'],
     [
       '-A -t 1.2.3.4:80\ncheck telnet',
-      'line 2: no check is called "telnet"; there are tcp, http, https, smtp, submission, ftp, imap, imaps, pop, pops, nntp, ldap, ldaps, mysql, pgsql, redis, sip, dns, udp, ping, script, file',
+      'line 2: unknown check type "telnet"; the types are tcp, http, https, smtp, submission, ftp, imap, imaps, pop, pops, nntp, ldap, ldaps, mysql, pgsql, redis, sip, dns, udp, ping, script, file',
     ],
     ['-A -t 1.2.3.4:80\ncheck tcp port=high', 'line 2: "high" is not a whole number'],
-    ['-A -t 1.2.3.4:80\ncheck http status=2xx', 'line 2: "2xx" names no status; write 200-299,304'],
+    ['-A -t 1.2.3.4:80\ncheck http status=2xx', 'line 2: "2xx" is not a list of status codes; write 200-299,304'],
     ['-A -t 1.2.3.4:80\ncheck tcp tls=maybe', 'line 2: "maybe" is not yes or no'],
-    ['-A -t 1.2.3.4:80\ncheck tcp down=0', 'line 2: down must be more than 0'],
-    ['-A -f 7\ncheck tcp\n-a -f 7 -r 1.1.1.1', 'line 2: 1.1.1.1 has no port: say which to check, by port=NUMBER'],
+    ['-A -t 1.2.3.4:80\ncheck tcp down=0', 'line 2: down must be greater than 0'],
+    ['-A -f 7\ncheck tcp\n-a -f 7 -r 1.1.1.1', 'line 2: 1.1.1.1 has no port: add port=NUMBER to the check'],
     [
       '-A -t 1.2.3.4:80\n-a -t 1.2.3.4:80 -r 1.1.1.1:80\n-a -t 1.2.3.4:80 -r 1.1.1.1:80',
-      'line 3: -t 1.2.3.4:80 has the server 1.1.1.1:80 already',
+      'line 3: -t 1.2.3.4:80 already has the server 1.1.1.1:80',
     ],
     ['-A -t 1.2.3.4:80\ncheck tcp every=soon', 'line 2: "soon" is not a time; write 500ms, 5s or 1min'],
     [
       '-A -t 1.2.3.4:80\nfrobnicate',
-      'line 2: "frobnicate" is not known; a line begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance, notify, notify-up or notify-down',
+      'line 2: "frobnicate" is unknown; a statement begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance, notify, notify-up or notify-down',
     ],
-  ])('that is wrong is refused with its line: %s', ([text, message]) => {
+  ])('that is invalid is refused with the line number: %s', ([text, message]) => {
     expect(() => parseRules(text)).toThrow(new RulesError(Number(message.slice(5, 6)), message.slice(8)));
   });
 });

@@ -1,4 +1,4 @@
-/** The checks themselves: each asks a real server once and says whether it is well, and if not, why. Never throws. */
+/** Runs one health check against a real server, and returns the result with a reason. Never throws. */
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
@@ -6,20 +6,20 @@ import { isIPv6 } from 'node:net';
 import type { Check, CheckKind } from './check-line.ts';
 import { converse, unescape } from './conversation.ts';
 import { withDeadline } from './deadline.ts';
-import { askForPage } from './page.ts';
+import { checkHttp } from './http.ts';
 import { compilePattern } from './pattern.ts';
 import { asUser, killGraceMs, runProgram, stuckReason } from './program.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
 import { splitWords } from './words.ts';
 
-/** `address` is the real server's, as ipvsadm writes it; the check's `address` and `port` options stand before it. */
+/** `address` is the real server in ipvsadm's notation. The check's `address` and `port` options override it. */
 export async function perform(check: Check, address: string, service = ''): Promise<CheckResult> {
   const target = targetOf(check, address);
   try {
     switch (check.kind) {
       case 'http':
       case 'https':
-        return await askForPage(check, target);
+        return await checkHttp(check, target);
       case 'dns':
         return await dns(check, target);
       case 'udp':
@@ -81,10 +81,10 @@ async function dns(check: Check, target: Target): Promise<CheckResult> {
   resolver.setServers([isIPv6(target.host) ? `[${target.host}]:${target.port}` : `${target.host}:${target.port}`]);
   const answer = await resolver.resolve(name, type);
   if (expect === undefined || compilePattern(expect).test(JSON.stringify(answer))) return good;
-  return bad(`the answer lacks ${expect}`);
+  return bad(`the response does not match ${expect}`);
 }
 
-/** Without `expect`, silence is well: only a refusal (ICMP) tells that no server listens. */
+/** Without `expect`, a timeout counts as success, and only an ICMP error shows that no server is listening. */
 function udp(check: Check, target: Target): Promise<CheckResult> {
   const { send = '', expect, from } = check.options;
   return new Promise((resolve) => {
@@ -110,7 +110,7 @@ function udp(check: Check, target: Target): Promise<CheckResult> {
   });
 }
 
-/** The question that a SIP server answers without knowing who asks. */
+/** An OPTIONS request, which a SIP server answers without authentication. */
 function sip(check: Check, { host, port }: Target): Check {
   const { user = 'systole' } = check.options;
   const where = isIPv6(host) ? `[${host}]` : host;
@@ -162,7 +162,7 @@ async function script(check: Check, target: Target, server: string, service: str
   return weighted !== 'no' && code !== undefined && code >= 2 ? { ...good, weight: code - 2 } : bad(why);
 }
 
-/** A file says how much the server can take: a number is its weight, `down` that it is not well; no file is well. */
+/** The file contains the server's weight, or `down`. If it does not exist, the check passes. */
 async function file(check: Check): Promise<CheckResult> {
   let text: string;
   try {
@@ -171,7 +171,7 @@ async function file(check: Check): Promise<CheckResult> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return good;
     throw error;
   }
-  if (text === 'down') return bad('its file says so');
+  if (text === 'down') return bad('the check file contains "down"');
   if (/^\d{1,5}$/u.test(text)) return { ok: true, reason: 'answers', weight: Number(text) };
-  return bad(`its file says neither a weight nor "down": ${text.slice(0, 40)}`);
+  return bad(`the check file contains neither a weight nor "down": ${text.slice(0, 40)}`);
 }

@@ -1,6 +1,6 @@
 /**
- * Deadlines that do not need the cooperation of what hangs. A program or a file read on hung storage cannot be cancelled, so its
- * caller gets a result at the deadline, and the same work is not started again while it lasts.
+ * Timeouts for work that cannot be cancelled, such as a program or a file read on hung storage. The caller gets a
+ * result at the deadline, and the same work is not started again until it has finished.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,7 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const pollMs = 200;
 const overdue = new Set<string>();
 
-/** Resolves with the result of `work`, or with `late` after `timeoutMs`, and at once while earlier work of this `key` is overdue. */
+/**
+ * Resolves with the result of `work`, or with `late` after `timeoutMs`. Resolves with `late` immediately while earlier
+ * work with this `key` is overdue.
+ */
 export function withDeadline<T>(key: string, timeoutMs: number, late: T, work: () => Promise<T>): Promise<T> {
   if (overdue.has(key)) return Promise.resolve(late);
   return new Promise((resolve, reject) => {

@@ -1,30 +1,29 @@
 /**
- * What the results of checks mean for a service: which servers are up, whether they are enough, and the weight that each
- * should have now. Pure: results and the time go in, the wanted rules come out.
+ * Tracks the health of a service's real servers, its quorum, and the resulting weights. A state machine without I/O.
  */
 import type { Check } from './check-line.ts';
 import type { CheckResult } from './result.ts';
-import { checksOf, isNamedIn, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
+import { checksOf, isNamedIn, kernelAddress, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
 import { afterResult, type Streak } from './streak.ts';
 
 interface CheckState {
   streak: Streak;
-  /** A script or file may say how much the server can take. */
+  /** The weight that a script or file check has set. */
   weight: number | undefined;
 }
 
 interface ServerState {
   readonly checks: CheckState[];
   isUp: boolean;
-  /** When it came up again, for a slow start. */
+  /** When the server recovered, for a slow start. */
   upSince: number;
-  /** Taken out of service by hand. */
-  isResting: boolean;
-  /** Of the last result that made it up or down. */
+  /** Drained by an operator. */
+  isDrained: boolean;
+  /** The reason from the result that last changed the state. */
   reason: string;
 }
 
-/** Something that happened to a service or one of its servers, for the log and the notify program. */
+/** A state change of a service or one of its servers, for the log and the notify program. */
 export interface PoolEvent {
   readonly what: 'up' | 'down';
   readonly service: string;
@@ -33,11 +32,11 @@ export interface PoolEvent {
   readonly reason: string;
 }
 
-/** A server of the service as it should be in the kernel; those that are not listed should not be there. */
+/** A server that belongs in the kernel's table. */
 export interface WantedServer {
   readonly address: string;
   readonly weight: number;
-  /** The line that adds it. */
+  /** The ipvsadm command that adds the server. */
   readonly line: string;
 }
 
@@ -49,20 +48,20 @@ export class Pool {
   readonly #servers = new Map<string, ServerState>();
   #hasQuorum: boolean;
 
-  /** `known` are servers that were down when they were last checked, with the reason. */
-  constructor(service: VirtualService, known: ReadonlyMap<string, string> = new Map()) {
+  /** `known` continues from an earlier state: it has the servers that are down, with the reason, and all others are up. */
+  constructor(service: VirtualService, known?: ReadonlyMap<string, string>) {
     this.service = service;
     for (const server of service.servers) {
-      const before = known.get(server.address);
+      const before = known?.get(server.address);
       const isChecked = checksOf(service, server).length > 0;
-      const isUp = !isChecked || (!service.isDownAtFirst && before === undefined);
+      const isUp = !isChecked || (known === undefined ? !service.isDownAtFirst : before === undefined);
       const checks = checksOf(service, server).map(() => ({
         streak: { isUp, last: undefined, count: 0 },
         weight: undefined,
       }));
       const reason = before ?? 'not checked yet';
-      const isResting = isNamedIn(service.drained, server.address);
-      this.#servers.set(server.address, { checks, isUp, upSince: Number.NEGATIVE_INFINITY, isResting, reason });
+      const isDrained = isNamedIn(service.drained, server.address);
+      this.#servers.set(server.address, { checks, isUp, upSince: Number.NEGATIVE_INFINITY, isDrained, reason });
     }
     this.#hasQuorum = this.#weightUp() >= service.quorum;
   }
@@ -75,7 +74,7 @@ export class Pool {
     return this.#servers.get(address)?.isUp ?? false;
   }
 
-  /** Takes in the result of a server's check (by its place among the server's checks). `weight`: a script's own. */
+  /** Records a result. `index` is the check's position among the server's checks. */
   report(address: string, index: number, result: CheckResult, now: number): readonly PoolEvent[] {
     const server = this.#servers.get(address);
     const state = server?.checks[index];
@@ -95,28 +94,28 @@ export class Pool {
     return [...events, ...this.#judgeQuorum()];
   }
 
-  /** Whether the results so far do not suffice to call the server the other way, so that the next look should come soon. */
+  /** Whether the last result contradicts the current state, so that the retry interval applies. */
   isInDoubt(address: string, index: number): boolean {
     const state = this.#servers.get(address)?.checks[index]?.streak;
     return state?.last !== undefined && state.last !== state.isUp;
   }
 
-  /** A server that rests gets no new connections; those that it has go on. */
-  rest(address: string, isResting: boolean): readonly PoolEvent[] {
+  /** A drained server gets no new connections, but its established ones continue. */
+  drain(address: string, isDrained: boolean): readonly PoolEvent[] {
     const server = this.#servers.get(address);
-    if (server === undefined || server.isResting === isResting) return [];
-    server.isResting = isResting;
+    if (server === undefined || server.isDrained === isDrained) return [];
+    server.isDrained = isDrained;
     return this.#judgeQuorum();
   }
 
-  /** What an operator should know: who is down and why; nothing where all is well. */
+  /** Returns one line for a lost quorum and one for each server that is down. */
   describe(): readonly string[] {
     const { name, servers } = this.service;
     const lines = servers.flatMap(({ address }) => {
       const state = this.#servers.get(address);
       return state === undefined || state.isUp ? [] : [`${address} of ${name} is down: ${state.reason}`];
     });
-    return this.#hasQuorum ? lines : [`without quorum ${name}: ${this.#tellWeight()}`, ...lines];
+    return this.#hasQuorum ? lines : [`without quorum ${name}: ${this.#describeWeight()}`, ...lines];
   }
 
   #judgeQuorum(): readonly PoolEvent[] {
@@ -125,17 +124,17 @@ export class Pool {
     const has = this.#hasQuorum ? weight > 0 && weight >= quorum - hysteresis : weight >= quorum + hysteresis;
     if (has === this.#hasQuorum) return [];
     this.#hasQuorum = has;
-    return [{ what: has ? 'up' : 'down', service: name, reason: this.#tellWeight() }];
+    return [{ what: has ? 'up' : 'down', service: name, reason: this.#describeWeight() }];
   }
 
-  #tellWeight(): string {
-    return `servers that are up have a weight of ${this.#weightUp()}; ${this.service.quorum} are wanted`;
+  #describeWeight(): string {
+    return `the servers that are up have a total weight of ${this.#weightUp()}, and the quorum is ${this.service.quorum}`;
   }
 
   #weightUp(): number {
     return this.service.servers.reduce((sum, server) => {
       const state = this.#servers.get(server.address);
-      return sum + (state?.isUp === true && !state.isResting ? weightOf(server, state) : 0);
+      return sum + (state?.isUp === true && !state.isDrained ? weightOf(server, state) : 0);
     }, 0);
   }
 
@@ -148,9 +147,12 @@ export class Pool {
   wanted(now: number): readonly WantedServer[] {
     const { service } = this;
     if (!this.#hasQuorum && service.sorry !== undefined) {
-      const kept = service.onDown === 'quiesce' ? service.servers : [];
+      // The sorry server may also be one of the real servers.
+      const sorry = kernelAddress(service, service.sorry.address);
+      const same = service.servers.find(({ address }) => kernelAddress(service, address) === sorry);
+      const kept = service.onDown === 'quiesce' ? service.servers.filter((server) => server !== same) : [];
       return [
-        { address: service.sorry.address, weight: 1, line: sorryLine(service, service.sorry) },
+        { address: same?.address ?? service.sorry.address, weight: 1, line: sorryLine(service, service.sorry) },
         ...kept.map(({ address, line }) => ({ address, weight: 0, line })),
       ];
     }
@@ -159,7 +161,7 @@ export class Pool {
       if (state?.isUp !== true) {
         return service.onDown === 'quiesce' ? [{ address: server.address, weight: 0, line: server.line }] : [];
       }
-      if (state.isResting) return [{ address: server.address, weight: 0, line: server.line }];
+      if (state.isDrained) return [{ address: server.address, weight: 0, line: server.line }];
       return [{ address: server.address, weight: this.#weight(server, state, now), line: server.line }];
     });
   }
@@ -173,20 +175,20 @@ export class Pool {
   }
 }
 
-/** The least that any check says the server can take, or what the ruleset says. */
+/** The lowest weight that a check has set, or else the configured one. */
 function weightOf(server: RealServer, { checks }: ServerState): number {
   const said = checks.flatMap(({ weight }) => (weight === undefined ? [] : [weight]));
   return said.length === 0 ? server.weight : Math.min(...said);
 }
 
-/** Without a word about it the sorry server is reached in the way the others are; a local one always directly. */
+/** By default, the sorry server uses the forwarding method of the real servers, or direct routing if it is local. */
 function sorryLine(service: VirtualService, { address, options }: SorryServer): string {
   const method = /\s(-[gmi])\b/u.exec(service.servers[0]?.line ?? '')?.[1] ?? '-g';
   const way = options === '' ? (address.startsWith('127.') ? '-g' : method) : options;
   return `-a ${service.name} -r ${address} ${way} -w 1`;
 }
 
-/** The lines for ipvsadm that lead from what the kernel has to what it should have. */
+/** Returns the ipvsadm commands that turn `present` into `wanted`. */
 export function commands(
   service: string,
   present: readonly WantedServer[],
@@ -197,7 +199,7 @@ export function commands(
     const old = present.find((one) => one.address === server.address);
     const line = withWeight(server.line, server.weight);
     if (old === undefined) lines.push(line);
-    else if (old.weight !== server.weight) lines.push(line.replace(/^(?:-a|--add-server)\b/u, '-e'));
+    else if (withWeight(old.line, old.weight) !== line) lines.push(line.replace(/^(?:-a|--add-server)\b/u, '-e'));
   }
   for (const server of present) {
     if (wanted.every((one) => one.address !== server.address)) lines.push(`-d ${service} -r ${server.address}`);

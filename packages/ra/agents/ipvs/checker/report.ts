@@ -1,6 +1,6 @@
 /** The agent's `report` action: every real server of the ruleset with its health, weight and connections. */
 import { readHealth } from './changes.ts';
-import { checksOf, isNamedIn, type Rules, type VirtualService } from './rules.ts';
+import { checksOf, isNamedIn, kernelAddress, type Rules } from './rules.ts';
 
 interface Counters {
   readonly weight: number;
@@ -12,12 +12,9 @@ const absent: Counters = { weight: 0, activeConnections: 0, inactiveConnections:
 
 const protocols: Readonly<Record<string, string>> = {
   '-t': 'TCP',
-  '--tcp-service': 'TCP',
   '-u': 'UDP',
-  '--udp-service': 'UDP',
   '--sctp-service': 'SCTP',
   '-f': 'FWM',
-  '--fwmark-service': 'FWM',
 };
 
 /** Parses `ipvsadm -L -n`. The keys are services as it prints them: `TCP 10.0.0.100:80`, `FWM 7 IPv6`. */
@@ -41,10 +38,6 @@ function readTable(table: string): ReadonlyMap<string, { scheduler: string; serv
   }
   return services;
 }
-
-/** A server that is written without a port has the port of its service in the kernel, or 0 under a firewall mark. */
-const kernelAddress = ({ name }: VirtualService, address: string): string =>
-  /^(?:\[.+\]|[^:]+):\d+$/u.test(address) ? address : `${address}:${/:(\d+)$/u.exec(name)?.[1] ?? 0}`;
 
 /** `health`: the checker's health file. `filesIn`: lists a maintenance directory. */
 export function report(

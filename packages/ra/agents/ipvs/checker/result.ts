@@ -1,11 +1,11 @@
-/** What a check finds out, and where and how it looks. */
+/** The result and target of a health check, and its TLS options. */
 import { readFileSync } from 'node:fs';
 import type { Check } from './check-line.ts';
 
 export interface CheckResult {
   readonly ok: boolean;
   readonly reason: string;
-  /** A server may say itself how much it can take. */
+  /** A weight that overrides the configured one. */
   readonly weight?: number;
 }
 
@@ -18,8 +18,8 @@ export const good: CheckResult = { ok: true, reason: 'answers' };
 export const bad = (reason: string): CheckResult => ({ ok: false, reason });
 
 /**
- * How TLS is spoken. What is asked is whether the server serves; whose certificate it shows is for its clients to judge,
- * unless told otherwise. Files are read anew each time: certificates are renewed.
+ * Certificates are not verified by default, because the check is about availability. The files are read for every
+ * check, because certificates get renewed.
  */
 export function tlsOptions({ options }: Check): object {
   const { sni, verify, ca, cert, key } = options;

@@ -1,6 +1,6 @@
 /**
- * The ruleset of a director: the format of `ipvsadm -S -n`, so that an existing file works as it is, with lines of our own
- * that say how real servers are checked. A line of ours belongs to the service (`-A`) or real server (`-a`) above it.
+ * Parses a director's ruleset. The format is that of `ipvsadm -S -n`, so existing files work unchanged, with additional
+ * directives for health checks. A directive applies to the service (`-A`) or real server (`-a`) above it.
  *
  *   -A -t 10.0.0.100:80 -s wlc
  *   check http path=/health status=200-299 every=5s timeout=3s down=3 up=2
@@ -10,36 +10,39 @@
  *   check tcp port=8443
  */
 import { type Check, parseCheck } from './check-line.ts';
-import { milliseconds, RulesError, splitWords, wholeNumber } from './words.ts';
+import { milliseconds, RulesError, splitStatements, splitWords, wholeNumber } from './words.ts';
 
 export interface Rules {
   readonly services: readonly VirtualService[];
 }
 
 export interface VirtualService {
-  /** `-t 10.0.0.100:80`, `-u …`, `--sctp-service …` or `-f 7`: what names the service to ipvsadm. */
+  /** The service as ipvsadm names it: `-t 10.0.0.100:80`, `-u …`, `--sctp-service …` or `-f 7`. */
   readonly name: string;
-  /** The whole line, for ipvsadm. */
+  /** The ipvsadm command that adds the service. */
   readonly line: string;
   readonly servers: readonly RealServer[];
-  /** For servers that have none of their own. All must pass. */
+  /** The checks of servers that have none of their own. All must pass. */
   readonly checks: readonly Check[];
-  /** Alone in the service while too few real servers are up. */
+  /** Replaces the real servers while too few of them are up. */
   readonly sorry?: SorryServer;
-  /** The sum of weights of servers that are up which counts as enough; and by how much more or less it must change. */
+  /** The total weight that must be up. The state changes only when the total passes this by `hysteresis`. */
   readonly quorum: number;
   readonly hysteresis: number;
-  /** A server that is down: `quiesce` sets its weight to 0 (connections go on), `remove` takes it out. */
+  /** `quiesce` gives a failed server weight 0, so its connections continue. `remove` deletes it. */
   readonly onDown: 'quiesce' | 'remove';
-  /** A server that comes back gets its weight in steps over so many milliseconds; 0: at once. */
+  /** The period over which a recovered server's weight is raised, or 0. */
   readonly slowStartMs: number;
-  /** Whether servers are taken to be down until their first check has passed. */
+  /** Whether servers are down until they have passed their checks. */
   readonly isDownAtFirst: boolean;
-  /** A folder: a server gets no new connections while a file there has its name, with its port or without. */
+  /**
+   * A directory. A server is drained while it contains a file named after the server's address, with or without the
+   * port.
+   */
   readonly maintenance?: string;
   /** The servers that the agent's `drain` parameter names; they get no new connections. */
   readonly drained: readonly string[];
-  /** Run with `up` or `down`, the service and (for servers) the server as arguments. */
+  /** A program that is called with `up` or `down`, the service, and the server if there is one. */
   readonly notify?: string;
   readonly hooks: readonly Hook[];
 }
@@ -54,7 +57,7 @@ interface Hook {
 
 export interface SorryServer {
   readonly address: string;
-  /** What stands behind the address: the way of forwarding, where it is not that of the servers. */
+  /** The ipvsadm options after the address, such as a different forwarding method. */
   readonly options: string;
 }
 
@@ -66,20 +69,25 @@ export interface RealServer {
   readonly checks: readonly Check[];
 }
 
-const serviceFlags = new Set([
-  '-t',
-  '-u',
-  '-f',
-  '--tcp-service',
-  '--udp-service',
-  '--sctp-service',
-  '--fwmark-service',
+/** The options that name a service, and the form in which the kernel's table lists them. */
+const serviceFlags: ReadonlyMap<string, string> = new Map([
+  ['-t', '-t'],
+  ['--tcp-service', '-t'],
+  ['-u', '-u'],
+  ['--udp-service', '-u'],
+  ['-f', '-f'],
+  ['--fwmark-service', '-f'],
+  ['--sctp-service', '--sctp-service'],
 ]);
+
+/** Separates the values that ipvsadm allows to be attached to their options: `-w3`, `--weight=3`. */
+const normalize = (line: string): string =>
+  line.startsWith('-') ? line.replaceAll(/(\s--[\w-]+)=|(\s-[wr])(?=[\d[])/gu, '$1$2 ') : line;
 
 type Building<T> = { -readonly [Key in keyof T]: T[Key] extends readonly (infer E)[] ? E[] : T[Key] };
 type ServiceBuilding = Omit<Building<VirtualService>, 'servers'> & { servers: Building<RealServer>[] };
 
-/** @throws RulesError with the line that cannot be understood. */
+/** @throws RulesError for the first invalid line. */
 export function parseRules(text: string): Rules {
   const services: ServiceBuilding[] = [];
   const byName = new Map<string, ServiceBuilding>();
@@ -87,14 +95,14 @@ export function parseRules(text: string): Rules {
   let current: ServiceBuilding | undefined;
   const drained: string[] = [];
 
-  for (const [index, raw] of text.split(/[\n;]/u).entries()) {
+  for (const [index, raw] of splitStatements(text).entries()) {
     const number = index + 1;
-    const line = raw.replace(/^\s*#.*/u, '').trim();
+    const line = normalize(raw.trim());
     const [word = '', ...rest] = splitWords(line);
     if (word === '') continue;
     if (word === '-A' || word === '--add-service') {
       const name = serviceName(rest, number);
-      if (byName.has(name)) throw new RulesError(number, `the service ${name} is there already`);
+      if (byName.has(name)) throw new RulesError(number, `the service ${name} is defined twice`);
       current = newService(name, line);
       services.push(current);
       byName.set(name, current);
@@ -102,16 +110,16 @@ export function parseRules(text: string): Rules {
     } else if (word === '-a' || word === '--add-server') {
       const name = serviceName(rest, number);
       const service = byName.get(name);
-      if (service === undefined) throw new RulesError(number, `a server of ${name}, but no -A line for that service`);
+      if (service === undefined) throw new RulesError(number, `the service ${name} has no -A line above its server`);
       const server = newServer(rest, line, number);
       if (service.servers.some(({ address }) => address === server.address)) {
-        throw new RulesError(number, `${name} has the server ${server.address} already`);
+        throw new RulesError(number, `${name} already has the server ${server.address}`);
       }
       service.servers.push(server);
       current = service;
       latest = server;
     } else if (current === undefined || latest === undefined) {
-      throw new RulesError(number, `"${word}" must stand below a service (-A …)`);
+      throw new RulesError(number, `"${word}" must follow a service (-A …)`);
     } else if (word === 'drain') {
       drained.push(...rest);
     } else if (word === 'check') {
@@ -123,7 +131,7 @@ export function parseRules(text: string): Rules {
       applyDirective(current, word, rest, number);
     }
   }
-  for (const service of services) demandPorts(service);
+  for (const service of services) requirePorts(service);
   return { services: services.map((service) => ({ ...service, drained })) };
 }
 
@@ -131,19 +139,23 @@ export function parseRules(text: string): Rules {
 export const isNamedIn = (names: readonly string[], address: string): boolean =>
   names.includes(address) || names.includes(address.replace(/:\d+$/u, '').replaceAll(/[[\]]/gu, ''));
 
+/** In the kernel, a server that is written without a port has its service's port, or 0 under a firewall mark. */
+export const kernelAddress = ({ name }: VirtualService, address: string): string =>
+  /^(?:\[.+\]|[^:]+):\d+$/u.test(address) ? address : `${address}:${/:(\d+)$/u.exec(name)?.[1] ?? 0}`;
+
 /** A server's own checks, or else its service's. */
 export const checksOf = (service: VirtualService, server: RealServer): readonly Check[] =>
   server.checks.length > 0 ? server.checks : service.checks;
 
 /** Servers of a firewall mark have no port of their own, and a connection needs one. */
-function demandPorts(service: ServiceBuilding): void {
+function requirePorts(service: ServiceBuilding): void {
   for (const server of service.servers) {
     const hasPort = /^(?:\[.+\]|[^:]+):[1-9]\d*$/u.test(server.address);
     const check = checksOf(service, server).find(
       ({ kind, options }) => (kind === 'tcp' || kind === 'udp') && options['port'] === undefined,
     );
     if (!hasPort && check !== undefined) {
-      throw new RulesError(check.line, `${server.address} has no port: say which to check, by port=NUMBER`);
+      throw new RulesError(check.line, `${server.address} has no port: add port=NUMBER to the check`);
     }
   }
 }
@@ -182,7 +194,7 @@ function applyDirective(service: ServiceBuilding, word: string, rest: readonly s
       service.hysteresis = wholeNumber(rest[1]?.replace(/^hysteresis=/u, '') ?? '0', number);
       break;
     case 'on-down':
-      if (value !== 'quiesce' && value !== 'remove') throw new RulesError(number, 'on-down is quiesce or remove');
+      if (value !== 'quiesce' && value !== 'remove') throw new RulesError(number, 'on-down must be quiesce or remove');
       service.onDown = value;
       break;
     case 'slow-start':
@@ -192,7 +204,7 @@ function applyDirective(service: ServiceBuilding, word: string, rest: readonly s
       service.isDownAtFirst = true;
       break;
     case 'maintenance':
-      if (!value.startsWith('/')) throw new RulesError(number, 'maintenance needs the path of a folder');
+      if (!value.startsWith('/')) throw new RulesError(number, 'maintenance needs the absolute path of a directory');
       service.maintenance = value;
       break;
     case 'notify':
@@ -202,7 +214,7 @@ function applyDirective(service: ServiceBuilding, word: string, rest: readonly s
     default:
       throw new RulesError(
         number,
-        `"${word}" is not known; a line begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance, notify, notify-up or notify-down`,
+        `"${word}" is unknown; a statement begins with -A, -a, check, sorry, quorum, on-down, slow-start, down-at-first, maintenance, notify, notify-up or notify-down`,
       );
   }
 }
@@ -210,9 +222,10 @@ function applyDirective(service: ServiceBuilding, word: string, rest: readonly s
 function serviceName(words: readonly string[], number: number): string {
   const index = words.findIndex((word) => serviceFlags.has(word));
   const value = words[index + 1];
-  if (index < 0 || value === undefined) throw new RulesError(number, 'names no service: -t, -u, --sctp-service or -f');
-  const isVersion6Mark = words.includes('-6') && ['-f', '--fwmark-service'].includes(words[index] ?? '');
-  return `${words[index]} ${value}${isVersion6Mark ? ' -6' : ''}`;
+  if (index < 0 || value === undefined)
+    throw new RulesError(number, 'the service is missing: use -t, -u, --sctp-service or -f');
+  const flag = serviceFlags.get(words[index] ?? '');
+  return `${flag} ${value}${flag === '-f' && words.includes('-6') ? ' -6' : ''}`;
 }
 
 function after(words: readonly string[], ...flags: readonly string[]): string | undefined {

@@ -1,6 +1,6 @@
-/** Reading the words of a ruleset's lines. */
+/** Splits a ruleset into statements and words, and parses numbers and durations. */
 
-/** What is wrong with a ruleset, by line (from 1). */
+/** A syntax error in a ruleset. Lines are numbered from 1. */
 export class RulesError extends Error {
   override readonly name = 'RulesError';
   /** The message without the line number. */
@@ -24,6 +24,14 @@ export function milliseconds(text: string, line: number): number {
   return Math.round(Number(match[1]) * factor);
 }
 
-/** Words between blanks; double quotes hold words together. */
+/** Text in double quotes, or a whole word or value in single or typographic quotes. */
+const quoted = /"([^"]*)"|(?<=^|[\s=])(?:'([^']*)'|“([^”]*)”)(?=\s|$)/gu;
+const word = new RegExp(`(?:${quoted.source}|[^\\s"])+`, 'gu');
+
+/** Splits at white space outside quotes, and removes the quotes. */
 export const splitWords = (line: string): readonly string[] =>
-  [...line.matchAll(/(?:[^\s"]|"[^"]*")+/gu)].map((match) => match[0].replaceAll('"', ''));
+  Array.from(line.matchAll(word), ([text]) => text.replaceAll(quoted, '$1$2$3'));
+
+/** Splits at line ends, and at semicolons outside double quotes. Comment lines become empty. */
+export const splitStatements = (text: string): readonly string[] =>
+  text.split('\n').flatMap((line) => line.replace(/^\s*#.*/su, '').match(/(?:"[^"]*"|[^;])+/gu) ?? ['']);

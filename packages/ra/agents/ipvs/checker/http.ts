@@ -1,4 +1,4 @@
-/** Checks by HTTP and HTTPS: the status, and what the page says. */
+/** HTTP and HTTPS checks of the status code and the response body. */
 import { createHash } from 'node:crypto';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -7,10 +7,10 @@ import type { Check } from './check-line.ts';
 import { compilePattern } from './pattern.ts';
 import { bad, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
-/** The largest page that is looked at. */
+/** Any part of the body beyond this size is ignored. */
 const pageBytesMax = 1024 * 1024;
 
-export function askForPage(check: Check, target: Target): Promise<CheckResult> {
+export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
   const { path = '/', method = 'GET', host, user, password = '', from } = check.options;
   const send = check.kind === 'https' ? httpsRequest : httpRequest;
   return new Promise((resolve) => {
@@ -48,7 +48,7 @@ export function askForPage(check: Check, target: Target): Promise<CheckResult> {
   });
 }
 
-/** The host that is asked for is also the one whose certificate is wanted. */
+/** The `host` option is also the default name for SNI. */
 const named = (check: Check): Check =>
   check.options['host'] === undefined ? check : { ...check, options: { sni: check.options['host'], ...check.options } };
 
@@ -59,7 +59,7 @@ function judge(check: Check, code: number, page: Buffer): CheckResult {
   if (contains !== undefined && !compilePattern(contains).test(text)) return bad(`no match for ${contains}`);
   if (lacks !== undefined && compilePattern(lacks).test(text)) return bad(`a match for ${lacks}`);
   if (md5 !== undefined && createHash('md5').update(page).digest('hex') !== md5.toLowerCase()) {
-    return bad('the page has another digest');
+    return bad('the body has a different MD5 digest');
   }
   return good;
 }
