@@ -54,7 +54,7 @@ describe('the report', () => {
 
   test('never contains a password, even a misplaced one', () => {
     const result = imported({
-      a: `SSL {\npassword hunter2\n}\n${instance('authentication {\nauth_pass hunter2\n}\nauth_pass hunter2')}`,
+      a: `SSL {\npassword hunter2\n}\n${instance('authentication {\nauth_pass hunter2\n}\nauth_pass a}hunter2')}`,
     });
     expect(JSON.stringify(result)).not.toContain('hunter2');
     expect(reportOf(result)).toContain('a.conf:8: known: authentication');

@@ -111,11 +111,13 @@ interface Token {
 }
 
 function tokenize(line: Line): readonly Token[] {
-  const unquoted = line.text.replaceAll(/"(?:\\.|[^"\\])*"/g, '');
+  // A password is never needed, and a brace or quote in it must not turn the rest into a keyword for the report.
+  const content = line.text.replace(/(?<=^|\{\s*)(auth_pass|password)\s+(?:"[^"]*"|\S+)/, '$1');
+  const unquoted = content.replaceAll(/"(?:\\.|[^"\\])*"/g, '');
   if (unquoted.includes('"')) throw malformed(line, 'a double quote is not closed');
   if (/\{\{|\{%|<%|\$\{\w+:/.test(unquoted))
     throw malformed(line, 'this is a template; import the file that is generated from it');
-  return [...line.text.matchAll(/[{}]|'[^']*'(?=\s|$)|(?:"(?:\\.|[^"\\])*"|\$\{\w+\}|[^\s"{}])+/g)].map(([text]) => ({
+  return [...content.matchAll(/[{}]|'[^']*'(?=\s|$)|(?:"(?:\\.|[^"\\])*"|\$\{\w+\}|[^\s"{}])+/g)].map(([text]) => ({
     text: /^'.*'$/.test(text) ? text.slice(1, -1) : text.replaceAll(/\\(["\\])|"/g, '$1'),
     isBrace: text === '{' || text === '}',
   }));
