@@ -31,6 +31,7 @@ describe('syntax', () => {
     [instance() + instance(), 'a.conf:7: vrrp_instance web is defined twice'],
     ['vrrp_instance web {\n}', 'a.conf:1: vrrp_instance web has no virtual_router_id'],
     ['virtual_server group none {\n}', 'a.conf:1: virtual_server_group none is not defined'],
+    ['virtual_server 10.0.0.1 80 {\nlb_algo rr;\n}', 'a.conf:2: lb_algo has an invalid value'],
     ['\n\0\0', 'a.conf:2: control character'],
     ['', 'a.conf:1: no vrrp_instance or virtual_server'],
   ])('a malformed file is an error that names the line: %#', ([text = '', message]) => {

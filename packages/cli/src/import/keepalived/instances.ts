@@ -7,7 +7,7 @@ import { commandWords, scriptUser, shellLine, userAfter } from './scripts.ts';
 import type { Directive } from './syntax.ts';
 import { type Definitions, linkTracker, readTrackers, type Tracker } from './trackers.ts';
 
-export interface SyncGroup {
+interface SyncGroup {
   readonly source: Directive;
   readonly name: string;
   readonly members: readonly string[];
@@ -39,7 +39,7 @@ export interface Instance {
 }
 
 /** The priority of the address owner, which always preempts and ignores weights. */
-export const ownerPriority = 255;
+const ownerPriority = 255;
 
 export function readInstances(node: string, definitions: Definitions): readonly Instance[] {
   const groups = definitions.root.all('vrrp_sync_group').map((source) => readGroup(source, definitions));

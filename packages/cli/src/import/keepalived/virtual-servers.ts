@@ -66,6 +66,12 @@ function choice(directive: Directive, choices: Readonly<Record<string, string>>)
   return chosen;
 }
 
+/** A value that is passed to `ipvsadm` unchanged. */
+function plainValue(directive: Directive | undefined): string | undefined {
+  if (directive === undefined || /^[\w.]+$/.test(directive.value)) return directive?.value;
+  throw malformed(directive, `${directive.keyword} has an invalid value`);
+}
+
 function portOf(directive: Directive, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (!/^\d+$/.test(text) || Number(text) > 65_535) throw malformed(directive, `"${text}" is not a port number`);
@@ -118,14 +124,14 @@ const option = (flag: string, value: string | number | undefined): readonly stri
 function translate(block: Directive, service: Service, definitions: Definitions): readonly string[] {
   const method = methodOf(block.get('lvs_method', 'lb_kind')) ?? '-m';
   const persistence = block.get('persistence_timeout');
-  const granularity = block.get('persistence_granularity')?.value;
+  const granularity = plainValue(block.get('persistence_granularity'));
   const timeout = persistence?.toNumber(persistence.args[0] ?? '360') ?? (granularity === undefined ? 0 : 360);
   const options = [
-    `-s ${block.get('lvs_sched', 'lb_algo')?.value ?? 'wlc'}`,
+    `-s ${plainValue(block.get('lvs_sched', 'lb_algo')) ?? 'wlc'}`,
     ...option('-b', schedulerFlags.filter((flag) => block.flag(flag)).join(',')),
     ...(block.flag('ops') === true ? ['-o'] : []),
     ...(timeout > 0 ? [`-p ${timeout}`, ...option('-M', granularity)] : []),
-    ...option('--pe', block.get('persistence_engine')?.value),
+    ...option('--pe', plainValue(block.get('persistence_engine'))),
   ];
   const blocks = block.all('real_server');
   const servers = new Map<string, RealServer>();
