@@ -1,6 +1,6 @@
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { declaredState } from '../src/declared-state.ts';
+import { declaredState } from '../src/edits/declared-state.ts';
 import { fromConfiguration } from '../src/items.ts';
 import { printItems } from '../src/print.ts';
 import { Session } from '../src/session.ts';

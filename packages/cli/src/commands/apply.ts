@@ -2,7 +2,7 @@
 import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
-import { declaredState } from '@systole/language/declared-state';
+import { declaredState } from '@systole/language/edits/declared-state';
 import { isResource } from '@systole/language/items';
 import { Session } from '@systole/language/session';
 import { printNewFindings } from '../editing/commit.ts';

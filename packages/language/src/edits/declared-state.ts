@@ -14,13 +14,13 @@ import {
   namedResources,
   type Pair,
 } from '@systole/cib';
-import { Draft } from './draft.ts';
-import { isTemporary } from './edits/placement.ts';
-import { inheritIds } from './ids.ts';
-import { fromConfiguration, isOptions, type Item, type ItemOf, keyOf, type OptionsKind } from './items.ts';
-import { LanguageProblem } from './problem.ts';
-import { didYouMean } from './suggest.ts';
-import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from './values.ts';
+import { Draft } from '../draft.ts';
+import { isTemporary } from './placement.ts';
+import { inheritIds } from '../ids.ts';
+import { fromConfiguration, isOptions, type Item, type ItemOf, keyOf, type OptionsKind } from '../items.ts';
+import { LanguageProblem } from '../problem.ts';
+import { didYouMean } from '../suggest.ts';
+import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../values.ts';
 
 /** The meta attributes that `resource stop`, `unmanage` and `maintenance` set. */
 const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance']);
