@@ -3,7 +3,7 @@ import { type Check, parseCheck } from '../ipvs/checker/check-line.ts';
 import { milliseconds, RulesError } from '../ipvs/checker/words.ts';
 import type { Timing } from './condition.ts';
 
-export type Subject =
+type Subject =
   | { readonly kind: 'run'; readonly commandLine: string; readonly user: string | undefined }
   | { readonly kind: 'process' | 'link'; readonly name: string }
   | { readonly kind: 'network'; readonly check: Check; readonly address: string }
