@@ -49,6 +49,8 @@ interface Change {
   readonly answers: Map<string, string>;
 }
 
+const changeInProgress = 'another change to the configuration files is in progress; try again';
+
 const changedPart: Partial<Record<NetworkChange['type'], string>> = {
   rename: 'cluster name',
   addNode: 'node list',
@@ -132,7 +134,7 @@ export class FileChanges {
       );
     }
     if (this.#change !== undefined || this.#pending !== undefined)
-      return refuse('refused', 'another change to the configuration files is in progress; try again');
+      return refuse('refused', changeInProgress);
     if (change.type === 'setLink' && change.isNew) {
       const missing = this.#nodes.filter((node) => change.addresses[node] === undefined);
       if (missing.length > 0) return refuse('refused', `no address is given for ${missing.join(', ')}`);
@@ -169,7 +171,8 @@ export class FileChanges {
         this.#change = undefined;
         if (change.stage === 'applying')
           this.#effects.push({ type: 'changeFile', id: change.id, step: 'undo', change: change.change });
-        else this.#answer(this.#refusal === '' && change.by === this.#self ? 'done' : 'refused', this.#refusal);
+        else if (change.by !== this.#self) this.#answer('refused', changeInProgress);
+        else this.#answer(this.#refusal === '' ? 'done' : 'refused', this.#refusal); // no refusal: a dry run
     }
   }
 

@@ -32,7 +32,7 @@ export type OperatorCommand =
   | { readonly type: 'quorumProceed' };
 
 export const tieRules = ['none', 'twoNode', 'lowest', 'highest'] as const;
-export type TieRule = (typeof tieRules)[number];
+type TieRule = (typeof tieRules)[number];
 
 /** A change to the configuration of a resource that may be running. */
 export type ResourceCommand =
