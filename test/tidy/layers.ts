@@ -76,7 +76,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'wire',
     'view',
   ],
-  node: ['.', 'routing', 'messaging names network quorum sites', 'storage', 'context'],
+  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context'],
   pe: [
     'simulate',
     'decision',

@@ -133,8 +133,7 @@ export class FileChanges {
         `${offline.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first, or remove ${it} from the cluster`,
       );
     }
-    if (this.#change !== undefined || this.#pending !== undefined)
-      return refuse('refused', changeInProgress);
+    if (this.#change !== undefined || this.#pending !== undefined) return refuse('refused', changeInProgress);
     if (change.type === 'setLink' && change.isNew) {
       const missing = this.#nodes.filter((node) => change.addresses[node] === undefined);
       if (missing.length > 0) return refuse('refused', `no address is given for ${missing.join(', ')}`);
