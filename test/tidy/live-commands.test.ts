@@ -36,6 +36,7 @@ const elsewhere: Readonly<Record<string, readonly [file: string, words: string]>
       ['test/netns/takeover.test.ts', `'takeover', '${word}'`] as const,
     ]),
   ),
+  'takeover keepalived': ['test/netns/takeover-keepalived.test.ts', "'takeover', 'keepalived'"],
   cd: ['test/terminal/shell.test.ts', "'cd "],
   up: ['test/terminal/shell.test.ts', "'up'"],
   pwd: ['test/terminal/shell.test.ts', "'pwd'"],

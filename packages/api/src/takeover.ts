@@ -1,5 +1,5 @@
 /**
- * The steps that a takeover from Pacemaker runs on each machine. A step is one of a fixed set of actions, never a
+ * The steps that a takeover from Pacemaker or keepalived runs on each machine. A step is one of a fixed set of actions, never a
  * command line, so the API cannot be used to run arbitrary programs on a member.
  */
 import { Type } from 'typebox';
@@ -8,7 +8,9 @@ import { Type } from 'typebox';
 export const oldUnits = ['corosync', 'corosync-qdevice', 'pacemaker'] as const;
 export type OldUnit = (typeof oldUnits)[number];
 
-export type TakeoverAct =
+export type TakeoverAct = PacemakerAct | KeepalivedAct;
+
+export type PacemakerAct =
   /** Saves the old cluster's CIB and settings, and prepares to stop Pacemaker. `run` identifies this attempt. */
   | { readonly type: 'save'; readonly run: string; readonly wasInMaintenance: boolean }
   | { readonly type: 'unit'; readonly unit: OldUnit; readonly to: 'running' | 'stopped' }
@@ -18,6 +20,42 @@ export type TakeoverAct =
   | { readonly type: 'close' }
   /** Deletes the saved state. */
   | { readonly type: 'forget' };
+
+/**
+ * - `inspect` changes nothing.
+ * - `stop` saves how keepalived runs, prevents it from starting again, and kills it so that it cannot clean up.
+ * - `retain` copies keepalived's addresses that this machine has to the loopback interface; `release` removes the copies.
+ * - `start` starts keepalived as it ran before, and `forget` deletes the saved state.
+ */
+const keepalivedSteps = ['inspect', 'stop', 'retain', 'release', 'start', 'forget'] as const;
+
+export interface KeepalivedAct {
+  readonly type: 'keepalived';
+  readonly step: (typeof keepalivedSteps)[number];
+  /** For `stop`: the ids of the resources that replace keepalived. */
+  readonly resources?: readonly string[];
+}
+
+/** A VRRP instance or sync group, as keepalived reports it. */
+export interface VrrpInstance {
+  readonly type: 'INSTANCE' | 'GROUP';
+  readonly name: string;
+  /** MASTER, BACKUP, FAULT or a transitional state. */
+  readonly state: string;
+  readonly addresses: readonly { readonly ip: string; readonly nic: string }[];
+}
+
+export interface KeepalivedFacts {
+  /** Absent unless keepalived is running. */
+  readonly running?: { readonly instances: readonly VrrpInstance[]; readonly isUnit: boolean };
+  /** The state when the takeover stopped keepalived. */
+  readonly saved?: {
+    readonly instances: readonly VrrpInstance[];
+    readonly resources: readonly string[];
+    /** The addresses that a rollback in progress has copied to the loopback interface. */
+    readonly retained: readonly string[];
+  };
+}
 
 export interface TakeoverOrder {
   readonly node: string;
@@ -42,6 +80,8 @@ export interface TakeoverFacts {
   readonly hasRebooted?: boolean;
   /** Which of sbd's functions the daemon provides. Absent in earlier releases. */
   readonly selfFencing?: { readonly hasWatchdog: boolean; readonly hasDisks: boolean };
+  /** Present after a keepalived step. Without one, it holds only the saved state, if there is any. */
+  readonly keepalived?: KeepalivedFacts;
   /** Why a step failed. */
   readonly problem?: string;
 }
@@ -92,6 +132,14 @@ const act = Type.Union([
   Type.Object({ type: Type.Literal('boot'), manager: literals(['pacemaker', 'systole']) }, strict),
   Type.Object({ type: Type.Literal('close') }, strict),
   Type.Object({ type: Type.Literal('forget') }, strict),
+  Type.Object(
+    {
+      type: Type.Literal('keepalived'),
+      step: literals(keepalivedSteps),
+      resources: Type.Optional(Type.Array(Type.String({ minLength: 1, maxLength: 256 }), { maxItems: 1024 })),
+    },
+    strict,
+  ),
 ]);
 
 /** A request has at most one step for each unit of each node. */

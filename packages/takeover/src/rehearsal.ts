@@ -1,5 +1,5 @@
 /** The `Port` for `--dry-run`: simulates a switch or rollback and records the equivalent command for each action. */
-import type { TakeoverAct, TakeoverFacts } from '@systole/api';
+import type { PacemakerAct, TakeoverFacts } from '@systole/api';
 import type { Port } from './drive.ts';
 import type { Attempt, Step, World } from './steps.ts';
 
@@ -83,7 +83,7 @@ export class Rehearsal implements Port {
 }
 
 /** Returns a node's state after an action has completed. */
-function afterAct(facts: TakeoverFacts, act: TakeoverAct): TakeoverFacts {
+function afterAct(facts: TakeoverFacts, act: PacemakerAct): TakeoverFacts {
   switch (act.type) {
     case 'save': {
       const { run, wasInMaintenance }: Attempt = act;
@@ -102,7 +102,7 @@ function afterAct(facts: TakeoverFacts, act: TakeoverAct): TakeoverFacts {
   }
 }
 
-function commandOf(act: TakeoverAct): string {
+function commandOf(act: PacemakerAct): string {
   switch (act.type) {
     case 'save':
       return `cibadmin --query >${kept}; systemctl enable systoled; systemctl edit pacemaker (disable restarts, and stop sbd with it)`;

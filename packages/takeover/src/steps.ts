@@ -6,7 +6,7 @@
  * The handover happens in maintenance mode, in which neither manager starts, stops or fences anything. Pacemaker is
  * stopped only after its CIB is saved on every node, and started only after Systole's configuration is empty again.
  */
-import type { OldUnit, TakeoverAct, TakeoverFacts, TakeoverOrder } from '@systole/api';
+import type { OldUnit, PacemakerAct, TakeoverFacts } from '@systole/api';
 
 export interface World {
   /** The state of each member by name; undefined if its daemon is not responding. */
@@ -34,7 +34,7 @@ export type Phase = 'freeze' | 'save' | 'stop' | 'adopt' | 'boot' | 'release' | 
 
 export type Step =
   /** Send commands to nodes. */
-  | { readonly type: 'orders'; readonly phase: Phase; readonly orders: readonly TakeoverOrder[] }
+  | { readonly type: 'orders'; readonly phase: Phase; readonly orders: readonly { readonly node: string; readonly act: PacemakerAct }[] }
   /** Put Pacemaker in maintenance mode. */
   | { readonly type: 'freeze'; readonly phase: 'freeze' }
   /** Import the saved configuration and runtime state into Systole. */
@@ -79,7 +79,7 @@ function waitForUnresponsive({ awaited = [] }: World, phase: Phase): Step | unde
 const namesOf = (machines: Machines): string => machines.map(([name]) => name).join(', ');
 
 /** Builds a step that runs the same action on each of the given nodes. */
-const order = (phase: Phase, machines: Machines, act: TakeoverAct): Step => ({
+const order = (phase: Phase, machines: Machines, act: PacemakerAct): Step => ({
   type: 'orders',
   phase,
   orders: machines.map(([node]) => ({ node, act })),

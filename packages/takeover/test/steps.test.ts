@@ -1,5 +1,5 @@
 /** Tests a switch on simulated machines, where each action in turn fails or loses its node. */
-import type { TakeoverAct, TakeoverFacts } from '@systole/api';
+import type { PacemakerAct, TakeoverFacts } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { drive, type Port, switchOver } from '../src/drive.ts';
 import { nextOfBack, nextOfSwitch, type World } from '../src/steps.ts';
@@ -55,7 +55,7 @@ class VirtualCluster implements Port {
     if (this.runsPacemaker && !this.isFrozen && this.isAdopted) throw new Error(`two managers after ${what}`);
   }
 
-  poll(orders: readonly { readonly node: string; readonly act: TakeoverAct }[]): Promise<World> {
+  poll(orders: readonly { readonly node: string; readonly act: PacemakerAct }[]): Promise<World> {
     for (const facts of this.machines.values()) {
       if (facts === undefined) continue;
       delete facts.problem;
@@ -78,7 +78,7 @@ class VirtualCluster implements Port {
 
   readonly #aims = new Map<Facts, Record<string, 'running' | 'stopped'>>();
 
-  #carryOut(facts: Facts, act: TakeoverAct): void {
+  #carryOut(facts: Facts, act: PacemakerAct): void {
     if (act.type === 'save')
       facts.saved = { run: act.run, at: 0, wasInMaintenance: act.wasInMaintenance, enabled: [], file: '' };
     else if (act.type === 'boot') facts.boot = act.manager;

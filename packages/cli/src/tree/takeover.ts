@@ -1,11 +1,11 @@
 /** The `takeover` level. */
-import { type Level, optional } from '../interpreter/command-tree.ts';
+import { type Level, optional, one } from '../interpreter/command-tree.ts';
 
 const switchCommands = () => import('../commands/takeover/switch.ts');
 
 export const takeover: Level = {
   word: 'takeover',
-  summary: 'migrate a running Pacemaker cluster to Systole without stopping its services',
+  summary: 'migrate a running Pacemaker cluster or keepalived pair to Systole without stopping its services',
   children: [
     {
       word: 'check',
@@ -57,9 +57,22 @@ export const takeover: Level = {
       run: async (context) => (await switchCommands()).finish(context),
     },
     {
+      word: 'keepalived',
+      needsCluster: true,
+      summary: 'replace keepalived on all nodes without dropping its addresses',
+      details:
+        'FILE is the output of systole import keepalived. The command loads it, starts its health checks, stops ' +
+        'keepalived without letting it remove anything, and adopts the addresses and IPVS rules. It refuses if FILE ' +
+        'lacks an address that keepalived manages, and asks for confirmation if an address would move or stop.\n\n' +
+        'If the command is interrupted, run it again to resume. With --dry-run, it only checks FILE and lists the steps.\n\n' +
+        'Example: systole takeover keepalived pair.crm',
+      arguments: [one('FILE', 'file')],
+      run: async (context, args) => (await import('../commands/takeover/keepalived.ts')).takeOver(context, args),
+    },
+    {
       word: 'back',
       needsCluster: true,
-      summary: 'roll back to Pacemaker; possible until you run takeover forget',
+      summary: 'roll back to Pacemaker or keepalived; possible until you run takeover forget',
       arguments: [],
       run: async (context) => (await switchCommands()).back(context),
     },

@@ -22,6 +22,7 @@ import { readXml } from '../configure/cib-import.ts';
 import { alone } from './alone.ts';
 import { findingsHere } from './check.ts';
 import { withCorosyncGrace } from './grace.ts';
+import { backToKeepalived, forgetKeepalived, hasReplacedKeepalived } from './keepalived.ts';
 import { LivePort } from './live-port.ts';
 
 const IDLE_MS = 300_000;
@@ -181,6 +182,7 @@ async function refuseBrokenDevices(context: Context, configuration: Configuratio
 export const back = (context: Context): Promise<number> => alone(context, backAlone);
 
 async function backAlone(context: Context): Promise<number> {
+  if (await hasReplacedKeepalived(context)) return await backToKeepalived(context);
   const port = new LivePort(context);
   const world = await port.poll([]);
   if (context.options.isDryRun) return await rehearse(context, world, (rehearsal) => drive(nextOfBack, rehearsal));
@@ -227,6 +229,7 @@ async function agreeToOldConfiguration(context: Context, file: string): Promise<
 }
 
 export async function forget(context: Context): Promise<number> {
+  if (await hasReplacedKeepalived(context)) return await forgetKeepalived(context);
   const port = new LivePort(context);
   const world = await port.poll([]);
   const open = [...world.machines].filter(([, facts]) => facts?.isOpen === true).map(([name]) => name);

@@ -4,11 +4,9 @@
  *
  * Units are started and stopped without waiting; the caller polls. All steps are idempotent.
  */
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import {
   type OldUnit,
   oldUnits,
@@ -20,12 +18,10 @@ import {
 } from '@systole/api';
 import { bootId } from '@systole/linux/system/boot';
 import type { CommandRedirect } from './command-redirect.ts';
+import { Keepalived } from './keepalived.ts';
+import { addDropIn, enabledOf, programMs, runFile, systemctl, systemctlOutput } from './systemctl.ts';
 import { WatchedEntry } from './watched-entry.ts';
 
-const runFile = promisify(execFile);
-
-/** Timeout for each command. The caller waits 8 s for the whole reply. */
-const programMs = 6000;
 /** Larger than any CIB. */
 const outputBytes = 256 * 1024 * 1024;
 
@@ -92,6 +88,7 @@ export class Takeover {
   readonly #standIns: StandIns;
   readonly #directories: UnitDirectories;
   readonly #entry: WatchedEntry;
+  readonly #keepalived: Keepalived;
 
   /**
    * `state` is the daemon's state directory. `configuration` is the configuration file, whose existence prevents
@@ -110,6 +107,7 @@ export class Takeover {
     this.#selfFencing = selfFencing;
     this.#standIns = standIns;
     this.#directories = directories;
+    this.#keepalived = new Keepalived(state, configuration, directories.lasting);
   }
 
   /** The drop-in that prevents Pacemaker from starting. */
@@ -161,7 +159,7 @@ export class Takeover {
   async carryOut(acts: readonly TakeoverAct[]): Promise<TakeoverFacts> {
     let problem: string | undefined;
     const isOpen = existsSync(this.#directory);
-    if (acts.length > 0 && !isOpen) problem = 'no takeover is in progress on this machine: run systole takeover begin';
+    if (acts.some(({ type }) => type !== 'keepalived') && !isOpen) problem = 'no takeover is in progress on this machine: run systole takeover begin';
     for (const act of acts) {
       if (problem !== undefined) break;
       try {
@@ -170,11 +168,19 @@ export class Takeover {
         problem = `${act.type}: ${messageOf(error)}`;
       }
     }
-    return { ...(await this.#inspect()), ...(problem === undefined ? {} : { problem }) };
+    let keepalived = this.#keepalived.savedFacts();
+    try {
+      if (acts.some(({ type }) => type === 'keepalived')) keepalived = await this.#keepalived.inspect();
+    } catch (error) {
+      problem ??= `keepalived: ${messageOf(error)}`;
+    }
+    return { ...(await this.#inspect()), ...(keepalived === undefined ? {} : { keepalived }), ...(problem === undefined ? {} : { problem }) };
   }
 
   async #do(act: TakeoverAct): Promise<void> {
     switch (act.type) {
+      case 'keepalived':
+        return await this.#keepalived.perform(act);
       case 'save':
         return await this.#save(act);
       case 'unit':
@@ -295,35 +301,9 @@ const messageOf = (error: unknown): string => {
 
 const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
-async function addDropIn(path: string, text: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true });
-  await writeFile(path, text, { flush: true });
-  await systemctl('daemon-reload');
-}
-
-async function systemctl(...args: readonly string[]): Promise<void> {
-  await runFile('systemctl', args, { timeout: programMs });
-}
-
-/** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
-async function systemctlOutput(...args: readonly string[]): Promise<string> {
-  try {
-    return (await runFile('systemctl', args, { timeout: programMs })).stdout.trim();
-  } catch (error) {
-    const { stdout, code } = error as { readonly stdout?: string; readonly code?: unknown };
-    if (code === 'ENOENT') return ''; // no systemd, so no units
-    if (typeof code !== 'number') throw error; // systemctl timed out or could not be run
-    return (stdout ?? '').trim();
-  }
-}
-
 async function stateOf(unit: OldUnit | 'sbd'): Promise<TakeoverFacts['units'][OldUnit]> {
   const state = await systemctlOutput('is-active', `${unit}.service`);
   if (state === 'active' || state === 'reloading') return 'running';
   return state === 'activating' || state === 'deactivating' ? 'moving' : 'stopped';
 }
 
-async function enabledOf(units: readonly string[]): Promise<readonly string[]> {
-  const answers = await Promise.all(units.map((unit) => systemctlOutput('is-enabled', `${unit}.service`)));
-  return units.filter((_unit, index) => answers[index] === 'enabled');
-}

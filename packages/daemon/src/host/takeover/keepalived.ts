@@ -1,0 +1,159 @@
+/** This machine's part of a takeover from keepalived, or of a rollback. All steps are idempotent. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { isIPv6 } from 'node:net';
+import { join } from 'node:path';
+import type { KeepalivedAct, KeepalivedFacts } from '@systole/api';
+import {
+  findKeepalived,
+  type Invocation,
+  invocationOf,
+  isKeepalivedRunning,
+  type KeepalivedProcess,
+  killKeepalived,
+  queryInstances,
+  waitForStartup,
+} from './keepalived-process.ts';
+import { addDropIn, enabledOf, programMs, runFile, systemctl, systemctlOutput } from './systemctl.ts';
+
+const unit = 'keepalived.service';
+
+type Saved = NonNullable<KeepalivedFacts['saved']> & {
+  readonly wasEnabled: boolean;
+  /** Absent if systemd ran keepalived. */
+  readonly invocation?: Invocation;
+};
+
+/** `KillMode` spares the daemons that notify scripts have started, which are in keepalived's cgroup. */
+const guardText = (configuration: string): string => `# Systole has replaced keepalived. To undo that, run: systole takeover back
+[Unit]
+ConditionPathExists=!${configuration}
+[Service]
+Restart=no
+KillMode=process
+`;
+
+const isUnit = async ({ pid }: KeepalivedProcess): Promise<boolean> =>
+  (await systemctlOutput('show', '--property=MainPID', '--value', unit)) === String(pid);
+
+export class Keepalived {
+  readonly #file: string;
+  readonly #configuration: string;
+  readonly #guard: string;
+
+  /** `state`: the daemon's state directory. `configuration`: its configuration file. `units`: systemd's directory. */
+  constructor(state: string, configuration: string, units: string) {
+    this.#file = join(state, 'keepalived.json');
+    this.#configuration = configuration;
+    this.#guard = join(units, `${unit}.d`, '50-systole.conf');
+  }
+
+  get #saved(): Saved | undefined {
+    return existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, 'utf8')) as Saved) : undefined;
+  }
+
+  async #save(saved: Saved): Promise<void> {
+    await writeFile(`${this.#file}.new`, JSON.stringify(saved), { mode: 0o600, flush: true });
+    await rename(`${this.#file}.new`, this.#file);
+  }
+
+  savedFacts(): KeepalivedFacts | undefined {
+    const saved = this.#saved;
+    if (saved === undefined) return undefined;
+    const { instances, resources, retained } = saved;
+    return { saved: { instances, resources, retained } };
+  }
+
+  async inspect(): Promise<KeepalivedFacts> {
+    const found = findKeepalived();
+    if (found === undefined) return { ...this.savedFacts() };
+    return { ...this.savedFacts(), running: { instances: await queryInstances(found), isUnit: await isUnit(found) } };
+  }
+
+  async perform({ step, resources = [] }: KeepalivedAct): Promise<void> {
+    if (step === 'stop') return await this.#stop(resources);
+    const saved = this.#saved;
+    if (saved === undefined) return;
+    if (step === 'retain') await this.#retain(saved);
+    else if (step === 'release') await this.#release(saved);
+    else if (step === 'start') await this.#start(saved);
+    else if (step === 'forget') await rm(this.#file);
+  }
+
+  async #stop(resources: readonly string[]): Promise<void> {
+    const found = findKeepalived();
+    const isEnabled = (await enabledOf(['keepalived'])).length > 0;
+    // A keepalived that is enabled but not running would come back at the next boot.
+    if (found === undefined && !isEnabled) return;
+    const hasUnit = found === undefined || (await isUnit(found));
+    const earlier = this.#saved;
+    await this.#save({
+      instances: found === undefined ? (earlier?.instances ?? []) : await queryInstances(found),
+      resources,
+      retained: earlier?.retained ?? [],
+      wasEnabled: isEnabled || earlier?.wasEnabled === true,
+      ...(hasUnit ? {} : { invocation: invocationOf(found) }),
+    });
+    if (hasUnit) await addDropIn(this.#guard, guardText(this.#configuration));
+    if (hasUnit && isEnabled) {
+      await systemctl('enable', '--no-reload', 'systoled');
+      await systemctl('disable', '--no-reload', unit);
+    }
+    await killKeepalived();
+    if (hasUnit && (await systemctlOutput('is-active', unit)) === 'failed') await systemctl('reset-failed', unit);
+  }
+
+  /**
+   * keepalived removes its addresses when it starts, and adds them only after winning an election. A copy on the
+   * loopback interface keeps the machine accepting their traffic in the meantime.
+   */
+  async #retain(saved: Saved): Promise<void> {
+    const present = await localAddresses();
+    const isOn = (ip: string, nic: string): boolean => present.has(`${nic} ${ip}`);
+    const held = saved.instances
+      .flatMap(({ addresses }) => addresses)
+      .filter(({ ip, nic }) => isOn(ip, nic) && !isOn(ip, 'lo'))
+      .map(({ ip }) => ip);
+    await this.#save({ ...saved, retained: [...new Set([...saved.retained, ...held])] });
+    await changeLoopback('replace', held);
+  }
+
+  async #release(saved: Saved): Promise<void> {
+    const present = await localAddresses();
+    await changeLoopback(
+      'delete',
+      saved.retained.filter((ip) => present.has(`lo ${ip}`)),
+    );
+    await this.#save({ ...saved, retained: [] });
+  }
+
+  async #start({ invocation, wasEnabled }: Saved): Promise<void> {
+    if (invocation === undefined) {
+      await rm(this.#guard, { force: true });
+      await systemctl('daemon-reload');
+      if (wasEnabled) await systemctl('enable', '--no-reload', unit);
+      await systemctl('start', unit);
+    } else if (!isKeepalivedRunning()) {
+      const { program, args, directory, environment } = invocation;
+      const child = spawn(program, args, { cwd: directory, env: environment, detached: true, stdio: 'ignore' });
+      await once(child, 'spawn');
+      child.unref();
+      await waitForStartup();
+    }
+  }
+}
+
+/** Returns `INTERFACE ADDRESS` for each address. Node's own list omits interfaces without a link. */
+async function localAddresses(): Promise<ReadonlySet<string>> {
+  const { stdout } = await runFile('ip', ['-o', 'address', 'show'], { timeout: programMs });
+  return new Set(stdout.matchAll(/^\d+: (\S+) +inet6? ([^\s/]+)/gmu).map(([, nic, ip]) => `${nic} ${ip}`));
+}
+
+async function changeLoopback(verb: 'replace' | 'delete', ips: readonly string[]): Promise<void> {
+  if (ips.length === 0) return;
+  const running = runFile('ip', ['-batch', '-'], { timeout: programMs });
+  running.child.stdin?.end(ips.map((ip) => `address ${verb} ${ip}/${isIPv6(ip) ? 128 : 32} dev lo\n`).join(''));
+  await running;
+}

@@ -1,0 +1,37 @@
+/** The systemctl calls of a takeover. */
+import { execFile } from 'node:child_process';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+
+export const runFile = promisify(execFile);
+
+/** Timeout for each command. The caller waits 8 s for the whole reply. */
+export const programMs = 6000;
+
+export async function addDropIn(path: string, text: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, text, { flush: true });
+  await systemctl('daemon-reload');
+}
+
+export async function systemctl(...args: readonly string[]): Promise<void> {
+  await runFile('systemctl', args, { timeout: programMs });
+}
+
+/** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
+export async function systemctlOutput(...args: readonly string[]): Promise<string> {
+  try {
+    return (await runFile('systemctl', args, { timeout: programMs })).stdout.trim();
+  } catch (error) {
+    const { stdout, code } = error as { readonly stdout?: string; readonly code?: unknown };
+    if (code === 'ENOENT') return ''; // no systemd, so no units
+    if (typeof code !== 'number') throw error; // systemctl timed out or could not be run
+    return (stdout ?? '').trim();
+  }
+}
+
+export async function enabledOf(units: readonly string[]): Promise<readonly string[]> {
+  const answers = await Promise.all(units.map((unit) => systemctlOutput('is-enabled', `${unit}.service`)));
+  return units.filter((_unit, index) => answers[index] === 'enabled');
+}

@@ -1,0 +1,67 @@
+/** Takeover from a running keepalived, and back, while a client probes the address every 5 ms. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { describe, expect, test } from 'vitest';
+import { DatagramProbe } from '../lab/datagram-probe.ts';
+import { KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
+import { notHere } from './cluster.ts';
+
+const [address, second] = ['10.8.0.100', '10.8.0.101'];
+
+describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from keepalived', () => {
+  test('loses no datagram in either direction, and runs no notify script on the way in', async () => {
+    await using pair = await KeepalivedPair.open({
+      addresses: [address, second],
+      blocks: 'vrrp_script ready {\n script "/usr/bin/test ! -e /run/broken"\n interval 1\n}',
+      lines: 'nopreempt\n track_script {\n ready\n }\n notify_master "/usr/bin/mktemp /run/role-master.XXX"\n notify_backup "/usr/bin/mktemp /run/role-backup.XXX"',
+    });
+    const { lab } = pair;
+    const running = (): Promise<boolean[]> => Promise.all(pairNodes.map((node) => pair.runsKeepalived(node)));
+    const notifications = (): Promise<string[]> =>
+      Promise.all(pairNodes.map((node) => lab.machine(node).run('find', '/run', '-maxdepth', '1', '-name', 'role-*')));
+    // The node with the lower priority holds the address, so a new election would move it.
+    await pair.startKeepalived('n2');
+    const file = await pair.startCluster();
+    await pair.heldBy(address, 'n2');
+    await pair.startKeepalived('n1');
+    using probe = new DatagramProbe(lab.client, address);
+    const start = await probe.answeredBy('n2');
+
+    const incomplete = await lab.file('incomplete.crm', (await readFile(file, 'utf8')).replace(second, '10.8.0.102'));
+    const refused = await lab.trySystole('n1', ['takeover', 'keepalived', incomplete]);
+    expect(refused.stderr).toContain(`n2: ${second} (vrrp_instance web) is not in the configuration`);
+    expect((await lab.status('n1'))?.resources).toEqual([]);
+
+    // A configuration that would move the address stops halfway, where it can be abandoned or repeated.
+    const moving = await lab.file('moving.crm', `${await readFile(file, 'utf8')}location web-nodes web -inf: n2\n`.replace(/^location web-nodes web rule.*\n/mu, ''));
+    expect((await lab.trySystole('n1', ['takeover', 'keepalived', moving])).stderr).toContain('does not agree with keepalived');
+    expect(await lab.systole('n1', 'takeover', 'back')).toContain('keepalived was never stopped');
+    expect(await running()).toEqual([true, true]);
+
+    const before = await notifications();
+    expect(await lab.systole('n1', 'takeover', 'keepalived', file)).toContain('web: n2\n');
+    expect(await running()).toEqual([false, false]);
+    expect(await lab.systole('n2', 'takeover', 'keepalived', file)).toContain('already replaced');
+    expect((await lab.status('n1'))?.resources.find(({ role }) => role === 'Promoted')?.nodes).toEqual(['n2']);
+    expect(await notifications()).toEqual(before);
+    await probe.answeredBy('n2');
+    expect(probe.since(start).lost).toBe(0);
+
+    // If keepalived does not come up, Systole resumes.
+    const original = await readFile(pair.configurationFile('n2'), 'utf8');
+    await writeFile(pair.configurationFile('n2'), original.replace('! -e /run/broken', '-e /run/broken'));
+    const failed = await lab.trySystole('n1', ['--force', '--wait=1s', 'takeover', 'back']);
+    expect(failed.stderr).toMatch(/did not take 10.8.0.100.*Systole is managing the addresses again/u);
+    await writeFile(pair.configurationFile('n2'), original);
+    await probe.answeredBy('n2');
+
+    expect(await lab.systole('n1', '--force', 'takeover', 'back')).toContain('keepalived is managing');
+    expect(await running()).toEqual([true, true]);
+    expect((await lab.status('n1'))?.resources).toEqual([]);
+    expect(await lab.machine('n2').run('ip', 'address', 'show', 'dev', 'lo')).not.toContain(address);
+    await probe.answeredBy('n2');
+    expect(probe.since(start).lost).toBe(0);
+
+    await pair.stopKeepalived('n2');
+    await pair.heldBy(address, 'n1');
+  });
+});
