@@ -139,16 +139,21 @@ export async function run(args: readonly string[]): Promise<void> {
     options: { trials: { type: 'string', default: '5' }, only: { type: 'string' } },
   });
   const trials = Number(values.trials);
-  if (!Number.isInteger(trials) || trials < 1) throw new Error(`--trials must be a positive integer, not ${values.trials}`);
+  if (!Number.isInteger(trials) || trials < 1)
+    throw new Error(`--trials must be a positive integer, not ${values.trials}`);
   if (missingKeepalived !== undefined) throw new Error(missingKeepalived);
   const selected = chosen(scenarios, values.only);
   const programs = process.env['LAB_PROGRAMS'] ?? (await buildPrograms());
-  console.log(`Outage in ms, median (range) of ${trials} trials; 0 means that no probe was lost. Ratio: Systole / keepalived.`);
+  console.log(
+    `Outage in ms, median (range) of ${trials} trials; 0 means that no probe was lost. Ratio: Systole / keepalived.`,
+  );
   for (const [, scenario] of selected) {
     const own = await measure(scenario, systole, trials, programs);
     const peer = await measure(scenario, keepalived, trials, programs);
     const ratio = median(peer) === 0 ? 'undefined' : (median(own) / median(peer)).toFixed(2);
     const verdict = scenario.isMet(own, peer) ? 'met' : 'MISSED';
-    console.log(`${scenario.title}: Systole ${spread(own)}; keepalived ${spread(peer)}; ratio ${ratio}; target (${scenario.target}) ${verdict}`);
+    console.log(
+      `${scenario.title}: Systole ${spread(own)}; keepalived ${spread(peer)}; ratio ${ratio}; target (${scenario.target}) ${verdict}`,
+    );
   }
 }

@@ -4,7 +4,7 @@ import { type Background, until } from './command.ts';
 import type { Machine } from './namespaces.ts';
 
 const port = 7007;
-export const probeIntervalMs = 5;
+const probeIntervalMs = 5;
 
 /** Starts the echo server. It listens on all addresses, so it answers for whichever the machine has. */
 export async function startEcho(machine: Machine): Promise<void> {
@@ -64,11 +64,11 @@ if (import.meta.main) {
   // An unreachable destination is a lost datagram, which the gap in the sequence shows.
   const ignoreError = (): void => undefined;
   if (role === 'echo') {
-    socket.on('message', (data, from) => socket.send(`${data} ${argument}`, from.port, from.address, ignoreError));
+    socket.on('message', (data, from) => socket.send(`${data.toString()} ${argument}`, from.port, from.address, ignoreError));
     socket.bind(port, () => console.log('listening'));
   } else {
     let sequence = 0;
-    socket.on('message', (data) => process.stdout.write(`${data}\n`));
+    socket.on('message', (data) => process.stdout.write(`${data.toString()}\n`));
     setInterval(() => socket.send(`${sequence++} ${Date.now()}`, port, argument, ignoreError), probeIntervalMs);
   }
 }

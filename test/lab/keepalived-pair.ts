@@ -9,7 +9,9 @@ import { startEcho } from './datagram-probe.ts';
 import { Network } from './network.ts';
 import { processesOfMachine, sendSignal } from './processes.ts';
 
-export const missingKeepalived: string | undefined = existsSync('/usr/sbin/keepalived') ? undefined : 'keepalived is not installed';
+export const missingKeepalived: string | undefined = existsSync('/usr/sbin/keepalived')
+  ? undefined
+  : 'keepalived is not installed';
 
 export const pairNodes = ['n1', 'n2'] as const;
 
@@ -115,12 +117,17 @@ export class KeepalivedPair implements AsyncDisposable {
   /** The running machines that have the address, on any interface. */
   async holders(address: string): Promise<readonly string[]> {
     const running = pairNodes.filter((node) => this.lab.machine(node).isOn);
-    const listings = await Promise.all(running.map((node) => this.lab.machine(node).run('ip', '-o', 'address', 'show', 'to', address)));
+    const listings = await Promise.all(
+      running.map((node) => this.lab.machine(node).run('ip', '-o', 'address', 'show', 'to', address)),
+    );
     return running.filter((_node, index) => listings[index] !== '');
   }
 
   async heldBy(address: string, ...nodes: readonly string[]): Promise<void> {
-    await this.lab.until(`${address} is on ${nodes.join(' and ') || 'no node'}`, async () => (await this.holders(address)).join() === nodes.join());
+    await this.lab.until(
+      `${address} is on ${nodes.join(' and ') || 'no node'}`,
+      async () => (await this.holders(address)).join() === nodes.join(),
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -63,10 +63,15 @@ const stableMs = 2500;
 
 async function settledHolders(pair: KeepalivedPair, expected: string): Promise<void> {
   let since = performance.now();
-  await pair.lab.until(`the address stays on "${expected}"`, async () => {
-    if ((await pair.holders(address)).join(' ') !== expected) since = performance.now();
-    return performance.now() - since > stableMs;
-  }, 30_000, 200);
+  await pair.lab.until(
+    `the address stays on "${expected}"`,
+    async () => {
+      if ((await pair.holders(address)).join(' ') !== expected) since = performance.now();
+      return performance.now() - since > stableMs;
+    },
+    30_000,
+    200,
+  );
 }
 
 async function runSteps({ options, holders }: Case, manager: 'keepalived' | 'Systole'): Promise<void> {

@@ -1,5 +1,5 @@
 /** Takeover from a running keepalived, and back, while a client probes the address every 5 ms. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { DatagramProbe } from '../lab/datagram-probe.ts';
 import { KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
@@ -12,7 +12,8 @@ describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from kee
     await using pair = await KeepalivedPair.open({
       addresses: [address, second],
       blocks: 'vrrp_script ready {\n script "/usr/bin/test ! -e /run/broken"\n interval 1\n}',
-      lines: 'nopreempt\n track_script {\n ready\n }\n notify_master "/usr/bin/mktemp /run/role-master.XXX"\n notify_backup "/usr/bin/mktemp /run/role-backup.XXX"',
+      lines:
+        'nopreempt\n track_script {\n ready\n }\n notify_master "/usr/bin/mktemp /run/role-master.XXX"\n notify_backup "/usr/bin/mktemp /run/role-backup.XXX"',
     });
     const { lab } = pair;
     const running = (): Promise<boolean[]> => Promise.all(pairNodes.map((node) => pair.runsKeepalived(node)));
@@ -32,8 +33,16 @@ describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from kee
     expect((await lab.status('n1'))?.resources).toEqual([]);
 
     // A configuration that would move the address stops halfway, where it can be abandoned or repeated.
-    const moving = await lab.file('moving.crm', `${await readFile(file, 'utf8')}location web-nodes web -inf: n2\n`.replace(/^location web-nodes web rule.*\n/mu, ''));
-    expect((await lab.trySystole('n1', ['takeover', 'keepalived', moving])).stderr).toContain('does not agree with keepalived');
+    const moving = await lab.file(
+      'moving.crm',
+      `${await readFile(file, 'utf8')}location web-nodes web -inf: n2\n`.replace(
+        /^location web-nodes web rule.*\n/mu,
+        '',
+      ),
+    );
+    expect((await lab.trySystole('n1', ['takeover', 'keepalived', moving])).stderr).toContain(
+      'does not agree with keepalived',
+    );
     expect(await lab.systole('n1', 'takeover', 'back')).toContain('keepalived was never stopped');
     expect(await running()).toEqual([true, true]);
 
@@ -46,12 +55,14 @@ describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from kee
     await probe.answeredBy('n2');
     expect(probe.since(start).lost).toBe(0);
 
-    // If keepalived does not come up, Systole resumes.
-    const original = await readFile(pair.configurationFile('n2'), 'utf8');
-    await writeFile(pair.configurationFile('n2'), original.replace('! -e /run/broken', '-e /run/broken'));
+    // If keepalived does not come up, Systole resumes. It places the address again, so n1 is made ineligible.
+    await lab.machine('n2').run('mv', pair.configurationFile('n2'), '/run/original.conf');
+    await lab.file('n2.conf', (await lab.machine('n2').run('cat', '/run/original.conf')).replace('! -e', '-e'));
+    await lab.machine('n1').run('touch', '/run/broken');
     const failed = await lab.trySystole('n1', ['--force', '--wait=1s', 'takeover', 'back']);
     expect(failed.stderr).toMatch(/did not take 10.8.0.100.*Systole is managing the addresses again/u);
-    await writeFile(pair.configurationFile('n2'), original);
+    await lab.machine('n2').run('mv', '/run/original.conf', pair.configurationFile('n2'));
+    await lab.machine('n1').run('rm', '/run/broken');
     await probe.answeredBy('n2');
 
     expect(await lab.systole('n1', '--force', 'takeover', 'back')).toContain('keepalived is managing');

@@ -70,7 +70,9 @@ export function coverageProblems(cib: Cib, nodes: KeepalivedNodes, now: number):
         if (configured === undefined)
           return [`${subject} is not in the configuration; import keepalived's current files again, or add it`];
         if (configured !== '' && configured !== nic)
-          return [`${subject} is on ${nic}, but the configuration has it on ${configured}; correct nic, or remove use_vmac`];
+          return [
+            `${subject} is on ${nic}, but the configuration has it on ${configured}; correct nic, or remove use_vmac`,
+          ];
         if (state === 'BACKUP' && !held.has(ip))
           return [`${subject} has no master in this cluster; add the machine that holds it, or wait for the election`];
         return [];

@@ -34,7 +34,11 @@ export type Phase = 'freeze' | 'save' | 'stop' | 'adopt' | 'boot' | 'release' | 
 
 export type Step =
   /** Send commands to nodes. */
-  | { readonly type: 'orders'; readonly phase: Phase; readonly orders: readonly { readonly node: string; readonly act: PacemakerAct }[] }
+  | {
+      readonly type: 'orders';
+      readonly phase: Phase;
+      readonly orders: readonly { readonly node: string; readonly act: PacemakerAct }[];
+    }
   /** Put Pacemaker in maintenance mode. */
   | { readonly type: 'freeze'; readonly phase: 'freeze' }
   /** Import the saved configuration and runtime state into Systole. */

@@ -114,10 +114,16 @@ async function takeOverAlone(context: Context, file: string): Promise<number> {
   const loaded: Cib = { ...live, configuration: load(live.configuration) };
   const problems = coverageProblems(loaded, nodes, Date.now());
   if (problems.length > 0)
-    throw new SystoleError('refused', `nothing was changed: ${file} cannot replace keepalived:\n  ${problems.join('\n  ')}`, {
-      details: { problems },
-    });
-  const resources = load({ ...live.configuration, resources: [], constraints: [], tags: [] }).resources.map(({ id }) => id);
+    throw new SystoleError(
+      'refused',
+      `nothing was changed: ${file} cannot replace keepalived:\n  ${problems.join('\n  ')}`,
+      {
+        details: { problems },
+      },
+    );
+  const resources = load({ ...live.configuration, resources: [], constraints: [], tags: [] }).resources.map(
+    ({ id }) => id,
+  );
   // The checks start first: a location rule treats a check without a result as failed, and would stop the address.
   const held = resourcesOn(loaded, running[0] ?? '', Date.now())
     .filter(({ root, agent }) => resources.includes(root) && agent !== 'check')
@@ -146,7 +152,9 @@ async function takeOverAlone(context: Context, file: string): Promise<number> {
       `a supervisor has restarted keepalived on ${restarted.join(', ')}; disable it there, then repeat the command`,
     );
   for (const node of namesWhere(nodes, (facts) => facts.running?.isUnit === false))
-    context.remark(`warning: keepalived.service did not start keepalived on ${node}; make sure that nothing starts it at boot`);
+    context.remark(
+      `warning: keepalived.service did not start keepalived on ${node}; make sure that nothing starts it at boot`,
+    );
 
   await adopt(context, stopped, held);
   return await reportResult(context, resources);
@@ -176,6 +184,22 @@ async function adopt(context: Context, nodes: KeepalivedNodes, held: readonly st
   for (const resource of new Set(held)) await context.client.cleanUp({ resource, isWhole: true });
   await waitUntilIdle(context, IDLE_MS);
   await reconfigure(context, 'takeover keepalived: end maintenance', (configuration) => withHolds(configuration, []));
+  // An attribute that no start has consumed would suppress a notify program later.
+  const ids = resourcesOn(live, '', Date.now())
+    .filter(({ root }) => held.includes(root))
+    .map(({ id }) => id);
+  await markAdopted(context, [...nodes.keys()], ids, null);
+}
+
+/** Sets or deletes the node attribute `adopt-ID` of each primitive. */
+async function markAdopted(
+  { client }: Context,
+  nodes: readonly string[],
+  ids: readonly string[],
+  value: 'STOP' | null,
+): Promise<void> {
+  const values = Object.fromEntries(ids.map((id) => [`adopt-${id}`, value]));
+  for (const node of nodes) await client.setAttributes({ node, values });
 }
 
 async function reportResult(context: Context, resources: readonly string[]): Promise<number> {
@@ -185,7 +209,9 @@ async function reportResult(context: Context, resources: readonly string[]): Pro
     id,
     nodes: status.resources.filter((row) => row.id.replace(/:\d+$/u, '') === id).flatMap(({ nodes }) => nodes),
   }));
-  const lines = rows.map(({ id, nodes }) => `  ${id}: ${nodes.join(', ') || `not running; see systole explain ${id}`}\n`);
+  const lines = rows.map(
+    ({ id, nodes }) => `  ${id}: ${nodes.join(', ') || `not running; see systole explain ${id}`}\n`,
+  );
   context.answer(
     { resources: rows },
     `Systole has replaced keepalived:\n${lines.join('')}To roll back: systole takeover back`,
@@ -234,12 +260,17 @@ export async function backToKeepalived(context: Context): Promise<number> {
     await perform(context, 'stop', holders, resources);
     await reconfigure(context, 'takeover back: undo', () => live.configuration);
     await perform(context, 'release', holders);
-    throw new SystoleError('failed', `${(error as Error).message}. Systole is managing the addresses again`, { cause: error });
+    throw new SystoleError('failed', `${(error as Error).message}. Systole is managing the addresses again`, {
+      cause: error,
+    });
   }
   await perform(context, 'release', holders);
   await perform(context, 'start', replaced);
   await perform(context, 'forget', replaced);
-  context.answer({ done: true }, 'keepalived is managing the addresses again. The cluster is still running; to stop it: systole cluster stop');
+  context.answer(
+    { done: true },
+    'keepalived is managing the addresses again. The cluster is still running; to stop it: systole cluster stop',
+  );
   return exitStatus.done;
 }
 
@@ -251,32 +282,46 @@ function without(configuration: Configuration, resources: readonly string[]): Co
 
 /** Undoes a takeover that has loaded its configuration but has not stopped keepalived anywhere. */
 async function abandon(context: Context, live: Cib): Promise<number> {
-  const held = live.configuration.resources.filter((one) => hasHolds({ ...live.configuration, resources: [one] })).map(({ id }) => id);
+  const held = live.configuration.resources
+    .filter((one) => hasHolds({ ...live.configuration, resources: [one] }))
+    .map(({ id }) => id);
   const primitives = resourcesOn(live, '', Date.now()).filter(({ root }) => held.includes(root));
   const ids = [...new Set([...held, ...primitives.map(({ id }) => id)])];
-  if (context.options.isDryRun) return listSteps(context, [[['all'], `delete ${held.join(', ')} without stopping them`]]);
+  if (context.options.isDryRun)
+    return listSteps(context, [[['all'], `delete ${held.join(', ')} without stopping them`]]);
   // Only maintenance mode keeps the cluster from stopping a deleted resource, here keepalived's address.
   await reconfigure(context, 'takeover back', (configuration) => withMaintenance(without(configuration, ids), true));
   await context.client.cleanUp({ isWhole: true, isGivenAway: true });
   await waitUntilIdle(context, IDLE_MS);
-  await reconfigure(context, 'takeover back', (configuration) => ({ ...configuration, options: live.configuration.options }));
-  context.answer({ done: true }, `Deleted ${held.join(', ')}. keepalived was never stopped`);
+  await reconfigure(context, 'takeover back', (configuration) => ({
+    ...configuration,
+    options: live.configuration.options,
+  }));
+  context.answer(
+    { done: true },
+    `Deleted ${held.join(', ')}. keepalived was never stopped. Any health checks remain in the cluster`,
+  );
   return exitStatus.done;
 }
 
 /** Stops and deletes the resources. `adopt-ID=STOP` makes the agents keep the IPVS rules and run no notify program. */
-async function withdraw(context: Context, live: Cib, nodes: readonly string[], resources: readonly string[]): Promise<void> {
+async function withdraw(
+  context: Context,
+  live: Cib,
+  nodes: readonly string[],
+  resources: readonly string[],
+): Promise<void> {
   if (resources.length === 0) return await waitUntilIdle(context, IDLE_MS);
-  const ids = resourcesOn(live, '', Date.now()).filter(({ root }) => resources.includes(root)).map(({ id }) => id);
-  const mark = async (value: string | null): Promise<void> => {
-    const values = Object.fromEntries(ids.map((id) => [`adopt-${id}`, value]));
-    for (const node of nodes) await context.client.setAttributes({ node, values });
-  };
-  await mark('STOP');
+  const ids = resourcesOn(live, '', Date.now())
+    .filter(({ root }) => resources.includes(root))
+    .map(({ id }) => id);
+  await markAdopted(context, nodes, ids, 'STOP');
   try {
-    await reconfigure(context, 'takeover back', (configuration) => without(configuration, [...new Set([...resources, ...ids])]));
+    await reconfigure(context, 'takeover back', (configuration) =>
+      without(configuration, [...new Set([...resources, ...ids])]),
+    );
   } finally {
-    await mark(null);
+    await markAdopted(context, nodes, ids, null);
   }
 }
 
@@ -298,12 +343,15 @@ async function awaitElection(context: Context): Promise<void> {
 
 export async function forgetKeepalived(context: Context): Promise<number> {
   const nodes = await perform(context, 'inspect');
-  const isUnfinished = [...nodes.values()].some(({ running, saved }) => running !== undefined || (saved?.retained.length ?? 0) > 0);
+  const isUnfinished = [...nodes.values()].some(
+    ({ running, saved }) => running !== undefined || (saved?.retained.length ?? 0) > 0,
+  );
   if (isUnfinished || hasHolds((await context.client.cib()).configuration))
     throw new SystoleError('refused', 'the takeover or its rollback is unfinished; repeat that command first');
   const replaced = namesWhere(nodes, ({ saved }) => saved !== undefined);
   if (context.options.isDryRun) return listSteps(context, [[replaced, 'delete the rollback data']]);
-  if (!(await context.confirm('You will no longer be able to roll back to keepalived. Continue?'))) return exitStatus.failed;
+  if (!(await context.confirm('You will no longer be able to roll back to keepalived. Continue?')))
+    return exitStatus.failed;
   await perform(context, 'forget', replaced);
   context.answer(
     { forgotten: replaced, silent: [], packages: ['keepalived'] },

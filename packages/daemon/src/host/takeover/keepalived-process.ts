@@ -53,7 +53,8 @@ export function findKeepalived(): KeepalivedProcess | undefined {
   const roots = [...parents].filter(([, parent]) => !parents.has(parent)).map(([pid]) => pid);
   const [pid] = roots;
   if (pid === undefined) return undefined;
-  if (roots.length > 1) throw new Error(`several daemons are running (pids ${roots.join(', ')}); only one is supported`);
+  if (roots.length > 1)
+    throw new Error(`several daemons are running (pids ${roots.join(', ')}); only one is supported`);
   if (!sharesNamespace(pid, 'pid'))
     throw new Error(`pid ${pid} runs in a container, whose runtime would restart it; stop the container yourself`);
   return { pid, children: [...parents].filter(([, parent]) => parent === pid).map(([child]) => child) };
@@ -105,7 +106,7 @@ export async function queryInstances(keepalived: KeepalivedProcess): Promise<rea
   };
   removeDumps();
   try {
-    for (const end = performance.now() + timeoutMs; performance.now() < end; ) {
+    for (const end = performance.now() + timeoutMs; performance.now() < end;) {
       // Repeated, because a keepalived that is still starting does not react.
       if (!isWritten(vrrp) && handlesDumpSignal(pid)) process.kill(pid, 'SIGUSR1');
       await sleep(50);

@@ -27,7 +27,9 @@ type Saved = NonNullable<KeepalivedFacts['saved']> & {
 };
 
 /** `KillMode` spares the daemons that notify scripts have started, which are in keepalived's cgroup. */
-const guardText = (configuration: string): string => `# Systole has replaced keepalived. To undo that, run: systole takeover back
+const guardText = (
+  configuration: string,
+): string => `# Systole has replaced keepalived. To undo that, run: systole takeover back
 [Unit]
 ConditionPathExists=!${configuration}
 [Service]

@@ -159,7 +159,8 @@ export class Takeover {
   async carryOut(acts: readonly TakeoverAct[]): Promise<TakeoverFacts> {
     let problem: string | undefined;
     const isOpen = existsSync(this.#directory);
-    if (acts.some(({ type }) => type !== 'keepalived') && !isOpen) problem = 'no takeover is in progress on this machine: run systole takeover begin';
+    if (acts.some(({ type }) => type !== 'keepalived') && !isOpen)
+      problem = 'no takeover is in progress on this machine: run systole takeover begin';
     for (const act of acts) {
       if (problem !== undefined) break;
       try {
@@ -174,7 +175,11 @@ export class Takeover {
     } catch (error) {
       problem ??= `keepalived: ${messageOf(error)}`;
     }
-    return { ...(await this.#inspect()), ...(keepalived === undefined ? {} : { keepalived }), ...(problem === undefined ? {} : { problem }) };
+    return {
+      ...(await this.#inspect()),
+      ...(keepalived === undefined ? {} : { keepalived }),
+      ...(problem === undefined ? {} : { problem }),
+    };
   }
 
   async #do(act: TakeoverAct): Promise<void> {
@@ -306,4 +311,3 @@ async function stateOf(unit: OldUnit | 'sbd'): Promise<TakeoverFacts['units'][Ol
   if (state === 'active' || state === 'reloading') return 'running';
   return state === 'activating' || state === 'deactivating' ? 'moving' : 'stopped';
 }
-

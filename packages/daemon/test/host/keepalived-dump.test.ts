@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseKeepalivedDump } from '../src/host/takeover/keepalived-dump.ts';
+import { parseKeepalivedDump } from '../../src/host/takeover/keepalived-dump.ts';
 
 test('reads the states and addresses of instances and sync groups, and ignores routes and peers', () => {
   const dump = `------< VRRP Topology >------
