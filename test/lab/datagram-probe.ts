@@ -64,7 +64,9 @@ if (import.meta.main) {
   // An unreachable destination is a lost datagram, which the gap in the sequence shows.
   const ignoreError = (): void => undefined;
   if (role === 'echo') {
-    socket.on('message', (data, from) => socket.send(`${data.toString()} ${argument}`, from.port, from.address, ignoreError));
+    socket.on('message', (data, from) =>
+      socket.send(`${data.toString()} ${argument}`, from.port, from.address, ignoreError),
+    );
     socket.bind(port, () => console.log('listening'));
   } else {
     let sequence = 0;

@@ -49,3 +49,16 @@ last_line() {
 	# shellcheck disable=SC2016 # the dollar sign belongs to sed
 	last=$(tail -n 20 "$1" 2>/dev/null | sed -n '/[^[:space:]]/h; ${x;p;}' | cut -c 1-200)
 }
+
+# read_attribute NAME: sets `value`, which is empty if the attribute is not defined.
+read_attribute() {
+	value=''
+	has_cluster && value=$(attrd_updater -Q -n "$1" 2>/dev/null 9>&-)
+	value=${value##*value=\"} value=${value%\"*}
+}
+
+# is_released ID: whether another manager is taking the resource over, so that a stop must leave its effects in place.
+is_released() {
+	read_attribute "adopt-$1"
+	[ "$value" = STOP ]
+}
