@@ -86,7 +86,8 @@ export class Keepalived {
 
   async #stop(resources: readonly string[]): Promise<void> {
     const found = findKeepalived();
-    const isEnabled = (await enabledOf(['keepalived'])).length > 0;
+    // systemctl reports enabled units even if systemd is not the init system.
+    const isEnabled = existsSync('/run/systemd/system') && (await enabledOf(['keepalived'])).length > 0;
     // A keepalived that is enabled but not running would come back at the next boot.
     if (found === undefined && !isEnabled) return;
     const hasUnit = found === undefined || (await isUnit(found));
