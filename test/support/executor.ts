@@ -18,11 +18,15 @@ export class Executor {
   readonly #answerDevice: (device: string) => Promise<boolean>;
 
   /** `answerDevice` replaces the fencer, and reports whether a device works. */
-  constructor(places: AgentPlaces, answerDevice: (device: string) => Promise<boolean> = () => Promise.resolve(false)) {
+  constructor(
+    places: AgentPlaces,
+    answerDevice: (device: string) => Promise<boolean> = () => Promise.resolve(false),
+    node = 'local',
+  ) {
     this.#answerDevice = answerDevice;
     this.#runner = new ProcessRunner((ended) => this.give(ended));
     this.lrm = new LocalResourceManager({
-      node: 'local',
+      node,
       nodeId: '1',
       places,
       probesAtOnce: 4,

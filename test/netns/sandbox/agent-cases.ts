@@ -76,7 +76,7 @@ async function runCase(one: Case): Promise<readonly string[]> {
   const instance = agent.endsWith(':anything') ? 'any' : 'r1';
   if (!name.ok) return [name.error];
   if (typeof prepare === 'string') spawnSync('/bin/bash', ['-c', prepare], { stdio: 'ignore', timeout: timeoutMs });
-  const executor = new Executor({ ...ownPlaces(), socket, node: process.execPath });
+  const executor = new Executor({ ...ownPlaces(), socket, node: process.execPath }, undefined, context.self);
   const environment = new Map([
     ...Object.entries(given),
     ...Object.entries(params).map(([key, value]) => [`OCF_RESKEY_${key}`, value] as const),
