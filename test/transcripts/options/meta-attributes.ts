@@ -98,6 +98,7 @@ export const resourceMetaEffects: Effects = {
       .where('db')
       .includes('n3'),
   ),
+  'allow-duplicates': { shownIn: 'test/netns/floating-address.test.ts', by: 'meta allow-duplicates=true' },
   'allow-migrate': effect(
     'true',
     0,
