@@ -73,7 +73,7 @@ describe.skipIf(notHere !== undefined)('the link of a node', () => {
       expect(JSON.parse(await lab.systole('n1', '--format', 'json', 'net', 'link', 'show', '1'))).toHaveLength(1);
       await lab.systole('n2', 'net', 'link', 'remove', '0');
       const last = await lab.trySystole('n3', ['net', 'link', 'remove', '1']);
-      expect(last.stderr).toContain('only one');
+      expect(last.stderr).toContain('the only link');
       await lab.systole('n3', 'net', 'set', 'timing.suspect', '500ms');
       expect((await lab.systole('n1', 'net', 'get', 'timing.suspect')).trim()).toBe('500');
       expect(await view()).toBe(before);
