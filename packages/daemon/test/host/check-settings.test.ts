@@ -36,7 +36,12 @@ describe('systoled --check', () => {
     nodes.run(3000);
     const store = await RecordStore.open(join(directory, 'state'), (text) => expect.fail(text));
     await store.save('cib', JSON.stringify(nodes.machine('n1').disk.cib));
-    await expect(check(`nodes: [n1, n2]\n${twoNode}`, { state: 'state' })).rejects.toThrow('there are 3');
+    // Only n3, which the file does not list, still has a vote.
+    const noVotes = 'nodes: [n1, n2]\nquorum: { votes: { n1: 0, n2: 0 } }';
+    await expect(check(noVotes)).rejects.toThrow('vote');
+    await expect(check(noVotes, { state: 'state' })).resolves.toEqual([]);
+    // Two-node mode ends by itself when the cluster has grown.
+    await expect(check(`nodes: [n1, n2]\n${twoNode}`, { state: 'state' })).resolves.toEqual([]);
   });
 
   test('rejects a malformed key, and warns about a missing one', async () => {
