@@ -49,12 +49,14 @@ async function findings(
   const all = { ...places, own, node: process.execPath, ocf: [...folders, ...places.ocf] };
   const located = locateAgent(agent, all, (paths) => paths.find((path) => existsSync(path)));
   if (located === undefined) throw new Error(`${name} is not installed`);
+  // A deliberately broken agent may be left running, so each trial has its own state.
+  const state = mkdtempSync(join(work, 'state-'));
   const run = (command: AgentCommand, timeoutMs: number): ReturnType<typeof runCommand> =>
     runCommand(
       {
         ...command,
         argv: [...inside, ...command.argv],
-        environment: { HA_RSCTMP: work, ...command.environment },
+        environment: { HA_RSCTMP: state, ...command.environment },
       },
       timeoutMs,
     );
