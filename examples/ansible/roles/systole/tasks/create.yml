@@ -15,7 +15,7 @@
 
 - name: Report why the first node could not be created
   ansible.builtin.fail:
-    msg: "{{ systole_created.stderr | default(systole_created.msg) }}"
+    msg: '{{ systole_created.stderr | default(systole_created.msg) }}'
   when: systole_created.rc | default(0) != 0
 
 - name: Join the other initial nodes

@@ -17,5 +17,5 @@
 
 - name: Report why the node could not join
   ansible.builtin.fail:
-    msg: "{{ systole_joined.stderr | default(systole_joined.msg) }}"
+    msg: '{{ systole_joined.stderr | default(systole_joined.msg) }}'
   when: systole_joined.rc | default(0) != 0
