@@ -323,7 +323,7 @@ describe('confirmation', () => {
     expect(reactions.map(({ node, effect }) => `${node} ${effect.type}`)).toEqual(['beta resetSelf', 'gamma stopSelf']);
   });
 
-  test('a node that is cut off from something other than power is told to reset itself, and awaited', () => {
+  test('after fabric fencing, the node is asked to reset itself, and the fencer waits for it', () => {
     const fabric = { ...agents, fence_fabric: fabricAgent };
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], fabric);
     fencers.devices(device('fabric', 'fence_fabric', { pcmk_host_list: 'gamma' }, { meta: { provides: 'unfencing' } }));

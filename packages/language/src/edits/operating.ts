@@ -3,6 +3,7 @@
  * change a resource's definition can run programs as root on all nodes, so the console is limited to such changes
  * unless it has the `configure` permission.
  */
+import { isTemporary } from './placement.ts';
 import type { AttributeSet, Configuration } from '@systole/cib';
 import { fromConfiguration, type Item, keyOf } from '../items.ts';
 import { mapSets, type SetKind } from '../walk.ts';
@@ -41,8 +42,7 @@ interface Definition {
 const definitions = (configuration: Configuration): Map<string, Definition> =>
   new Map(
     fromConfiguration(configuration).flatMap((item) => {
-      if (item.kind === 'constraint' && /^cli-(?:ban|prefer)-/.test(item.id) && item.value.kind === 'location')
-        return [];
+      if (item.kind === 'constraint' && isTemporary(item.id) && item.value.kind === 'location') return [];
       const text = JSON.stringify(withoutFree(item));
       return text === undefined ? [] : [[keyOf(item.kind, item.id), { id: item.id, text }]];
     }),

@@ -1,5 +1,5 @@
 /**
- * A virtual machine is told to migrate, and meanwhile the DC, the source node or the recorded history is disturbed. The
+ * A virtual machine starts to migrate, and meanwhile the DC, the source node or the recorded history is disturbed. The
  * machine may also be moved again.
  */
 import type { ClusterSettings } from './settings.ts';

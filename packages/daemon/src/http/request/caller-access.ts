@@ -5,7 +5,7 @@
  */
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { baseOf } from '@systole/diagnostics/findings/names';
-import type { NetworkChange, StatusReport } from '@systole/api';
+import { clusterStopAttribute, type NetworkChange, type StatusReport } from '@systole/api';
 import {
   type AccessRequest,
   applyChange,
@@ -247,7 +247,13 @@ const loggedRequests: ReadonlySet<NodeRequest['type']> = new Set([
 ]);
 
 /** Agents set attributes constantly, so only these, which fence or evacuate a node, are logged. */
-const nodeCommands: ReadonlySet<string> = new Set(['terminate', 'standby', 'maintenance', 'shutdown', '#stop-cluster']);
+const nodeCommands: ReadonlySet<string> = new Set([
+  'terminate',
+  'standby',
+  'maintenance',
+  'shutdown',
+  clusterStopAttribute,
+]);
 
 const isLogged = (request: NodeRequest): boolean =>
   request.type === 'setAttributes'

@@ -107,7 +107,7 @@ export class DraftActions {
 
   /**
    * Finds out whether a change whose response was lost has been applied. It may still be in flight, so an empty change
-   * is sent first as a barrier: once that is answered, every earlier change is either in the history or lost for good.
+   * is sent first as a barrier: once that is answered, every earlier change is either in the history or will never be applied.
    * Returns undefined if the change was not applied.
    */
   async #wasMade(command: string | undefined, since: number, access: CallerAccess): Promise<Answer | undefined> {
