@@ -52,7 +52,15 @@ export async function changeAddress(context: Context, args: readonly string[]): 
     if (!isLeftOver) await withAdvice(context.client.changeNetwork(update), leftOver);
     await context.client.changeNetwork(removal);
   }
-  const steps = [`Update DNS, /etc/hosts and firewall rules, then remove the old address from ${node}`];
+  const steps = [
+    `Update DNS, /etc/hosts, firewall rules, and the network configuration that ${node} boots with`,
+    ...(isIP(address) === 4
+      ? [
+          `On ${node}, keep Linux from removing the new address together with the old one: sysctl -w net.ipv4.conf.all.promote_secondaries=1`,
+        ]
+      : []),
+    `On ${node}, remove the old address with ip address del. Do not restart the interface`,
+  ];
   context.answer({ node, link, address, nextSteps: steps }, `${node} now uses ${address}${remainingSteps(steps)}`);
 }
 
