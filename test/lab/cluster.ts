@@ -75,6 +75,7 @@ export class Lab {
   readonly power: PowerSwitch;
   readonly #daemons = new Map<string, Background>();
   readonly #programs = new Map<string, string>();
+  readonly #addresses = new Map<string, string>();
   readonly #options: LabOptions;
 
   private constructor(folder: string, options: LabOptions) {
@@ -132,9 +133,19 @@ export class Lab {
     return machine;
   }
 
-  /** The node's IP address: 10.77.0.1, 10.77.0.2, … in the order of the nodes. */
+  /** The machine's number: 1, 2, … in the order of the nodes. */
+  number(node: string): number {
+    return [...this.machines.keys()].indexOf(node) + 1;
+  }
+
+  /** The node's IP address: 10.77.0.1, 10.77.0.2, … in the order of the nodes, unless it has been changed. */
   address(node: string): string {
-    return `10.77.0.${[...this.machines.keys()].indexOf(node) + 1}`;
+    return this.#addresses.get(node) ?? `10.77.0.${this.number(node)}`;
+  }
+
+  /** Gives the machine another address from its next boot on. */
+  setAddress(node: string, address: string): void {
+    this.#addresses.set(node, address);
   }
 
   /** Powers the machine on and starts its daemon, as init would. */
@@ -147,8 +158,7 @@ export class Lab {
   async switchOn(node: string): Promise<void> {
     const machine = this.machine(node);
     await machine.boot();
-    const index = [...this.machines.keys()].indexOf(node) + 1;
-    await this.network.connect(machine, `10.77.0.${index}/24`, `fd77::${index}/64`);
+    await this.network.connect(machine, `${this.address(node)}/24`, `fd77::${this.number(node)}/64`);
     await this.#options.wire?.(machine);
   }
 

@@ -1,5 +1,6 @@
 /** Machines as an administrator has them after installing the Debian package: systemd, no cluster yet, and a `softdog` to load. */
 import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Lab } from './cluster.ts';
@@ -35,8 +36,12 @@ const commandTimeoutMs = 120_000;
 
 export interface InstalledMachines extends AsyncDisposable {
   readonly lab: Lab;
+  /** A directory that all machines can read and write. */
+  readonly shared: string;
   /** Runs a script as root on a node or on `client`, and stops at its first failure. Standard error is merged into the output. */
   sh(node: string, script: string): Promise<Finished>;
+  /** Cuts the machine's power, and boots it with a blank disk and a freshly installed package. */
+  reinstall(node: string): Promise<void>;
 }
 
 export async function openInstalledMachines(
@@ -61,16 +66,15 @@ export async function openInstalledMachines(
     await lab.close();
     await directory[Symbol.asyncDispose]();
   };
+  const unpacked = join(directory.path, 'shared', 'package');
+  const installOn = async (node: string): Promise<void> => {
+    const hosts = nodes.map((one) => `${lab.address(one)} ${one}`).join('\n');
+    await (lab.machine(node) as SystemdMachine).hasBooted();
+    await lab.machine(node).run('sh', '-ec', install, 'install', unpacked, modprobe, hosts);
+  };
   try {
-    const unpacked = join(directory.path, 'shared', 'package');
     await run(['dpkg-deb', '--extract', debianPackage, unpacked]);
-    const hosts = nodes.map((node) => `${lab.address(node)} ${node}`).join('\n');
-    await Promise.all(
-      nodes.map(async (node) => {
-        await (lab.machine(node) as SystemdMachine).hasBooted();
-        await lab.machine(node).run('sh', '-ec', install, 'install', unpacked, modprobe, hosts);
-      }),
-    );
+    await Promise.all(nodes.map(installOn));
   } catch (error) {
     await close();
     throw error;
@@ -82,6 +86,13 @@ export async function openInstalledMachines(
         environment: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' },
         timeoutMs: commandTimeoutMs,
       }),
+    reinstall: async (node) => {
+      await lab.powerOff(node);
+      await rm(join(directory.path, node), { recursive: true });
+      await lab.switchOn(node);
+      await installOn(node);
+    },
+    shared: join(directory.path, 'shared'),
     [Symbol.asyncDispose]: close,
   };
 }

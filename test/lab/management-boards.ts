@@ -73,7 +73,7 @@ export class ManagementBoards {
 
   /** The BMC's IP address: 10.77.0.201, 10.77.0.202, … in the order of the nodes. */
   address(node: string): string {
-    return `10.77.0.${200 + Number(this.#lab.address(node).split('.')[3])}`;
+    return `10.77.0.${200 + this.#lab.number(node)}`;
   }
 
   async open(): Promise<void> {
