@@ -64,6 +64,8 @@ export interface Command {
    * in use.
    */
   readonly needsCluster?: true;
+  /** The command changes this machine directly and has no preview, so it is not run with `--dry-run`. */
+  readonly changesMachine?: true;
   /** Exit status 1 is a result, as with diff(1), and does not abort a script. */
   readonly answers?: true;
   /**

@@ -2,6 +2,7 @@
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import type { Context } from '../shell/context.ts';
+import { DryRunStop } from '../shell/dry-run.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { type Command, isLevel, type Level, type Position, usageText } from './command-tree.ts';
 import { find, helpAsked } from './find.ts';
@@ -24,7 +25,16 @@ export async function runWords(context: Context, from: Position, words: readonly
   context.hasAnswered = false;
   context.committed = undefined;
   context.remarks = [];
-  const status = (await carriedOut(context, () => entry.run(context, rest, root))) ?? exitStatus.done;
+  const run = async (): Promise<number | void> => {
+    try {
+      if (entry.changesMachine !== true || !context.options.isDryRun) return await entry.run(context, rest, root);
+    } catch (error) {
+      if (!(error instanceof DryRunStop)) throw error;
+    }
+    const command = [...path, entry.word].join(' ');
+    context.answer({ command, isDryRun: true }, `dry run: nothing was changed ("${command}" has no preview)`);
+  };
+  const status = (await carriedOut(context, run)) ?? exitStatus.done;
   // With `--format json`, every command prints JSON, even if it has no output otherwise.
   if (context.isJson && status === exitStatus.done && !context.hasAnswered && entry.isHidden !== true)
     context.answer({ done: true, ...(context.committed === undefined ? {} : { version: context.committed }) }, '');

@@ -4,11 +4,13 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import type { Transport } from '@systole/api';
 import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
 import { printableJson, printableLines, SystoleError } from '@systole/kernel';
 import type { Session } from '@systole/language/session';
 import { setAgentDirectories } from './agent-directories.ts';
+import { guardDryRun } from './dry-run.ts';
 import { UsageError } from './failure.ts';
 import type { HistoryFilter } from './history-filter.ts';
 import type { GlobalOptions } from './options.ts';
@@ -73,15 +75,17 @@ export class Context {
    */
   get client(): Client {
     const { copy } = this;
+    const isDryRun = (): boolean => this.options.isDryRun;
     if (copy === undefined) {
-      this.#client ??= new Client(socketTransport(this.#socket));
+      this.#client ??= new Client(guardDryRun(socketTransport(this.#socket), isDryRun));
       return this.#client;
     }
     const live = socketTransport(this.#socket);
-    return new Client({
+    const redirected: Transport = {
       request: async (request) => (await import('./working-copy.ts')).requestOfCopy(copy, live, request),
       lines: (path) => live.lines(path),
-    });
+    };
+    return new Client(guardDryRun(redirected, isDryRun));
   }
 
   get copy(): CopyInUse | undefined {

@@ -41,6 +41,7 @@ export const ra: Level = {
     },
     {
       word: 'test',
+      changesMachine: true,
       summary: 'test an agent for OCF compliance',
       details: "The test starts and stops the agent's service on this node. Do not run it on a service that is in use.",
       arguments: [one('AGENT', 'agent'), any('NAME=VALUE', 'parameter')],
@@ -68,6 +69,7 @@ export const maintenance: Level = {
     {
       word: 'action',
       needsCluster: true,
+      changesMachine: true,
       summary: 'run an agent action on this node; the resource must be unmanaged',
       arguments: [
         one('PRIMITIVE', 'primitive'),

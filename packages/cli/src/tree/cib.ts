@@ -35,6 +35,7 @@ export const cib: Level = {
     },
     {
       word: 'new',
+      changesMachine: true,
       summary: 'create a shadow copy and switch to it',
       details:
         'The copy starts from the live configuration unless you specify "empty". Specify "force" to overwrite an ' +
@@ -69,12 +70,14 @@ export const cib: Level = {
     },
     {
       word: 'reset',
+      changesMachine: true,
       summary: 'reset a shadow copy to the live configuration',
       arguments: [one('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).reset(context, args),
     },
     {
       word: 'delete',
+      changesMachine: true,
       summary: 'delete a shadow copy',
       arguments: [one('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).remove(context, args),

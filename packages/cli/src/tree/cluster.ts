@@ -105,6 +105,7 @@ export const cluster: Level = {
     {
       word: 'start',
       needsCluster: true,
+      changesMachine: true,
       summary: 'start the daemon on this node',
       details: 'With --wait, returns when the cluster has quorum and a designated controller (DC).',
       options: [['--all', 'also wait until all other nodes are online; they must be started on their own machines']],
@@ -126,6 +127,7 @@ export const cluster: Level = {
     {
       word: 'restart',
       needsCluster: true,
+      changesMachine: true,
       summary: 'restart the daemon on this node',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'restart'),
@@ -133,6 +135,7 @@ export const cluster: Level = {
     {
       word: 'enable',
       needsCluster: true,
+      changesMachine: true,
       summary: 'start the daemon at boot',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'enable'),
@@ -140,6 +143,7 @@ export const cluster: Level = {
     {
       word: 'disable',
       needsCluster: true,
+      changesMachine: true,
       summary: 'do not start the daemon at boot',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'disable'),
@@ -169,6 +173,7 @@ export const cluster: Level = {
       word: 'crash_test',
       needsCluster: true,
       aliases: ['crash-test', 'test'],
+      changesMachine: true,
       summary: 'inject a failure to test how the cluster recovers',
       usage: ['kill-daemon', 'fence-node NODE', 'split-brain [SECONDS]'],
       details:
@@ -332,6 +337,7 @@ export const key: Level = {
   children: [
     {
       word: 'generate',
+      changesMachine: true,
       summary: 'generate a key file to copy to all nodes',
       arguments: [one('FILE', 'file')],
       run: async (context, args) => (await setupCommands()).generateKey(context, args),

@@ -18,6 +18,7 @@ export const sbd: Level = {
     {
       word: 'configure',
       needsCluster: true,
+      changesMachine: true,
       summary: 'show or change the watchdog and SBD settings of this node',
       details:
         'The settings are watchdog-device, watchdog-timeout, start (always or clean) and timeout-action (reboot, ' +
@@ -33,6 +34,7 @@ export const sbd: Level = {
         {
           word: 'add',
           needsCluster: true,
+          changesMachine: true,
           summary: 'initialize SBD disks and add them to the configuration file',
           details:
             'The settings, with their defaults in seconds, are watchdog-timeout (5), msgwait-timeout (10), ' +
@@ -43,6 +45,7 @@ export const sbd: Level = {
         {
           word: 'remove',
           needsCluster: true,
+          changesMachine: true,
           summary: 'remove SBD disks from the configuration file without erasing them',
           arguments: [many('DEVICE', 'text')],
           run: async (context, args) => (await sbdCommands()).removeDevices(context, args),
@@ -52,6 +55,7 @@ export const sbd: Level = {
     {
       word: 'message',
       needsCluster: true,
+      changesMachine: true,
       summary: "write a message to a node's slot on the SBD disks",
       details:
         'This does not confirm that the node is down. Use "systole node fence NODE" to fence a node and wait for ' +
@@ -62,6 +66,7 @@ export const sbd: Level = {
     {
       word: 'purge',
       needsCluster: true,
+      changesMachine: true,
       summary: 'remove all watchdog and SBD settings from this node',
       arguments: [],
       run: async (context) => (await sbdCommands()).purge(context),

@@ -90,13 +90,18 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
   const configuration = exportCib({ ...emptyCib, configuration: cib.configuration });
   const createdAt = new Date().toISOString();
   const directory = dirname(path);
+  const facts = {
+    file,
+    cluster,
+    node,
+    cibVersion,
+    files: files.map(({ place, path: name }) => ({ place, path: name })),
+  };
+  const what = `configuration ${cibVersion} of cluster ${cluster}, and the settings, keys and secrets of ${node}, to ${file}`;
+  if (context.options.isDryRun) return context.answer({ ...facts, isDryRun: true }, `would save ${what}`);
   writeArchive(
     file,
     packBackup({ cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory, files }),
   );
-  context.answer(
-    { file, cluster, node, cibVersion, files: files.map(({ place, path: name }) => ({ place, path: name })) },
-    `saved configuration ${cibVersion} of cluster ${cluster}, and the settings, keys and secrets of ${node}, to ${file}\n` +
-      'Keep it confidential, and copy it off the cluster.',
-  );
+  context.answer(facts, `saved ${what}\nKeep it confidential, and copy it off the cluster.`);
 }

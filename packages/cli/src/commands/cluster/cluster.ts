@@ -24,6 +24,11 @@ export async function stop(context: Context): Promise<void> {
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   await warnOfLowerResilience(context, { stoppedNode: report.node });
+  if (context.options.isDryRun) {
+    const resources = here.length === 0 ? '' : `move or stop ${here.join(', ')}, and `;
+    const facts = { node: report.node, resources: here, isDryRun: true };
+    return context.answer(facts, `would ${resources}stop the daemon on ${report.node}`);
+  }
   if (
     context.terminal.isInteractive &&
     here.length > 0 &&

@@ -4,13 +4,14 @@ import { SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
+import { changeOnAllNodes } from './cluster-settings.ts';
 
 export async function rename(context: Context, [name = '']: readonly string[]): Promise<void> {
   if (!/^[^\s]{1,64}$/.test(name))
     throw new UsageError(`invalid cluster name "${name}": use 1 to 64 characters without whitespace`);
   const { cluster } = await context.client.status();
   if (cluster === name) throw new SystoleError('refused', `the cluster is already named ${name}`);
-  await context.client.changeNetwork({ type: 'rename', name });
+  if (!(await changeOnAllNodes(context, { type: 'rename', name }, `rename cluster ${cluster} to ${name}`))) return;
   context.renamedTo = name;
   context.answer({ cluster: name, before: cluster }, `renamed cluster ${cluster} to ${name} on all nodes`);
   // Rules may depend on the cluster-name property, so the operator must decide whether to change it.

@@ -7,6 +7,7 @@ import type { parseArgs } from 'node:util';
 import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
+import { DryRunStop } from '../../shell/dry-run.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { checkNodeFile } from './check-node-file.ts';
 import { detectPlatform } from '../../shell/platform.ts';
@@ -145,6 +146,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
   if (token.isTwoNode === true && token.nodes?.length !== 2)
     throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
   const file = await setUp(context, token, values, false);
+  if (file === undefined) return;
   const text = writeToken(token);
   context.answer(
     {
@@ -196,8 +198,11 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     );
   // A single-use token is spent only after the mistakes that can be found without it.
   if (isInvitation(text)) checkMachine(values, false);
+  if (isInvitation(text) && context.options.isDryRun)
+    return context.answer({ isDryRun: true }, 'would join the cluster; the single-use token has not been used');
   const token = readToken(isInvitation(text) ? await redeem(text) : text);
   const file = await setUp(context, token, values, true);
+  if (file === undefined) return;
   context.answer(
     { cluster: token.cluster, configuration: file },
     `This machine is now a node of cluster ${token.cluster}. Start it with: systole cluster start`,
@@ -230,9 +235,14 @@ function checkMachine(values: InitValues, isOverCorosync: boolean): void {
 
 /**
  * Validates the options, writes the configuration file and key, and prints preflight warnings. @returns the file's
- * path.
+ * path, or undefined for a dry run, whose result has then been printed.
  */
-async function setUp(context: Context, token: Token, values: InitValues, isJoining: boolean): Promise<string> {
+async function setUp(
+  context: Context,
+  token: Token,
+  values: InitValues,
+  isJoining: boolean,
+): Promise<string | undefined> {
   const directory = values.dir ?? DIRECTORY;
   const file = joinPath(directory, 'systole.yaml');
   const addresses = values.address?.split(',') ?? [];
@@ -246,11 +256,6 @@ async function setUp(context: Context, token: Token, values: InitValues, isJoini
     throw new UsageError(`--${strange} cannot be used with Corosync, which takes its addresses from corosync.conf`);
   checkMachine(values, isOverCorosync);
   const node = values.node ?? hostname().split('.')[0] ?? hostname();
-  try {
-    mkdirSync(directory, { recursive: true, mode: 0o755 });
-  } catch (error) {
-    throw new SystoleError('permission', `cannot create ${directory}: ${(error as Error).message}`, { cause: error });
-  }
   const nodes = token.nodes ?? [];
   if (nodes.length > 0 && !nodes.includes(node)) {
     context.remark(
@@ -290,6 +295,16 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
         `warning: this node will not use ${omitted} of the cluster's links; --address takes one address per link, separated by commas`,
       );
     text = document.toString({ flowCollectionPadding: false, lineWidth: 0 });
+  }
+  if (context.options.isDryRun) {
+    const facts = { cluster: token.cluster, configuration: file, isDryRun: true };
+    context.answer(facts, `would write ${joinPath(directory, 'key')} and ${file}:\n\n${text}`);
+    return undefined;
+  }
+  try {
+    mkdirSync(directory, { recursive: true, mode: 0o755 });
+  } catch (error) {
+    throw new SystoleError('permission', `cannot create ${directory}: ${(error as Error).message}`, { cause: error });
   }
   checkNodeFile(context, file, text);
   writeKey(joinPath(directory, 'key'), token.key);
@@ -350,6 +365,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
   const host = link.address ?? networkInterfaces()[link.interface ?? '']?.[0]?.address;
   if (host === undefined) throw new SystoleError('refused', 'a single-use token requires a link with an address');
   const invitation = newInvitation(host, readPort(values.port), readLifetime(values.expires ?? '15m'));
+  if (context.options.isDryRun) throw new DryRunStop();
   await startOffer({ ...invitation, token: result });
   const { port, expiresAt } = invitation;
   context.remark(`valid once, until ${expiresAt}; the new machine must be able to reach TCP port ${port} of ${host}`);

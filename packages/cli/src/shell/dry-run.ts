@@ -1,0 +1,24 @@
+/** Guarantees that `--dry-run` changes nothing in the cluster, even for a command that has no preview of its own. */
+import type { Transport, TransportRequest } from '@systole/api';
+import { routes } from '@systole/api/client';
+
+/** Ends a command at the point where it would first change something. This is not a failure. */
+export class DryRunStop extends Error {
+  override readonly name = 'DryRunStop';
+}
+
+function isReadOnly({ method, path, body = '{}' }: TransportRequest): boolean {
+  if (method === 'GET' || path === routes.resiliencePreview || path === routes.device) return true;
+  const { isDryRun, orders } = JSON.parse(body) as {
+    readonly isDryRun?: boolean;
+    readonly orders?: readonly unknown[];
+  };
+  return (path === routes.network && isDryRun === true) || (path === routes.takeover && orders?.length === 0);
+}
+
+/** While `isDryRun` returns true, a request that would change something is not sent, and throws `DryRunStop`. */
+export const guardDryRun = (transport: Transport, isDryRun: () => boolean): Transport => ({
+  request: (request) =>
+    isDryRun() && !isReadOnly(request) ? Promise.reject(new DryRunStop()) : transport.request(request),
+  lines: (path) => transport.lines(path),
+});
