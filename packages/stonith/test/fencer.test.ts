@@ -686,6 +686,16 @@ describe('the watchdog', () => {
     expect(fencers.fence('alpha', 'delta').outcome).toBe('noDevice');
   });
 
+  test('is cancelled, not failed, if quorum lapses because the target is rejoining', () => {
+    const fencers = cluster();
+    fencers.options({ watchdogTimeoutMs: 10_000 });
+    const request = { target: 'gamma', action: 'reboot', timeoutMs: 20_000, client: 'te' } as const;
+    fencers.give('alpha', { type: 'fence', requestId: 'lost', ...request });
+    fencers.runFor(5000);
+    fencers.members(['alpha', 'beta'], false, ['alpha', 'beta', 'gamma']);
+    expect(fencers.answer('lost')).toMatchObject({ outcome: 'refused', reason: 'cancelled: gamma is responding again' });
+  });
+
   test('confirms nothing if the daemon disarmed it and left resources running', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000 });

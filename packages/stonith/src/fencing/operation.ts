@@ -178,8 +178,12 @@ export class FencingOperation {
   #watchSilence(isBack: boolean): void {
     if (this.#phase !== 'awaitingWatchdog' || (!isBack && this.#around().watchdogMs > 0)) return;
     this.#stop('watchdog');
-    this.#failures.push(`${watchdogDevice}: ${isBack ? 'the target rejoined' : this.#whyUnconfirmed}`);
-    if (isBack && this.request.client === 'te') this.#end('refused', `cancelled: ${this.request.target} has rejoined`);
+    const { target, client } = this.request;
+    // Quorum lapses while the view changes, which is after the target's first heartbeat and before it is a member.
+    const isJoining = this.#around().isTargetAlive && !this.#members.some((name) => sameName(name, target));
+    const news = isBack ? 'has rejoined' : isJoining ? 'is responding again' : undefined;
+    this.#failures.push(`${watchdogDevice}: ${news === undefined ? this.#whyUnconfirmed : `the target ${news}`}`);
+    if (news !== undefined && client === 'te') this.#end('refused', `cancelled: ${target} ${news}`);
     else this.#giveUp();
   }
 
