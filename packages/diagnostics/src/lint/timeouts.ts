@@ -81,3 +81,26 @@ function adviceFor(description: AgentDescription, name: string, role: string | u
   const times = (own.length > 0 ? own : same).map(({ timeoutMs = 0 }) => timeoutMs);
   return times.length === 0 ? undefined : Math.min(...times);
 }
+
+/**
+ * Sets each operation's timeout to the agent's recommendation. Adds the operations that run without being configured:
+ * start, stop and those of `implied`. Operations that are inherited or shared are not added.
+ */
+export function withRecommendedTimeouts(
+  { agent, operations }: Primitive | Template,
+  description: AgentDescription,
+  implied: readonly string[],
+): readonly Operation[] {
+  const { list, idRef } = operations;
+  const isWhole = idRef === undefined && agent !== undefined && list.every((one) => one.idRef === undefined);
+  const added = [...always, ...implied]
+    .filter((name) => isWhole && !list.some((operation) => operation.name === name))
+    .filter((name) => adviceFor(description, name, undefined) !== undefined)
+    .map((name): Operation => ({ name, interval: '0', parameters: [], meta: [] }));
+  return [...list, ...added].map((operation) => {
+    const { name, role } = operation;
+    const own = description.actions.find((action) => action.name === name && action.role === role);
+    const advised = (own ?? description.actions.find((action) => action.name === name))?.timeoutMs;
+    return advised === undefined ? operation : { ...operation, timeout: `${advised / 1000}s` };
+  });
+}

@@ -2,12 +2,14 @@
  * The `configure` level. A one-shot command commits immediately; scripts and the interactive shell collect edits until
  * `commit`.
  */
+import { optionValue, resourceMeta } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { commitSession } from '../../editing/commit.ts';
 import { asStatement, isCollecting, openSession } from '../../editing/editing-session.ts';
 import { executeStatement } from '../../editing/execute-statement.ts';
 import type { Level } from '../../interpreter/command-tree.ts';
 import type { Item } from '@systole/language/items';
+import { readValue } from '@systole/language/values';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { toXml } from './files.ts';
@@ -34,10 +36,11 @@ export async function configure(context: Context, args: readonly string[], root:
   return await runConfigureScript(context, root, file);
 }
 
-/** Sets operation timeouts to the agent's recommendations. Operations without a recommendation are unchanged. */
+/** Sets operation timeouts to the agent's recommendations, including those of start and stop if they are not configured. */
 export async function defaultTimeouts(context: Context, ids: readonly string[]): Promise<void> {
   const session = await openSession(context);
   const { describeAgent } = await import('../../shell/installed-agents.ts');
+  const { withRecommendedTimeouts } = await import('@systole/diagnostics/lint/timeouts');
   for (const id of ids) {
     const item = session.draft.need(id);
     if (item.kind !== 'primitive' && item.kind !== 'template')
@@ -48,14 +51,15 @@ export async function defaultTimeouts(context: Context, ids: readonly string[]):
         : undefined;
     const agent = item.value.agent ?? (template?.kind === 'template' ? template.value.agent : undefined);
     if (agent === undefined) throw new SystoleError('notFound', `${id} has no agent`);
-    const { actions } = describeAgent(agent);
+    const container = session.draft.containerOf(id);
+    const parent = container?.kind === 'group' ? session.draft.containerOf(container.id) : container;
+    const migrates = optionValue(resourceMeta['allow-migrate'], readValue(item, 'meta', 'allow-migrate'));
+    const implied = [
+      ...(parent?.kind === 'clone' && optionValue(resourceMeta.promotable, readValue(parent, 'meta', 'promotable')) ? ['promote', 'demote'] : []),
+      ...(migrates ? ['migrate_to', 'migrate_from'] : []),
+    ];
     const { operations } = item.value;
-    const list = operations.list.map((operation) => {
-      const advised =
-        actions.find(({ name, role }) => name === operation.name && role === operation.role) ??
-        actions.find(({ name }) => name === operation.name);
-      return advised?.timeoutMs === undefined ? operation : { ...operation, timeout: `${advised.timeoutMs / 1000}s` };
-    });
+    const list = withRecommendedTimeouts(item.value, describeAgent(agent), implied);
     session.draft.update({ ...item, value: { ...item.value, operations: { ...operations, list } } } as Item);
   }
   if (!isCollecting(context)) await commitSession(context, `configure default-timeouts ${ids.join(' ')}`);
