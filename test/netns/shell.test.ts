@@ -127,7 +127,7 @@ test.skipIf(notHere !== undefined)(
     const timeline = await lab.systole('n1', 'history');
     expect(timeline).toMatch(/fencing\.ok|node\.fenced/);
     expect(timeline).toMatch(/n1 +daemon\.started +.*after a reboot; it was last alive/);
-    expect(await lab.systole('n1', 'history', 'transitions')).toMatch(/ n[23] +\d+ actions/);
+    expect(await lab.systole('n1', 'history', 'transitions')).toMatch(/ n[23] +\d+ actions?/);
     const [row] = JSON.parse(await lab.systole('n1', '--format', 'json', 'availability', 'www')) as [
       { outages: object[] },
     ];

@@ -361,7 +361,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const departed = input.departed.filter(({ name }) => name !== this.#options.self);
     const gone = departed.map(({ name, cause }) => `${name} ${cause === 'left' ? 'has left' : 'is lost'}`);
     if (gone.length > 0) this.#dc.noteCause(gone.join(', '));
-    for (const member of departed) this.#context.emit(memberDeparted(member));
+    for (const member of departed)
+      this.#context.emit(memberDeparted(member, clusterOption(this.cib.configuration, 'fencing-enabled')));
     for (const event of departureEvents(input.number, departed)) this.#context.emit({ type: 'alert', event });
     const before = this.cib;
     this.#applier.applyDepartures(departed);

@@ -4,6 +4,7 @@
  */
 export * from './agent-result.ts';
 export * from './brand.ts';
+export * from './counted.ts';
 export * from './defined.ts';
 export * from './duration.ts';
 export * from './errors.ts';

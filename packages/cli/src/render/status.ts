@@ -3,7 +3,7 @@
  * one line for the first part.
  */
 import type { NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
-import { printableValues } from '@systole/kernel';
+import { counted, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { table } from './table.ts';
 import { formatSpan } from '@systole/diagnostics/text/time';
@@ -51,7 +51,7 @@ function headline(report: StatusReport, paint: Paint): string {
   const busy =
     pending === undefined
       ? 'transition in progress'
-      : `transition in progress: ${done ?? 0} of ${(done ?? 0) + pending} actions done`;
+      : `transition in progress: ${done ?? 0} of ${counted((done ?? 0) + pending, 'action')} done`;
   return `${paint('bold', `Cluster ${report.cluster}`)}, ${quorum}, ${dc}, configuration ${report.cibVersion}, ${state === 'idle' ? 'idle' : paint('yellow', busy)}`;
 }
 

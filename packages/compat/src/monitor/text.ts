@@ -1,4 +1,5 @@
 /** `crm_mon`'s text format. Scripts search it, so the wording, order and nesting are those of Pacemaker 2.1. */
+import { counted } from '@systole/kernel';
 import type { OperationRecord } from '@systole/cib';
 import { type ClusterState, type Instance, isActive, type Node } from '@systole/pe';
 import { type CommandOutput, exitCodes, success } from '../call/command-context.ts';
@@ -66,7 +67,6 @@ export function statusText(facts: MonitorFacts, request: TextRequest): readonly 
   return blocks.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]));
 }
 
-const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`;
 
 function summaryItems(
   facts: MonitorFacts,

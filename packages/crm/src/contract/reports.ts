@@ -28,11 +28,13 @@ const causes: Readonly<Record<string, string>> = {
 /** Describes messaging's cause for an unclean departure. */
 export const causeOfLoss = (cause: string): string => causes[cause] ?? cause;
 
-export function memberDeparted({ name, cause, silentMs }: DepartedMember): Report {
+export function memberDeparted({ name, cause, silentMs }: DepartedMember, isFencingEnabled: boolean): Report {
   const fields = { node: name, cause, ...(silentMs === undefined ? {} : { silentMs }) };
   if (cause === 'left') return report('info', 'node.left', `${name} has left`, fields);
-  const text = `${name} is lost (${causeOfLoss(cause)}): it must be fenced before its resources are recovered`;
-  return report('warn', 'node.lost', text, fields);
+  const consequence = isFencingEnabled
+    ? 'it must be fenced before its resources are recovered'
+    : 'fencing is disabled, so nothing ensures that its resources have stopped';
+  return report('warn', 'node.lost', `${name} is lost (${causeOfLoss(cause)}): ${consequence}`, fields);
 }
 
 export function operationEnded(from: string, message: ResultMessage): Report {

@@ -6,7 +6,7 @@
  * still running by then are recorded as pending in the status.
  */
 import { type Cib, clusterOption, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
-import { elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
+import { counted, elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
 import { abortAll } from '@systole/te';
@@ -290,7 +290,7 @@ export class DcTransitions {
     const { number, cause } = record;
     this.#context.emit({ type: 'keepInput', scheduleId: this.#plannedBy, transitionId: id, number, cause });
     this.#context.emit(
-      report('info', 'transition.started', `transition ${record.number}: ${real} actions, because of ${record.cause}`, {
+      report('info', 'transition.started', `transition ${record.number}: ${counted(real, 'action')}, because of ${record.cause}`, {
         transition: id,
         actions: real,
         cause: record.cause,

@@ -1,4 +1,5 @@
 /** `systole history events`, `transitions` and `info`: the merged event history of all nodes. */
+import { counted } from '@systole/kernel';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import {
@@ -60,7 +61,7 @@ const transitionCells = (row: TransitionRecord): readonly string[] => [
   formatTime(row.startedAt),
   row.endedAt === undefined ? 'running' : formatSpan(row.endedAt - row.startedAt),
   row.leader,
-  `${row.actions} actions`,
+  counted(row.actions, 'action'),
   row.outcome ?? '',
   row.cause,
 ];
