@@ -6,7 +6,7 @@ import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
 import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { type Configuration, isFenceHost, type ReplicaState } from '@systole/cib';
+import { type Configuration, isFenceHost, type ReplicaState, temporaryConstraint } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';
@@ -52,10 +52,10 @@ function remembered(authorOf: AuthorOf): AuthorOf {
 /** Finds the constraints left by `resource move` and `resource ban`, by their id prefixes. */
 const leftoversIn = ({ constraints }: Configuration): readonly Leftover[] =>
   constraints.flatMap((constraint) => {
-    const word = /^cli-(prefer|ban)-/.exec(constraint.id)?.[1];
-    if (word === undefined || constraint.kind !== 'location' || constraint.resource === undefined) return [];
+    const isBan = temporaryConstraint(constraint.id)?.isBan;
+    if (isBan === undefined || constraint.kind !== 'location' || constraint.resource === undefined) return [];
     const { id, resource, node } = constraint;
-    return [{ id, resource, ...(node === undefined ? {} : { node }), isBan: word === 'ban' }];
+    return [{ id, resource, ...(node === undefined ? {} : { node }), isBan }];
   });
 
 /** For each member: the links that are down while another link to it is up, and its clock skew. */

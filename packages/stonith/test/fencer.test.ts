@@ -693,7 +693,10 @@ describe('the watchdog', () => {
     fencers.give('alpha', { type: 'fence', requestId: 'lost', ...request });
     fencers.runFor(5000);
     fencers.members(['alpha', 'beta'], false, ['alpha', 'beta', 'gamma']);
-    expect(fencers.answer('lost')).toMatchObject({ outcome: 'refused', reason: 'cancelled: gamma is responding again' });
+    expect(fencers.answer('lost')).toMatchObject({
+      outcome: 'refused',
+      reason: 'cancelled: gamma is responding again',
+    });
   });
 
   test('confirms nothing if the daemon disarmed it and left resources running', () => {

@@ -7,6 +7,7 @@ import {
   optionProblems,
   readClusterOptions,
   type Rule,
+  temporaryConstraint,
   ticketExpiry,
 } from '@systole/cib';
 import { readClusterState, resourceRows } from '@systole/pe';
@@ -154,7 +155,8 @@ const alerts = ({ configuration }: Cib): readonly TakeoverFinding[] =>
 
 function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
   const constraints = configuration.constraints.flatMap(({ id }): readonly TakeoverFinding[] => {
-    const resource = /^cli-(?:prefer|ban|standby)-(.+?)(?:-on-.+)?$/.exec(id)?.[1];
+    // Old releases of Pacemaker named a ban `cli-standby-RESOURCE`.
+    const resource = temporaryConstraint(id.replace(/^cli-standby-/, 'cli-ban-'))?.resource;
     return resource === undefined
       ? []
       : [

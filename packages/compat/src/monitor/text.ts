@@ -67,7 +67,6 @@ export function statusText(facts: MonitorFacts, request: TextRequest): readonly 
   return blocks.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]));
 }
 
-
 function summaryItems(
   facts: MonitorFacts,
   { now, isDetailed }: TextRequest,

@@ -290,11 +290,16 @@ export class DcTransitions {
     const { number, cause } = record;
     this.#context.emit({ type: 'keepInput', scheduleId: this.#plannedBy, transitionId: id, number, cause });
     this.#context.emit(
-      report('info', 'transition.started', `transition ${record.number}: ${counted(real, 'action')}, because of ${record.cause}`, {
-        transition: id,
-        actions: real,
-        cause: record.cause,
-      }),
+      report(
+        'info',
+        'transition.started',
+        `transition ${record.number}: ${counted(real, 'action')}, because of ${record.cause}`,
+        {
+          transition: id,
+          actions: real,
+          cause: record.cause,
+        },
+      ),
     );
     const nodes = Object.fromEntries(
       transition.actions.flatMap(({ maintenance }) => (maintenance === undefined ? [] : Object.entries(maintenance))),

@@ -1,6 +1,6 @@
 /** Answers the console's "why" question: a placement explanation with remedies for its obstacles. */
 import type { Remedy, InstanceAnswer, Why } from '@systole/api';
-import { type Cib, withClusterFacts } from '@systole/cib';
+import { type Cib, isTemporary, temporaryConstraint, withClusterFacts } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type Decision, schedule } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
@@ -40,7 +40,7 @@ function remediesOf(
   if (instance?.kind !== 'primitive') return {};
   const name = instance.configId;
   const leftover = configuration.constraints.find(
-    (one) => one.kind === 'location' && one.resource === name && /^cli-(?:ban|prefer)-/.test(one.id),
+    (one) => one.kind === 'location' && one.resource === name && isTemporary(one.id),
   );
   const cures: readonly Remedy[] = [
     ...(instance.isDisabled ? [start(name)] : []),
@@ -48,7 +48,7 @@ function remediesOf(
     ...(instance.isBlocked || instance.lastFailures.size > 0 ? [cleanUp(name)] : []),
     ...(leftover === undefined
       ? []
-      : [removeConstraint(leftover.id.startsWith('cli-ban-') ? 'ban' : 'preference', name)]),
+      : [removeConstraint(temporaryConstraint(leftover.id)?.isBan === true ? 'ban' : 'preference', name)]),
   ];
   return cures.length === 0 ? {} : { cures: cures.slice(0, 2) };
 }

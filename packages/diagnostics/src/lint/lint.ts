@@ -3,13 +3,14 @@
  * only the configuration and, for a live cluster, its quorum settings.
  */
 import {
+  allAllowDuplicates,
   allPrimitives,
+  checkXPath,
   clusterOption,
   type Configuration,
   metaAttribute,
-  checkXPath,
+  temporaryConstraint,
   unconditionalValues,
-  allAllowDuplicates,
 } from '@systole/cib';
 import { problemsOf } from '@systole/language/checks';
 import { type Item, fromConfiguration, isOptions } from '@systole/language/items';
@@ -95,7 +96,7 @@ function permissions({ acls }: Configuration): readonly Finding[] {
 function leftovers(configuration: Configuration, items: readonly Item[]): readonly Finding[] {
   const found: Finding[] = [];
   for (const { id } of configuration.constraints) {
-    const resource = /^cli-(?:prefer|ban)-(.+?)(?:-on-.+)?$/.exec(id)?.[1];
+    const resource = temporaryConstraint(id)?.resource;
     if (resource !== undefined)
       found.push({
         level: 'warning',

@@ -10,12 +10,12 @@ import {
   type Configuration,
   findOption,
   isEqual,
+  isTemporary,
   type Json,
   namedResources,
   type Pair,
 } from '@systole/cib';
 import { Draft } from '../draft.ts';
-import { isTemporary } from './placement.ts';
 import { inheritIds } from '../ids.ts';
 import { fromConfiguration, isOptions, type Item, type ItemOf, keyOf, type OptionsKind } from '../items.ts';
 import { LanguageProblem } from '../problem.ts';

@@ -145,6 +145,3 @@ function locationOf(item: Item, node: string, score: number, { until, role }: Pl
   };
   return { ...location, rules: [rule] };
 }
-
-/** Whether a constraint was created by `move` or `ban`. */
-export const isTemporary = (id: string): boolean => /^cli-(?:prefer|ban)-/.test(id);

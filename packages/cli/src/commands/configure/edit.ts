@@ -55,7 +55,9 @@ export async function defaultTimeouts(context: Context, ids: readonly string[]):
     const parent = container?.kind === 'group' ? session.draft.containerOf(container.id) : container;
     const migrates = optionValue(resourceMeta['allow-migrate'], readValue(item, 'meta', 'allow-migrate'));
     const implied = [
-      ...(parent?.kind === 'clone' && optionValue(resourceMeta.promotable, readValue(parent, 'meta', 'promotable')) ? ['promote', 'demote'] : []),
+      ...(parent?.kind === 'clone' && optionValue(resourceMeta.promotable, readValue(parent, 'meta', 'promotable'))
+        ? ['promote', 'demote']
+        : []),
       ...(migrates ? ['migrate_to', 'migrate_from'] : []),
     ];
     const { operations } = item.value;
