@@ -122,6 +122,8 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'resource.twice': 'A resource was active on several nodes.',
   'run.failed': 'A file in the run directory could not be written.',
   'schedule.failed': 'The policy engine crashed or exceeded its deadline.',
+  'settings.outdated': 'This node cannot save the newer cluster settings of another member in its configuration file.',
+  'settings.updated': 'This node missed a change of the cluster settings, and has updated its configuration file.',
   'supervisor.failed': 'The daemon could not notify systemd.',
   'takeover.commands': "Pacemaker's command-line tools could not be redirected during a takeover.",
   'ticket.granted': 'This site acquired a ticket.',

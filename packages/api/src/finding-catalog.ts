@@ -70,6 +70,9 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.unpromoted': 'A promotable clone has no promoted instance.',
+  'settings.differ':
+    'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',
+  'settings.outdated': 'A node cannot save a change of the cluster settings in its configuration file.',
   'ticket.awaited': 'Resources are stopped because this site does not hold their ticket.',
   'ticket.voterMissing': 'A site or arbiter is not taking part in the lease of a ticket.',
 };

@@ -114,19 +114,29 @@ export type NetworkChange =
     }
   | { readonly type: 'setQuorum'; readonly settings: QuorumSettingsChange };
 
+export type TieBreakerSetting = 'lowest' | 'highest' | readonly string[];
+
 /** Settings of the `quorum` section. An omitted one is left unchanged, and null restores the default. */
 export interface QuorumSettingsChange {
   /** Votes by node name. Other nodes keep theirs. */
   readonly votes?: Readonly<Record<string, number>>;
   readonly two_node?: 'auto' | null;
   readonly wait_for_all?: boolean | null;
-  readonly auto_tie_breaker?: 'lowest' | 'highest' | readonly string[] | null;
+  readonly auto_tie_breaker?: TieBreakerSetting | null;
+  readonly last_man_standing?: true | null;
+  /** In milliseconds. */
+  readonly last_man_standing_window?: number | null;
+  readonly allow_downscale?: true | null;
+  readonly expected_votes?: number | null;
   /** Exactly one of `arbiter`, `disk` and `http`. */
   readonly device?: {
     readonly arbiter?: readonly string[];
     readonly disk?: string;
     readonly http?: string;
     readonly http_token?: string;
+    readonly algorithm?: 'ffsplit' | 'last_man_standing';
+    readonly votes?: number;
+    readonly tie_breaker?: TieBreakerSetting;
   } | null;
 }
 
@@ -141,14 +151,19 @@ const clusterName = Type.String({ pattern: '^[^\\s]{1,64}$' });
 const whole = Type.Integer({ minimum: 0 });
 const optionalName = Type.Optional(name);
 const strict = { additionalProperties: false } as const;
+const tieBreaker = Type.Union([Type.Literal('lowest'), Type.Literal('highest'), Type.Array(name, { maxItems: 32 })]);
+const enabledOrDefault = Type.Optional(Type.Union([Type.Literal(true), Type.Null()]));
+const positiveOrDefault = Type.Optional(Type.Union([Type.Integer({ minimum: 1 }), Type.Null()]));
 const quorumSettingsChange = Type.Object(
   {
     votes: Type.Optional(Type.Record(name, Type.Integer({ minimum: 0, maximum: 255 }))),
     two_node: Type.Optional(Type.Union([Type.Literal('auto'), Type.Null()])),
     wait_for_all: Type.Optional(Type.Union([Type.Boolean(), Type.Null()])),
-    auto_tie_breaker: Type.Optional(
-      Type.Union([Type.Literal('lowest'), Type.Literal('highest'), Type.Array(name, { maxItems: 32 }), Type.Null()]),
-    ),
+    auto_tie_breaker: Type.Optional(Type.Union([...tieBreaker.anyOf, Type.Null()])),
+    last_man_standing: enabledOrDefault,
+    last_man_standing_window: positiveOrDefault,
+    allow_downscale: enabledOrDefault,
+    expected_votes: positiveOrDefault,
     device: Type.Optional(
       Type.Union([
         Type.Object(
@@ -157,6 +172,9 @@ const quorumSettingsChange = Type.Object(
             disk: optionalName,
             http: optionalName,
             http_token: optionalName,
+            algorithm: Type.Optional(Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')])),
+            votes: Type.Optional(Type.Integer({ minimum: 1, maximum: 255 })),
+            tie_breaker: Type.Optional(tieBreaker),
           },
           strict,
         ),

@@ -54,6 +54,13 @@ export { cryptoSeal, sessionKey } from './wire/aes-gcm-seal.ts';
 export { ArbiterChannel, arbiterId, arbiterMessageBytesMax, type DatagramRefusal } from './wire/arbiter-channel.ts';
 export { ByteReader, byteSource, ByteWriter } from './wire/bytes.ts';
 export type { Service } from './wire/frames.ts';
-export { messageBytesCeiling, pendingBytes, pendingEntries, windowBytes, windowEntries } from './wire/limits.ts';
+export {
+  messageBytesCeiling,
+  pendingBytes,
+  pendingEntries,
+  unreliableBytesMax,
+  windowBytes,
+  windowEntries,
+} from './wire/limits.ts';
 export { canWait, headerBytes, deferrablePrefix, tagBytes } from './wire/packet.ts';
 export { type ClusterKey, identitySeal, type Seal } from './wire/seal.ts';

@@ -16,6 +16,8 @@ export { restored } from './storage/durable-cib.ts';
 export { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from './quorum/watchdog-feeder.ts';
 export { fenceDevices, fencerNodes } from './routing/fencer-settings.ts';
 export { replay } from './messaging/replay.ts';
+export { editSettings } from './network/settings-edits.ts';
+export { type Announcement, isNewer } from './network/settings-replica.ts';
 export { createNode, ClusterNode } from './node.ts';
 export {
   type DiskAnswer,

@@ -170,7 +170,16 @@ export class ClusterNode {
       wallClock,
     });
     this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting });
-    this.#network = new Network(self, names, messaging, (id) => this.#name(id), configuration.quorum);
+    this.#network = new Network({
+      self,
+      nodes: names,
+      settings: messaging,
+      quorum: configuration.quorum,
+      shared: configuration.shared,
+      revision: saved.settingsRevision,
+      nameOf: (id) => this.#name(id),
+      status: () => this.#engine.status(this.#lastStep),
+    });
     this.#alerts = new Alerts({
       self,
       incarnation: this.#engine.status(now).incarnation,
@@ -227,6 +236,7 @@ export class ClusterNode {
         keys: this.#keys,
         network: this.#network,
         persistence: this.#persistence,
+        cib: () => this.#crm.cib,
         format,
         take: (effect) => this.#messagingRouter.take(effect),
         viewNumber: () => this.#messagingRouter.view?.tag.number,
@@ -352,6 +362,11 @@ export class ClusterNode {
   /** The link and timing settings in effect. */
   get network(): NetworkSettings {
     return this.#network.settings;
+  }
+
+  /** The cluster-wide settings that each member has announced. */
+  get memberSettings(): Network['announcements'] {
+    return this.#network.announcements;
   }
 
   /** How full each bounded queue is. */
@@ -566,8 +581,7 @@ export class ClusterNode {
           for (const effect of this.#keys.step(work.input)) this.#settings.fromKeys(effect);
           break;
         case 'network':
-          for (const effect of this.#network.step(work.input, this.#engine.status(now), now))
-            this.#settings.fromNetwork(effect);
+          for (const effect of this.#network.step(work.input, now)) this.#settings.fromNetwork(effect);
           break;
         case 'locks':
           if (work.input === undefined) this.#locks.factsChanged();

@@ -12,6 +12,7 @@ import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
+import { settingsProblems } from './settings-problems.ts';
 import { networkProblemsOf } from './network-problems.ts';
 import { onlyWith } from './one-resource.ts';
 import { ResilienceMonitor } from './resilience-monitor.ts';
@@ -150,6 +151,7 @@ export class SharedStatus {
       ...this.#configuration.read(this.#sources),
       ...(certificateProblem === undefined ? {} : { certificateProblem }),
       networkProblems: networkProblemsOf(this.#sources),
+      settingsProblems: settingsProblems(node.memberSettings),
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

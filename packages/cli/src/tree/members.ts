@@ -16,7 +16,7 @@ export const memberCommands: readonly Command[] = [
       'Run this on an existing node, and then "cluster join" on the new machine. The node starts in standby, and ' +
       'its vote counts once it has joined. Give one address per link; they are required for unicast links.\n\n' +
       'Two-node mode ends when a third node joins. When a second node is added and fencing is enabled, two-node ' +
-      'mode is enabled. All other nodes must be online.',
+      'mode is enabled. Nodes that are offline learn of the new one when they return.',
     examples: ['systole cluster add n3 10.0.0.3'],
     arguments: [one('NODE', 'text'), any('ADDRESS', 'text')],
     run: async (context, args) => (await members()).add(context, args),
@@ -55,13 +55,34 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
     word: 'set',
     needsCluster: true,
     summary: 'change a quorum setting on all nodes',
-    usage: ['two_node auto|off', 'wait_for_all on|off|default', 'auto_tie_breaker lowest|highest|NODE,…|off'],
+    usage: [
+      'two_node auto|off',
+      'wait_for_all on|off|default',
+      'auto_tie_breaker lowest|highest|NODE,…|off',
+      'last_man_standing on|off',
+      'last_man_standing_window DURATION|default',
+      'allow_downscale on|off',
+      'expected_votes VOTES|default',
+    ],
     details:
       'With two_node, one node has quorum whenever exactly two nodes vote and there is no quorum device; fencing ' +
       'resolves a split brain. With auto_tie_breaker, the half that contains the given node has quorum. Turn one ' +
-      `rule off before you set another.\n\n${online}`,
+      'rule off before you set another.\n\nlast_man_standing stops counting the votes of nodes that stay offline for the ' +
+      'window. allow_downscale does so for nodes that shut down gracefully, but not below ' +
+      `expected_votes.\n\n${online}`,
     examples: ['systole quorum set two_node auto', 'systole quorum set auto_tie_breaker n1,n2'],
-    arguments: [one('NAME', ['two_node', 'wait_for_all', 'auto_tie_breaker']), one('VALUE', 'text')],
+    arguments: [
+      one('NAME', [
+        'two_node',
+        'wait_for_all',
+        'auto_tie_breaker',
+        'last_man_standing',
+        'last_man_standing_window',
+        'allow_downscale',
+        'expected_votes',
+      ]),
+      one('VALUE', 'text'),
+    ],
     run: async (context, args) => (await quorumSettings()).set(context, args),
   },
   {
@@ -85,7 +106,18 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
         details:
           'An arbiter must already be running; the change is rolled back unless it votes within five seconds. ' +
           `Two-node mode does not apply while there is a device. To replace a device, remove it first.\n\n${online}`,
-        options: [['--token-file FILE', 'file, on every node, that contains the bearer token for an HTTP witness']],
+        options: [
+          ['--token-file FILE', 'file, on every node, that contains the bearer token for an HTTP witness'],
+          [
+            '--algorithm NAME',
+            'ffsplit (default) votes for one half of an even split; last_man_standing for one partition of any size',
+          ],
+          ['--votes N', 'votes of the device; default: 1, or with last_man_standing one less than all nodes together'],
+          [
+            '--tie-breaker NODE,…',
+            'the node whose partition is preferred if nothing else decides; also lowest (default) or highest',
+          ],
+        ],
         examples: ['systole quorum device add arbiter 10.0.0.9'],
         arguments: [one('arbiter|disk|http', ['arbiter', 'disk', 'http']), many('LOCATION', 'text')],
         isRaw: true,

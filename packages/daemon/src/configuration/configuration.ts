@@ -1,7 +1,7 @@
-/** Reads `systole.yaml`, the settings that are local to one node, and applies defaults. Resources are configured in the CIB. */
+/** Reads `systole.yaml` and applies defaults. Resources are configured in the CIB. */
 import { join } from 'node:path';
 import { hostname } from 'node:os';
-import type { ConsoleCeiling, ConsoleSettings, ListenAddress } from '@systole/api';
+import type { ConsoleCeiling, ConsoleSettings, FileSettings, ListenAddress } from '@systole/api';
 import type { Result } from '@systole/kernel';
 import { type Timing, timingProfiles } from '@systole/messaging';
 import { readListenAddress } from './listen-address.ts';
@@ -91,6 +91,8 @@ export interface DaemonConfiguration {
   readonly policyInputs: InputBounds;
   readonly logLevel: string;
   readonly messageBytesMax: number;
+  /** The settings as the file has them, without defaults. */
+  readonly written: FileSettings;
   /** Settings that are accepted but probably mistakes, each with its line number. */
   readonly warnings: readonly string[];
 }
@@ -144,6 +146,7 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
     },
     logLevel: (written.log?.level as string | undefined) ?? 'info',
     messageBytesMax: written.message_max ?? 16_777_216,
+    written,
     warnings: file.warnings,
   });
 }

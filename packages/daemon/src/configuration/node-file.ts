@@ -8,32 +8,22 @@ import { fail, ok, type Result } from '@systole/kernel';
 import { parseDocument } from 'yaml';
 import { type DaemonConfiguration, readConfiguration } from './configuration.ts';
 import { replaceFile } from '@systole/linux/system/replace-file';
-import type { NetworkChange } from '@systole/api';
-import { addNode, removeNode, setQuorum } from './membership-edits.ts';
-
-/** The settings outside `links` that a running engine can apply. */
-const settable: ReadonlySet<string> = new Set([
-  'link_mode',
-  'timing.profile',
-  'timing.heartbeat',
-  'timing.suspect',
-  'timing.suspect_max',
-]);
-
-/** The link settings that are the same on all nodes. */
-const linkOptions: ReadonlySet<string> = new Set(['multicast', 'port', 'ttl', 'priority', 'mtu', 'mode', 'loopback']);
+import type { FileSettings } from '@systole/api';
+import { editSettings, type FileEdit } from '@systole/node';
+import { updateDocument } from './update-document.ts';
 
 /** Applies a change to the file's text, and returns the new text with its parsed configuration. */
 export function changed(
   text: string,
   path: string,
-  change: NetworkChange,
+  change: FileEdit,
 ): Result<{ readonly text: string; readonly configuration: DaemonConfiguration }, string> {
   const before = readConfiguration(text, path);
   if (!before.ok) return fail(before.error.join('; '));
   const document = parseDocument(text);
-  const problem = edit(document, before.value, change);
-  if (problem !== undefined) return fail(problem);
+  const edited = editSettings(document.toJS() as FileSettings, before.value.node, change);
+  if (!edited.ok) return edited;
+  updateDocument(document, edited.value);
   const written = textOf(document, text);
   const after = readConfiguration(written, path);
   return after.ok ? ok({ text: written, configuration: after.value }) : fail(after.error.join('; '));
@@ -41,7 +31,9 @@ export function changed(
 
 /** Keeps a JSON file in JSON, since other programs may read it. */
 const textOf = (document: ReturnType<typeof parseDocument>, before: string): string =>
-  isJson(before) ? `${JSON.stringify(document.toJS(), undefined, 2)}\n` : document.toString();
+  isJson(before)
+    ? `${JSON.stringify(document.toJS(), undefined, 2)}\n`
+    : document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 
 function withFields(text: string, section: string, fields: Readonly<Record<string, unknown>>): string {
   const document = parseDocument(text);
@@ -63,58 +55,6 @@ function isJson(text: string): boolean {
   }
 }
 
-function edit(
-  document: ReturnType<typeof parseDocument>,
-  { node, nodes, links, wireName, isOverCorosync }: DaemonConfiguration,
-  change: NetworkChange,
-): string | undefined {
-  if (change.type === 'rename') {
-    document.set('cluster', change.name);
-    if (change.name === wireName) document.delete('wire_name');
-    else document.set('wire_name', wireName);
-    return undefined;
-  }
-  if (change.type === 'removeNode') return removeNode(document, { node, nodes }, change.name);
-  if (change.type === 'addNode') return addNode(document, { node, nodes, links }, change);
-  if (change.type === 'setQuorum') return setQuorum(document, change.settings);
-  if (change.type === 'setValue') {
-    if (!settable.has(change.name))
-      return `${change.name} cannot be changed in a running cluster; only ${[...settable].join(', ')} can`;
-    // The wait for watchdog fencing is derived from the timing with which this node started.
-    if (isOverCorosync && change.name.startsWith('timing.'))
-      return `with Corosync as the transport, change ${change.name} in every node's configuration file, in maintenance mode and with all daemons stopped`;
-    document.setIn(change.name.split('.'), change.value);
-    return undefined;
-  }
-  if (isOverCorosync) return "this cluster uses Corosync's links: change them in corosync.conf";
-  const at = links.findIndex(({ id }) => id === change.link);
-  // Make the link ids explicit, because list positions no longer match once there are gaps.
-  for (const [index, { id }] of links.entries()) document.setIn(['links', index, 'id'], id);
-  if (change.type === 'removeLink') {
-    if (at >= 0 && links.length === 1) return `link ${change.link} is the only link`;
-    if (at >= 0) document.deleteIn(['links', at]);
-    return undefined;
-  }
-  const strange = Object.keys(change.options).find((name) => !linkOptions.has(name));
-  if (strange !== undefined) return `unknown link option ${strange}; valid options are ${[...linkOptions].join(', ')}`;
-  const known = links[at];
-  if (known === undefined && !change.isNew) return `link ${change.link} does not exist`;
-  const address = change.addresses[node];
-  if (known !== undefined && change.isNew && known.address !== address) return `link ${change.link} already exists`;
-  const before = (known === undefined ? {} : (document.toJS() as { links: Record<string, unknown>[] }).links[at]) ?? {};
-  const { interface: device, ...kept } = before;
-  const place = address === undefined ? (device === undefined ? {} : { interface: device }) : { address };
-  const link = { ...kept, id: change.link, ...place, ...change.options };
-  // A file without a complete node list learns of the other nodes here, because peers are matched to it by position.
-  const all = [...new Set([...nodes, ...(change.isNew ? Object.keys(change.addresses) : [])])];
-  if (all.length > nodes.length) document.set('nodes', document.createNode(all, { flow: true }));
-  const others = all.filter((other) => other !== node);
-  const peers = others.map((other, index) => change.addresses[other] ?? known?.peers[index] ?? '');
-  const whole = 'multicast' in link ? link : { ...link, peers };
-  document.setIn(['links', at < 0 ? links.length : at], document.createNode(whole));
-  return undefined;
-}
-
 export class NodeFile {
   readonly #path: string;
   #before: string | undefined;
@@ -128,18 +68,18 @@ export class NodeFile {
     return read.ok ? read : fail(read.error.join('; '));
   }
 
-  async check(change: NetworkChange): Promise<Result<DaemonConfiguration, string>> {
+  async check(change: FileEdit): Promise<Result<DaemonConfiguration, string>> {
     const result = changed(await readFile(this.#path, 'utf8'), this.#path, change);
     return result.ok ? ok(result.value.configuration) : result;
   }
 
   /** @throws if the file cannot be written, in which case it is unchanged. */
-  async apply(change: NetworkChange): Promise<Result<DaemonConfiguration, string>> {
+  async apply(change: FileEdit): Promise<Result<DaemonConfiguration, string>> {
     this.#before = undefined; // if this change fails, undoing it must not revert the previous one
     const before = await readFile(this.#path, 'utf8');
     const result = changed(before, this.#path, change);
     if (!result.ok) return result;
-    await this.#write(result.value.text);
+    if (result.value.text !== before) await this.#write(result.value.text);
     this.#before = before;
     return ok(result.value.configuration);
   }

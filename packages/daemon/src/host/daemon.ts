@@ -254,9 +254,9 @@ export class Daemon {
         void this.#saved(effect.token, this.#saveCib(effect.record));
         break;
       case 'changeFile': {
-        const { id, step, change } = effect;
+        const { id, step } = effect;
         void this.#parts.networkFile
-          .change(step, change)
+          .change(effect)
           .then((outcome) => this.give({ type: 'fileChanged', id, step, ...outcome }));
         break;
       }

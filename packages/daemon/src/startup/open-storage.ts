@@ -9,6 +9,7 @@ import { ClusterNames } from '../host/names/cluster-names.ts';
 import { NodeHistory } from '../host/storage/node-history.ts';
 import { MemberNote } from '../host/storage/member-note.ts';
 import { RecordStore } from '../host/storage/record-store.ts';
+import { loadSettingsRevision } from '../host/storage/settings-revision.ts';
 import { readStoredState } from '../host/storage/stored-state.ts';
 import { SharedMemoryDirectory } from '@systole/linux/processes/shared-memory-directory';
 import { PreviousRun } from '@systole/linux/processes/previous-run';
@@ -35,6 +36,7 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
   const known = await readStoredState({ directory: configuration.state, store, note, complain });
   const knownConsoles = await readKnownConsoles(store, systemClock.wall(), log);
   const hostNames = await ClusterNames.open(configuration, store, log);
+  const settingsRevision = await loadSettingsRevision(store);
   const memory = SharedMemoryDirectory.open(resolve(path));
   const previousRun = new PreviousRun(configuration.run, memory?.path);
   const { resources, survivors, problems } = previousRun.read();
@@ -50,6 +52,7 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
     known,
     knownConsoles,
     hostNames,
+    settingsRevision,
     memory,
     previousRun,
     resources,

@@ -20,6 +20,7 @@ import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import type { ClusterNames } from '../host/names/cluster-names.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import type { NodeHistory } from '../host/storage/node-history.ts';
+import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
 import { beginCib } from '../host/storage/stored-state.ts';
 import type { AddressHost } from '../host/addresses/address-tracker.ts';
 import { agentPlaces, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
@@ -119,7 +120,10 @@ export async function startNode(
   const names = allNames(nodeConfiguration, restored(cib)?.state.cib ?? emptyCib);
   const setup = messagingSetup(nodeConfiguration, names, cib?.format);
   if (!setup.ok) throw new SystoleError('invalid', setup.error);
-  const networkFile = new NetworkFile(path, configuration, (changed) => messaging.useLinks(changed));
+  const networkFile = new NetworkFile(path, configuration, {
+    useLinks: (changed) => messaging.useLinks(changed),
+    saveRevision: (revision) => saveSettingsRevision(store, revision),
+  });
   // Nothing is sent or received before `begin`.
   const messaging: MessagingClient = await MessagingClient.start(
     setup.value,
@@ -162,7 +166,7 @@ export async function startNode(
     log,
   });
   const node = createNode({
-    configuration: nodeConfiguration,
+    configuration: { ...nodeConfiguration, shared: networkFile.shared },
     ports: {
       random: strongRandom,
       seal: cryptoSeal,
@@ -182,6 +186,7 @@ export async function startNode(
       resources,
       survivors,
       hasRebooted: hasBooted,
+      settingsRevision: storage.settingsRevision,
       ...(kernelLocks === undefined ? {} : { locks: kernelLocks.saved }),
     },
     now: systemClock.now(),

@@ -31,6 +31,7 @@ export interface FindingFacts {
   /** Links that are down to peers that are still reachable on another link. */
   readonly downLinks: readonly { readonly link: number; readonly peer: string }[];
   readonly networkProblems?: readonly NetworkProblem[];
+  readonly settingsProblems?: readonly SettingsProblem[];
   /** How far each member's clock is ahead of this node's. */
   readonly clocks: readonly { readonly peer: string; readonly aheadMs: number }[];
 }
@@ -55,6 +56,15 @@ export type NetworkProblem =
       readonly peers: readonly string[];
       readonly mtu: number;
       readonly reducedMtu: number;
+    };
+
+/** A cluster-wide setting that is not the same on all members, or a member that cannot save the newest settings. */
+export type SettingsProblem =
+  | { readonly type: 'outdated'; readonly node: string; readonly problem: string }
+  | {
+      readonly type: 'differs';
+      readonly setting: string;
+      readonly values: readonly { readonly value: string; readonly nodes: readonly string[] }[];
     };
 
 export interface Departure {

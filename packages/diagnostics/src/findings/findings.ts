@@ -11,6 +11,7 @@ import { lockWaits } from './lock-waits.ts';
 import { outdatedFindings } from './outdated-copies.ts';
 import { listed, groupNames } from './names.ts';
 import { networkFindings } from './network.ts';
+import { settingsFindings } from './settings.ts';
 import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
@@ -30,6 +31,7 @@ export function troubles(
     ...corosyncFindings(report, facts),
     ...quorumLoss(report, facts),
     ...networkFindings(report.node, facts.networkProblems),
+    ...settingsFindings(facts.settingsProblems),
     ...changeFindings(report),
     ...multipleActiveFindings(report),
     ...quorumFindings(report),

@@ -7,7 +7,7 @@
  * to peers must survive a crash. Other saves do not block later effects; the parts that need them wait for `saved`.
  */
 import type { QuorumSettings } from '@systole/quorum';
-import type { ConsoleNotice, NetworkChange, Override, TakeoverOrder } from '@systole/api';
+import type { ConsoleNotice, NetworkChange, Override, SharedSettings, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
@@ -64,6 +64,8 @@ export type NodeInput =
       readonly nodes?: readonly string[];
       /** The quorum settings that a `check` would result in, or that are in effect after another step. */
       readonly quorum?: NodeQuorumSettings;
+      /** The cluster-wide settings of the file. Present if it was rewritten, even if saving the revision then failed. */
+      readonly shared?: SharedSettings;
     }
   /** Shuts down gracefully. A second request stops the node immediately. */
   | { readonly type: 'shutDown'; readonly reason: string };
@@ -117,6 +119,15 @@ export type ClusterQuery =
 
 export type FileStep = 'check' | 'apply' | 'undo';
 
+/** An agreed change, or the newer settings of another member. */
+export type FileEdit = NetworkChange | { readonly type: 'adopt'; readonly settings: SharedSettings };
+
+/** Identifies a version of the cluster-wide settings: the view of their last change, and its number in that view. */
+export interface SettingsRevision {
+  readonly view: number;
+  readonly count: number;
+}
+
 /**
  * The part of the node that started a process: `lrm` for resource agents, `stonith` for fence agents, and `alerts` for
  * alert agents. Admission control runs agents only to read their metadata.
@@ -135,8 +146,17 @@ export type NodeEffect =
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource }
   /** Writes the cluster keys to the key file. Must never be logged. Reply with `saved`. */
   | { readonly type: 'saveKeys'; readonly token: number; readonly ring: KeyRing }
-  /** Checks, applies or undoes a change to the configuration file. Reply with `fileChanged`. */
-  | { readonly type: 'changeFile'; readonly id: string; readonly step: FileStep; readonly change: NetworkChange }
+  /**
+   * Checks, applies or undoes a change to the configuration file, and then saves `revision`. Reply with `fileChanged`; the
+   * next step waits for that.
+   */
+  | {
+      readonly type: 'changeFile';
+      readonly id: string;
+      readonly step: FileStep;
+      readonly change: FileEdit;
+      readonly revision?: SettingsRevision;
+    }
   | (StartProcess & { readonly owner: ProcessOwner })
   | KillProcess
   | { readonly type: 'readSecrets'; readonly id: string; readonly resource: string; readonly names: readonly string[] }

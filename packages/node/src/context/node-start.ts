@@ -2,6 +2,7 @@
  * The arguments from which a node is created: its configuration, its ports to the outside world, and the state saved by
  * its previous run.
  */
+import type { SharedSettings } from '@systole/api';
 import type { CrmEffect } from '@systole/crm';
 import type { Epoch, Instant, NodeId, Random } from '@systole/kernel';
 import type { LrmEffect, SavedResource } from '@systole/lrm';
@@ -19,7 +20,7 @@ import type { QuorumSettings } from '@systole/quorum';
 import type { AgentPlaces, FirstExisting } from '@systole/ra';
 import type { FencingEvent, StonithEffect } from '@systole/stonith';
 import type { FileLockNote, LocksEffect, LockspaceRecord } from '@systole/dlm/contract';
-import type { CibRecord, NodeQuorumSettings } from './contract.ts';
+import type { CibRecord, NodeQuorumSettings, SettingsRevision } from './contract.ts';
 
 export interface NodeConfiguration {
   readonly self: string;
@@ -31,6 +32,8 @@ export interface NodeConfiguration {
   /** The key rotation that was in progress when this node stopped, as recorded in the key file. */
   readonly rotation?: Rotation;
   readonly quorum: NodeQuorumSettings;
+  /** The cluster-wide settings as written in the configuration file. If absent, this node announces none. */
+  readonly shared?: SharedSettings;
   readonly places: AgentPlaces;
   /** Maximum number of concurrent probes on this node. */
   readonly probesAtOnce: number;
@@ -94,6 +97,8 @@ export interface SavedNode {
   readonly survivors: readonly string[];
   readonly hasRebooted: boolean;
   readonly locks?: SavedLocks;
+  /** Absent if no agreed change has touched the configuration file. */
+  readonly settingsRevision?: SettingsRevision | undefined;
 }
 
 /** The DLM state of this machine's kernel. */

@@ -1,11 +1,10 @@
 /**
- * Changes the network settings, quorum settings, cluster name or node list in every node's configuration file while the cluster runs, on
- * all nodes or on none.
+ * Changes the network settings, quorum settings, cluster name or node list while the cluster runs, on all members or on none.
  *
  * The sequence is: propose, every node checks, commit, every node applies and verifies, and then done or undo. Each
  * step is an ordered message. The proposer takes the next step once all members have replied. A view change aborts the
- * sequence: nodes that have not seen the commit keep the old settings, and the others keep the new ones. Repeating the
- * request completes the change, because it is idempotent.
+ * sequence: only the nodes that have seen the commit have the new settings. The others, and nodes that were offline, then
+ * get them from `settings-replica.ts`. Every change is idempotent, so the request can be repeated.
  *
  * The node and its host (`changeFile`) decide whether a change is possible and whether it worked. They reject, for
  * example, an address that is not on the machine, the removal of the last link to a peer, or a new link over which a
@@ -51,11 +50,15 @@ interface Change {
 
 const changeInProgress = 'another change to the configuration files is in progress; try again';
 
-const changedPart: Partial<Record<NetworkChange['type'], string>> = {
-  rename: 'cluster name',
-  addNode: 'node list',
-  setQuorum: 'quorum configuration',
-};
+/**
+ * Why an offline node cannot simply catch up with this change later, if it cannot. Only a node that is online can confirm
+ * that it uses no conflicting tie-breaking rule or quorum device.
+ */
+function riskToOfflineNodes(change: NetworkChange): string | undefined {
+  if (change.type === 'setQuorum') return 'the quorum settings can be changed only while all nodes are online';
+  const affectsLink = change.type === 'removeLink' || (change.type === 'setLink' && !change.isNew);
+  return affectsLink ? `might not reach the cluster again after link ${change.link} has changed` : undefined;
+}
 
 export class FileChanges {
   readonly #self: string;
@@ -94,7 +97,7 @@ export class FileChanges {
         this.#change = undefined;
         this.#answer(
           'timedOut',
-          'the membership changed during the update, so only some nodes may have applied it; repeat the command',
+          'the membership changed during the update, so it may or may not take effect; repeat the command',
         );
         break;
       case 'nodes':
@@ -122,15 +125,13 @@ export class FileChanges {
     const subject = change.type === 'removeNode' || change.type === 'addNode' ? change.name : undefined;
     if (subject !== undefined && this.#members.includes(subject))
       return refuse('refused', `${subject} is currently a member of the cluster; stop its daemon first`);
-    // Removal must work with nodes offline, or two permanently lost nodes would each block the other's removal.
-    const required = change.type === 'removeNode' ? [] : this.#nodes.filter((node) => node !== subject);
-    const offline = required.filter((node) => !this.#members?.includes(node));
-    if (offline.length > 0) {
-      const what = changedPart[change.type] ?? 'network';
+    const offline = this.#nodes.filter((node) => !this.#members?.includes(node));
+    const risk = riskToOfflineNodes(change);
+    if (offline.length > 0 && risk !== undefined) {
       const [is, it] = offline.length === 1 ? ['is', 'it'] : ['are', 'them'];
       return refuse(
         'refused',
-        `${offline.join(', ')} ${is} offline and would return with a different ${what}: start ${it} first, or remove ${it} from the cluster`,
+        `${offline.join(', ')} ${is} offline, and ${risk}: start ${it} first, or remove ${it} from the cluster`,
       );
     }
     if (this.#change !== undefined || this.#pending !== undefined) return refuse('refused', changeInProgress);

@@ -1,30 +1,72 @@
 /**
  * The link, timing and quorum settings in effect on this node, and live changes to them. `file-change.ts` coordinates a
- * change with the other nodes. This file adds the local checks: whether a link is the only one to a peer, whether new
+ * change with the other members, and `settings-replica.ts` passes it on to nodes that missed it. This file adds the local checks: whether a link is the only one to a peer, whether new
  * quorum settings are safe, and whether a new link or arbiter works.
  */
-import { type Instant, later } from '@systole/kernel';
+import type { SharedSettings } from '@systole/api';
+import type { Report } from '@systole/crm';
+import { type Instant, later, unreachable } from '@systole/kernel';
 import type { Configuration, EngineStatus } from '@systole/messaging';
 import { settingsChangeProblem } from '@systole/quorum';
-import type { NodeInput, NodeQuorumSettings } from '../context/contract.ts';
+import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
-import { type FileChangeEffect, type FileChangeInput, FileChanges } from './file-change.ts';
+import { type FileChangeEffect, type FileChangeInput, FileChanges, type FileMessage } from './file-change.ts';
+import { type Introduction, writeIntroductions } from './introductions.ts';
+import {
+  adoptionId,
+  type Announcement,
+  firstRevision,
+  isNewer,
+  type ReplicaEffect,
+  SettingsReplica,
+} from './settings-replica.ts';
 
 export type NetworkSettings = Pick<Configuration, 'links' | 'linkMode' | 'timing'>;
 
 export type NetworkInput =
-  | FileChangeInput
+  | Exclude<FileChangeInput, { type: 'view' }>
+  | {
+      readonly type: 'view';
+      readonly number: number;
+      readonly members: readonly string[];
+      readonly hasNewMembers: boolean;
+    }
+  | { readonly type: 'announced'; readonly from: string; readonly announcement: Announcement }
+  | { readonly type: 'introduced'; readonly introduction: Introduction }
+  /** The peers that are reachable, whether or not they are members. */
+  | { readonly type: 'heard'; readonly nodes: readonly string[] }
   | Extract<NodeInput, { type: 'fileChanged' }>
-  /** The timer requested by `lookAgain` has expired. */
-  | { readonly type: 'look' };
+  /** A timer has expired. */
+  | { readonly type: NetworkTimer };
+
+/** `look` verifies a changed link or arbiter. `retry` repeats introductions and a failed adoption. */
+type NetworkTimer = 'look' | 'retry';
 
 export type NetworkEffect =
-  | FileChangeEffect
+  | { readonly type: 'send'; readonly message: FileMessage | Announcement }
+  | { readonly type: 'sendUnordered'; readonly to: string; readonly body: Uint8Array }
+  | Extract<NodeEffect, { type: 'changeFile' | 'answer' }>
+  | Report
   /** Messaging must apply the current `settings`. */
   | { readonly type: 'reconfigure' }
-  /** The configuration file now lists these nodes. */
+  /** The newest settings list these nodes. */
   | { readonly type: 'expectNodes'; readonly nodes: readonly string[] }
-  | { readonly type: 'lookAgain'; readonly delayMs: number };
+  /** Messaging must also accept these nodes, until the next `expectNodes`. */
+  | { readonly type: 'acceptNodes'; readonly nodes: readonly string[] }
+  | { readonly type: 'startTimer'; readonly timer: NetworkTimer; readonly delayMs: number };
+
+interface NetworkStart {
+  readonly self: string;
+  readonly nodes: readonly string[];
+  readonly settings: NetworkSettings;
+  readonly quorum: NodeQuorumSettings;
+  readonly shared?: SharedSettings | undefined;
+  readonly revision?: SettingsRevision | undefined;
+  readonly nameOf: (node: number) => string;
+  readonly status: () => EngineStatus;
+}
+
+const retryLater = { type: 'startTimer', timer: 'retry', delayMs: 1000 } as const;
 
 /**
  * A changed link or a new arbiter is checked at this interval, and must work within `trialMs`. A link needs a few
@@ -36,24 +78,38 @@ const trialMs = 5000;
 const statusAgeMs = 700;
 
 export class Network {
+  readonly #start: NetworkStart;
   readonly #files: FileChanges;
-  readonly #nameOf: (node: number) => string;
+  readonly #replica: SettingsReplica;
   #settings: NetworkSettings;
   #quorum: NodeQuorumSettings;
+  #members: readonly string[] = [];
+  #heard: readonly string[] = [];
   /** The changed link, or else the new arbiter, that is being verified. */
   #trial: { readonly id: string; readonly link: number | undefined; readonly until: Instant } | undefined;
 
-  constructor(
-    self: string,
-    nodes: readonly string[],
-    { links, linkMode, timing }: NetworkSettings,
-    nameOf: (node: number) => string,
-    quorum: NodeQuorumSettings = {},
-  ) {
+  constructor(start: NetworkStart) {
+    const { self, nodes, settings, quorum, shared, revision } = start;
+    const { links, linkMode, timing } = settings;
+    this.#start = start;
+    this.#settings = { links, linkMode, timing };
     this.#quorum = quorum;
     this.#files = new FileChanges(self, nodes);
-    this.#settings = { links, linkMode, timing };
-    this.#nameOf = nameOf;
+    this.#replica = new SettingsReplica(
+      { self, timing: () => this.#settings.timing, refusal: (before, after) => this.#removalProblem(before, after) },
+      shared,
+      revision,
+    );
+  }
+
+  /** The settings that each member has announced. */
+  get announcements(): ReadonlyMap<string, Announcement> {
+    return new Map(
+      this.#members.flatMap((node) => {
+        const announcement = this.#replica.announcementOf(node);
+        return announcement === undefined ? [] : [[node, announcement]];
+      }),
+    );
   }
 
   get settings(): NetworkSettings {
@@ -64,39 +120,99 @@ export class Network {
     return this.#quorum;
   }
 
-  step(input: NetworkInput, status: EngineStatus, now: Instant): readonly NetworkEffect[] {
-    if (input.type === 'fileChanged') return this.#changed(input, status, now);
-    if (input.type === 'look') return this.#checkTrial(status, now);
-    return this.#files.step(input).flatMap((effect) => this.#checked(effect, status, now));
+  step(input: NetworkInput, now: Instant): readonly NetworkEffect[] {
+    switch (input.type) {
+      case 'view':
+        this.#members = input.members;
+        this.#files.step(input);
+        return [
+          ...this.#fromReplica(this.#replica.viewActive(input.number, input.hasNewMembers), now),
+          ...this.#introduce(),
+        ];
+      case 'heard':
+        this.#heard = input.nodes;
+        return this.#introduce();
+      case 'announced':
+        return this.#fromReplica(this.#replica.delivered(input.from, input.announcement), now);
+      case 'introduced': {
+        const { revision, nodes } = input.introduction;
+        return isNewer(revision, this.#replica.revision) ? [{ type: 'acceptNodes', nodes }] : [];
+      }
+      case 'fileChanged':
+        return this.#changed(input, now);
+      case 'look':
+        return this.#checkTrial(now);
+      case 'retry':
+        return [...this.#fromReplica(this.#replica.retry(), now), ...this.#introduce()];
+      case 'viewEnded':
+      case 'nodes':
+      case 'delivered':
+      case 'done':
+      case 'request':
+        return this.#files.step(input).flatMap((effect) => this.#fromFiles(effect, now));
+      default:
+        return unreachable(input);
+    }
   }
 
   /** Rejects a change that would cut off a peer, before the host checks the file. */
-  #checked(effect: FileChangeEffect, status: EngineStatus, now: Instant): readonly NetworkEffect[] {
-    if (effect.type !== 'changeFile' || effect.step !== 'check' || !('link' in effect.change)) return [effect];
-    const { link } = effect.change;
-    const cutOff = this.#onlyOver(link, status);
-    if (cutOff.length === 0) return [effect];
-    const advice = effect.change.type === 'setLink' ? ' (to change an address, run: systole cluster address)' : '';
-    const problem = `link ${link} is the only link to ${cutOff.join(', ')}${advice}`;
-    return this.step({ type: 'done', id: effect.id, step: 'check', problem }, status, now);
+  #fromFiles(effect: FileChangeEffect, now: Instant): readonly NetworkEffect[] {
+    if (effect.type !== 'changeFile') return [effect];
+    const { id, step, change } = effect;
+    const cutOff = step === 'check' && 'link' in change ? this.#cutOffProblem([change.link]) : undefined;
+    if (cutOff === undefined) return this.#fromReplica(this.#replica.run(effect), now);
+    const advice = change.type === 'setLink' ? ' (to change an address, run: systole cluster address)' : '';
+    return this.step({ type: 'done', id, step, problem: `${cutOff}${advice}` }, now);
   }
 
-  /** The members that this node can reach only over this link. Empty if the link does not exist. */
-  #onlyOver(link: number, status: EngineStatus): readonly string[] {
-    if (!this.#settings.links.some(({ id }) => id === link)) return [];
-    return members(status)
-      .filter(({ links }) => !links.some((one) => one.link !== link && one.up))
-      .map(({ node }) => this.#nameOf(node));
+  #fromReplica(effects: readonly ReplicaEffect[], now: Instant): readonly NetworkEffect[] {
+    const routed = effects.flatMap((effect): readonly NetworkEffect[] => {
+      switch (effect.type) {
+        case 'announce':
+          return [{ type: 'send', message: effect.announcement }];
+        case 'skipped':
+          return this.step({ ...effect, type: 'done' }, now);
+        case 'changeFile':
+        case 'expectNodes':
+        case 'report':
+          return [effect];
+        default:
+          return unreachable(effect);
+      }
+    });
+    return this.#replica.isOutdated ? [...routed, retryLater] : routed;
   }
 
-  #changed(
-    { id, step, problem, messaging, nodes, quorum }: Extract<NodeInput, { type: 'fileChanged' }>,
-    status: EngineStatus,
-    now: Instant,
-  ): readonly NetworkEffect[] {
+  #introduce(): readonly NetworkEffect[] {
+    const { revision, settings } = this.#replica;
+    const outsiders = this.#heard.filter((node) => !this.#members.includes(node));
+    if (outsiders.length === 0 || settings === undefined || !isNewer(revision, firstRevision)) return [];
+    const bodies = writeIntroductions(revision, settings.nodes);
+    const sent = outsiders.flatMap((to) => bodies.map((body) => ({ type: 'sendUnordered', to, body }) as const));
+    return [...sent, retryLater];
+  }
+
+  #removalProblem(before: SharedSettings, after: SharedSettings): string | undefined {
+    const removed = before.links.filter(({ id }) => !after.links.some((link) => link.id === id));
+    return this.#cutOffProblem(removed.map(({ id }) => id));
+  }
+
+  /** Names the members that this node can reach only over these links, if there are any. */
+  #cutOffProblem(ids: readonly number[]): string | undefined {
+    const link = ids.find((one) => this.#settings.links.some(({ id }) => id === one));
+    if (link === undefined) return undefined;
+    const cutOff = members(this.#start.status())
+      .filter(({ links }) => !links.some((one) => one.up && !ids.includes(one.link)))
+      .map(({ node }) => this.#start.nameOf(node));
+    return cutOff.length === 0 ? undefined : `link ${link} is the only link to ${cutOff.join(', ')}`;
+  }
+
+  #changed(input: Extract<NodeInput, { type: 'fileChanged' }>, now: Instant): readonly NetworkEffect[] {
+    const { id, step, problem, messaging, nodes, quorum } = input;
     const done = (found: string | undefined): readonly NetworkEffect[] =>
-      this.step({ type: 'done', id, step, ...(found === undefined ? {} : { problem: found }) }, status, now);
-    if (step === 'check') return done(problem ?? (quorum && this.#quorumProblem(id, quorum, status)));
+      this.step({ type: 'done', id, step, ...(found === undefined ? {} : { problem: found }) }, now);
+    const finished = (): readonly NetworkEffect[] => this.#fromReplica(this.#replica.finished(input), now);
+    if (step === 'check') return [...finished(), ...done(problem ?? (quorum && this.#quorumProblem(id, quorum)))];
     const before = new Map(this.#settings.links.map((link) => [link.id, JSON.stringify(link)]));
     const isLinkChange = this.#files.inProgress(id)?.change.type === 'setLink';
     const link = messaging?.links.find((one) => isLinkChange && before.get(one.id) !== JSON.stringify(one))?.id;
@@ -105,15 +221,19 @@ export class Network {
     this.#quorum = quorum ?? this.#quorum;
     const effects: NetworkEffect[] = nodes === undefined ? [] : [{ type: 'expectNodes', nodes }];
     if (messaging !== undefined || quorum !== undefined) effects.push({ type: 'reconfigure' });
-    if (step !== 'apply' || (link === undefined && !hasNewArbiter)) return [...effects, ...done(problem)];
+    effects.push(...finished());
+    if (id === adoptionId) return effects;
+    if (step !== 'apply' || problem !== undefined || (link === undefined && !hasNewArbiter))
+      return [...effects, ...done(problem)];
     // An existing link is reported as up until it times out, even if its new settings do not work.
     const staleMs = link !== undefined && before.has(link) ? 2 * this.#settings.timing.suspectMs + statusAgeMs : 0;
     this.#trial = { id, link, until: later(now, staleMs + trialMs) };
-    return [...effects, { type: 'lookAgain', delayMs: staleMs + checkIntervalMs }];
+    return [...effects, { type: 'startTimer', timer: 'look', delayMs: staleMs + checkIntervalMs }];
   }
 
   /** Why the change in progress must not result in these quorum settings, if it must not. */
-  #quorumProblem(id: string, quorum: NodeQuorumSettings, { memory, deviceLeaseMs }: EngineStatus): string | undefined {
+  #quorumProblem(id: string, quorum: NodeQuorumSettings): string | undefined {
+    const { memory, deviceLeaseMs } = this.#start.status();
     const current = this.#files.inProgress(id);
     if (current === undefined) return undefined; // the change was aborted, and the result is ignored
     const { change, isOurs } = current;
@@ -131,20 +251,22 @@ export class Network {
     return settingsChangeProblem({ before: this.#quorum, after: voters.value.quorum, memory, hasDeviceVote });
   }
 
-  #checkTrial(status: EngineStatus, now: Instant): readonly NetworkEffect[] {
+  #checkTrial(now: Instant): readonly NetworkEffect[] {
     const trial = this.#trial;
     if (trial === undefined) return [];
+    const status = this.#start.status();
     // A status from before the change does not list the new link, so keep checking until the deadline.
     const problem = trial.link === undefined ? arbiterProblem(status) : this.#linkProblem(trial.link, status);
-    if (problem !== undefined && now < trial.until) return [{ type: 'lookAgain', delayMs: checkIntervalMs }];
+    if (problem !== undefined && now < trial.until)
+      return [{ type: 'startTimer', timer: 'look', delayMs: checkIntervalMs }];
     this.#trial = undefined;
     const outcome = problem === undefined ? {} : { problem };
-    return this.step({ type: 'done', id: trial.id, step: 'apply', ...outcome }, status, now);
+    return this.step({ type: 'done', id: trial.id, step: 'apply', ...outcome }, now);
   }
 
   #linkProblem(id: number, status: EngineStatus): string | undefined {
     const silent = members(status).filter(({ links }) => !links.some(({ link, up }) => link === id && up));
-    const names = silent.map(({ node }) => this.#nameOf(node)).join(', ');
+    const names = silent.map(({ node }) => this.#start.nameOf(node)).join(', ');
     return silent.length === 0 ? undefined : `${names} does not respond over link ${id}`;
   }
 }

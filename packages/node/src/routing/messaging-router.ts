@@ -9,6 +9,8 @@ import { announcedFencing } from '@systole/stonith';
 import type { CleanDepartures } from '../quorum/clean-departures.ts';
 import type { FencerRouter } from './fencer-router.ts';
 import { readFileMessage } from '../network/file-change.ts';
+import { readIntroduction } from '../network/introductions.ts';
+import { readAnnouncement } from '../network/settings-replica.ts';
 import { fencedBy } from './locks-router.ts';
 import { type Submission, Submissions, readEnvelope } from './submissions.ts';
 import type { MessagingPort } from '../context/node-start.ts';
@@ -40,6 +42,8 @@ export class MessagingRouter {
   readonly #submissions = new Submissions();
   #view: View | undefined;
   #heard: readonly string[] = [];
+  /** Whether any node has joined, or returned from another view, since the last view that became active. */
+  #hasNewMembers = false;
 
   constructor(parts: MessagingRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -105,8 +109,11 @@ export class MessagingRouter {
       case 'storeDurable':
         persistence.storeDurable(effect);
         break;
-      case 'unreliable':
-        break; // no part sends unreliable messages
+      case 'unreliable': {
+        const introduction = readIntroduction(effect.body);
+        if (introduction !== undefined) enqueue({ for: 'network', input: { type: 'introduced', introduction } });
+        break;
+      }
       case 'keyInUse':
         enqueue({ for: 'keys', input: { type: 'keyInUse', keyId: effect.keyId } });
         break;
@@ -127,6 +134,7 @@ export class MessagingRouter {
         break;
       case 'heard':
         this.#heard = effect.nodes.map(nameOf);
+        enqueue({ for: 'network', input: { type: 'heard', nodes: this.#heard } });
         this.updateFencer();
         break;
       case 'drained':
@@ -202,6 +210,8 @@ export class MessagingRouter {
     } else if (to === 'files') {
       const known = readFileMessage(message);
       if (known !== undefined) enqueue({ for: 'network', input: { type: 'delivered', from, message: known } });
+      const announcement = readAnnouncement(message);
+      if (announcement !== undefined) enqueue({ for: 'network', input: { type: 'announced', from, announcement } });
     } else if (to === 'gathering') {
       if (isForUs) requests.delivered(from, message);
     } else {
@@ -229,9 +239,11 @@ export class MessagingRouter {
     this.#sendReady();
   }
 
-  #viewInstalled({ view, departed }: Extract<EngineEffect, { type: 'view' }>): void {
+  #viewInstalled({ view, joined, departed }: Extract<EngineEffect, { type: 'view' }>): void {
     const { persistence, cleanDepartures, crm, nameOf } = this.#parts;
     this.#view = view;
+    const hasReturned = departed.some(({ node }) => view.members.some((member) => member.node === node));
+    this.#hasNewMembers ||= joined.length > 0 || hasReturned;
     this.#notifyViewEnded();
     persistence.viewEnded();
     const members = view.members.map(({ node, incarnation }) => ({ name: nameOf(node), incarnation }));
@@ -251,11 +263,14 @@ export class MessagingRouter {
 
   #viewActive(): void {
     const { enqueue } = this.#context;
-    enqueue({ for: 'crm', input: { type: 'viewActive' } });
     const { tag, members } = this.#view ?? { tag: { number: 0 }, members: [] };
     const names = members.map(({ node }) => this.#parts.nameOf(node));
-    enqueue({ for: 'keys', input: { type: 'view', number: tag.number, members: names } });
-    enqueue({ for: 'network', input: { type: 'view', members: names } });
+    const view = { type: 'view', number: tag.number, members: names } as const;
+    // The settings precede the controller's messages, so that an outdated DC knows of a node's removal before it plans.
+    enqueue({ for: 'network', input: { ...view, hasNewMembers: this.#hasNewMembers } });
+    this.#hasNewMembers = false;
+    enqueue({ for: 'crm', input: { type: 'viewActive' } });
+    enqueue({ for: 'keys', input: view });
     const runs = members.map(({ node, incarnation }) => ({ name: this.#parts.nameOf(node), incarnation }));
     enqueue({ for: 'locks', input: { type: 'view', members: runs } });
     this.updateFencer();

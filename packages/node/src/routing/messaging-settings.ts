@@ -3,7 +3,7 @@
  * and quorum settings (from the configuration files). Every change reconfigures the engine with the current value of all of them.
  */
 import type { Cib } from '@systole/cib';
-import { NodeIds, type Result, unreachable } from '@systole/kernel';
+import { nodeIdOf, NodeIds, type Result, unreachable } from '@systole/kernel';
 import type { EngineEffect, KeyEffect, KeyRotation } from '@systole/messaging';
 import type { CibFormat } from '../context/contract.ts';
 import type { NodeConfiguration, MessagingPort, MessagingSetup } from '../context/node-start.ts';
@@ -12,9 +12,6 @@ import type { Network, NetworkEffect } from '../network/network.ts';
 import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
 
-/** Timer for verifying a changed link. */
-const linkCheckTimer = 'network/look';
-
 interface MessagingSettingsParts {
   readonly configuration: NodeConfiguration;
   readonly ids: NodeIds;
@@ -22,6 +19,7 @@ interface MessagingSettingsParts {
   readonly keys: KeyRotation;
   readonly network: Network;
   readonly persistence: Persistence;
+  readonly cib: () => Cib;
   /** The CIB format at this node's last shutdown. */
   readonly format: CibFormat;
   /** Routes the engine's immediate effects after a reconfiguration. */
@@ -34,7 +32,7 @@ export class MessagingSettings {
   readonly #parts: MessagingSettingsParts;
   readonly #context: NodeContext;
   #ids: NodeIds;
-  /** The nodes listed in the configuration file. */
+  /** The nodes listed in the newest known settings. */
   #expected: readonly string[];
   /** The format of the stored CIB. Releases that do not support it cannot join. */
   #format: CibFormat;
@@ -108,13 +106,26 @@ export class MessagingSettings {
       case 'reconfigure':
         this.#reconfigure();
         break;
+      case 'sendUnordered':
+        enqueue({ for: 'messaging', input: { type: 'unreliable', to: nodeIdOf(effect.to), body: effect.body } });
+        break;
+      case 'report':
+        emit({ ...effect, subsystem: 'node' });
+        break;
       case 'expectNodes':
         this.#expected = effect.nodes;
+        this.knowNodes(this.#parts.cib());
         enqueue({ for: 'crm', input: effect });
         break;
-      case 'lookAgain':
-        startTimer(linkCheckTimer, effect.delayMs, () => enqueue({ for: 'network', input: { type: 'look' } }));
+      case 'acceptNodes':
+        this.#expected = [...new Set([...this.#expected, ...effect.nodes])];
+        this.knowNodes(this.#parts.cib());
         break;
+      case 'startTimer': {
+        const { timer, delayMs } = effect;
+        startTimer(`network/${timer}`, delayMs, () => enqueue({ for: 'network', input: { type: timer } }));
+        break;
+      }
       default:
         unreachable(effect);
     }

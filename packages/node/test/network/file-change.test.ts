@@ -96,12 +96,16 @@ describe('a network change', () => {
     expect(three.steps).toEqual(nodes.map((name) => `${name} check`));
   });
 
-  test('that adds a node needs all nodes except that one', () => {
+  test.for([
+    { type: 'addNode', name: 'n4', addresses: {} },
+    { type: 'setValue', name: 'timing.suspect', value: 500 },
+    { type: 'rename', name: 'shop' },
+    change,
+  ] as const)('of type $type does not wait for an offline node', (wanted) => {
     const two = new Three(['n1', 'n2']);
-    two.request('n1', { type: 'addNode', name: 'n4', addresses: {} });
-    two.request('n1', { type: 'addNode', name: 'n3', addresses: {} });
+    two.request('n1', wanted);
     two.settle();
-    expect(two.answers).toMatchObject([{ message: expect.stringContaining('n3 is offline') as string }, { ok: true }]);
+    expect(two.answers).toEqual([{ ok: true, value: {} }]);
   });
 
   test('that one node rejects is applied by none', () => {
@@ -143,7 +147,27 @@ describe('a network change', () => {
 
   test.for([
     ['without quorum', new Three(), change, false, 'noQuorum'],
-    ['while a node is down', new Three(['n1', 'n2']), change, true, 'refused'],
+    [
+      'if it changes a link while a node is down',
+      new Three(['n1', 'n2']),
+      { ...change, isNew: false },
+      true,
+      'refused',
+    ],
+    [
+      'if it removes a link while a node is down',
+      new Three(['n1', 'n2']),
+      { type: 'removeLink', link: 1 },
+      true,
+      'refused',
+    ],
+    [
+      'if it changes quorum while a node is down',
+      new Three(['n1', 'n2']),
+      { type: 'setQuorum', settings: {} },
+      true,
+      'refused',
+    ],
     ['with no address for a node', new Three(), { ...change, addresses: { n1: '10.1.0.1' } }, true, 'refused'],
   ] as const)('is rejected %s', ([, three, wanted, isQuorate, code]) => {
     three.request('n1', wanted, isQuorate);

@@ -27,7 +27,15 @@ export async function changeOnAllNodes(context: Context, change: NetworkChange, 
   const { isDryRun } = context.options;
   await context.client.changeNetwork(change, isDryRun);
   if (isDryRun) context.answer({ change, isDryRun }, `would ${action}; all members have checked the change`);
+  else await noteOfflineNodes(context, change);
   return !isDryRun;
+}
+
+async function noteOfflineNodes(context: Context, change: NetworkChange): Promise<void> {
+  const { members = [] } = await context.client.network();
+  const added = change.type === 'addNode' ? change.name : undefined;
+  const offline = members.filter(({ name, isOnline }) => !isOnline && name !== added).map(({ name }) => name);
+  if (offline.length > 0) context.remark(`note: offline nodes get this change when they return: ${offline.join(', ')}`);
 }
 
 /** Waits until the members have agreed on the votes that the settings specify. */

@@ -110,12 +110,6 @@ export async function remove(context: Context, [target = '']: readonly string[])
     draft.removeNode(target);
   });
   if (!isLive || node?.kind !== 'member') return;
-  const offline = nodes.filter(({ name, kind, state }) => name !== target && kind === 'member' && state === 'offline');
-  if (offline.length > 0 && !isDryRun) {
-    context.remark(
-      `offline nodes did not receive this change (${offline.map(({ name }) => name).join(', ')}): before starting them, remove ${target} from \`nodes\` in their configuration files`,
-    );
-  }
   await adjustQuorum(context, target);
 }
 

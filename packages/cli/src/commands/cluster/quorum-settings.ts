@@ -1,12 +1,14 @@
 /** `systole quorum set`, `votes` and `device`: changes the quorum settings of a running cluster. */
 import { resolve } from 'node:path';
-import type { QuorumSettingsChange } from '@systole/api';
+import type { QuorumSettingsChange, TieBreakerSetting } from '@systole/api';
 import { clusterOption } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { changeOnAllNodes, clusterSettings, remainingSteps, untilVotesSettle } from './cluster-settings.ts';
+
+type Device = NonNullable<QuorumSettingsChange['device']>;
 
 const votesMax = 255;
 
@@ -46,12 +48,28 @@ function settingOf(name: string, value: string): QuorumSettingsChange {
       throw invalid('on, off or default');
     case 'auto_tie_breaker':
       if (isOn || value === '') throw invalid('lowest, highest, a list of nodes, or off');
-      if (isOff) return { auto_tie_breaker: null };
-      return { auto_tie_breaker: value === 'lowest' || value === 'highest' ? value : value.split(',') };
+      return { auto_tie_breaker: isOff ? null : tieBreakerOf(value) };
+    case 'last_man_standing':
+    case 'allow_downscale':
+      if (isOn || isOff) return { [name]: isOn ? true : null };
+      throw invalid('on or off');
+    case 'last_man_standing_window': {
+      const window = parseDuration(value);
+      if (window.ok && window.value > 0) return { last_man_standing_window: window.value };
+      if (value === 'default') return { last_man_standing_window: null };
+      throw invalid('a duration such as 10s, or default');
+    }
+    case 'expected_votes':
+      if (/^[1-9]\d{0,3}$/.test(value)) return { expected_votes: Number(value) };
+      if (value === 'default') return { expected_votes: null };
+      throw invalid('a number of votes, or default');
     default:
-      throw new UsageError(`unknown setting "${name}"; expected two_node, wait_for_all or auto_tie_breaker`);
+      throw new UsageError(`unknown setting "${name}"; systole help quorum set lists the settings`);
   }
 }
+
+const tieBreakerOf = (value: string): TieBreakerSetting =>
+  value === 'lowest' || value === 'highest' ? value : value.split(',');
 
 export async function setVotes(context: Context, args: readonly string[]): Promise<void> {
   const votes = Object.fromEntries(
@@ -71,10 +89,11 @@ export async function setVotes(context: Context, args: readonly string[]): Promi
 }
 
 export async function addDevice(context: Context, args: readonly string[]): Promise<void> {
-  const options = { 'token-file': { type: 'string' } } as const;
+  const text = { type: 'string' } as const;
+  const options = { 'token-file': text, algorithm: text, votes: text, 'tie-breaker': text };
   const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
   const [kind = '', ...places] = positionals;
-  const device = deviceOf(kind, places, values['token-file']);
+  const device = { ...deviceOf(kind, places, values['token-file']), ...deviceTuning(values) };
   const name = `${deviceNames[kind] ?? kind} ${places.join(', ')}`;
   const steps =
     kind === 'disk'
@@ -91,11 +110,7 @@ const deviceNames: Readonly<Record<string, string>> = {
   http: 'HTTP witness',
 };
 
-function deviceOf(
-  kind: string,
-  places: readonly string[],
-  tokenFile: string | undefined,
-): NonNullable<QuorumSettingsChange['device']> {
+function deviceOf(kind: string, places: readonly string[], tokenFile: string | undefined): Device {
   const [place] = places;
   if (tokenFile !== undefined && kind !== 'http') throw new UsageError('--token-file applies only to an HTTP witness');
   if (kind === 'arbiter' && place !== undefined) return { arbiter: places };
@@ -103,6 +118,23 @@ function deviceOf(
   if (kind === 'http' && place !== undefined && places.length === 1)
     return { http: place, ...(tokenFile === undefined ? {} : { http_token: resolve(tokenFile) }) };
   throw new UsageError('expected "arbiter HOST[:PORT] …", "disk PATH" or "http URL"');
+}
+
+function deviceTuning(values: {
+  readonly algorithm?: string;
+  readonly votes?: string;
+  readonly 'tie-breaker'?: string;
+}): Device {
+  const { algorithm, votes, 'tie-breaker': tieBreaker } = values;
+  if (algorithm !== undefined && algorithm !== 'ffsplit' && algorithm !== 'last_man_standing')
+    throw new UsageError(`invalid algorithm "${algorithm}"; expected ffsplit or last_man_standing`);
+  if (votes !== undefined && (!/^[1-9]\d*$/.test(votes) || Number(votes) > votesMax))
+    throw new UsageError(`invalid number of votes "${votes}"; expected 1 to ${votesMax}`);
+  return defined({
+    algorithm,
+    votes: votes === undefined ? undefined : Number(votes),
+    tie_breaker: tieBreaker === undefined ? undefined : tieBreakerOf(tieBreaker),
+  } as const);
 }
 
 export async function removeDevice(context: Context): Promise<void> {
@@ -126,7 +158,9 @@ interface Wording {
 async function change(context: Context, settings: QuorumSettingsChange, wording: Wording): Promise<void> {
   const { action, result, steps = [] } = wording;
   const { members } = await clusterSettings(context);
-  const tieBreakers = typeof settings.auto_tie_breaker === 'object' ? (settings.auto_tie_breaker ?? []) : [];
+  const tieBreakers = [settings.auto_tie_breaker, settings.device?.tie_breaker].flatMap((rule) =>
+    typeof rule === 'object' ? (rule ?? []) : [],
+  );
   const unknown = [...Object.keys(settings.votes ?? {}), ...tieBreakers].find(
     (node) => !members.some(({ name }) => name === node),
   );

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
 import type { parseArgs } from 'node:util';
+import { type FileSettings, type SharedSettings, sharedSettingsOf, withSharedSettings } from '@systole/api';
 import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -15,7 +16,6 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import { isInvitation, newInvitation, redeem, startOffer, writeInvitation } from './invitation.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
-import { applySharedSettings, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
 
 export const DIRECTORY = '/etc/systole';
 const PORT = 5405;
@@ -209,6 +209,10 @@ export async function join(context: Context, args: readonly string[]): Promise<v
   );
 }
 
+const shortHostName = (): string => hostname().replace(/\..*/, '');
+
+const addressOfInterface = (name = ''): string | undefined => networkInterfaces()[name]?.[0]?.address;
+
 function readPort(text: string | undefined): number {
   const port = text === undefined ? PORT : Number(text);
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(`invalid port "${text ?? ''}"`);
@@ -255,7 +259,7 @@ async function setUp(
   if (typeof strange === 'string')
     throw new UsageError(`--${strange} cannot be used with Corosync, which takes its addresses from corosync.conf`);
   checkMachine(values, isOverCorosync);
-  const node = values.node ?? hostname().split('.')[0] ?? hostname();
+  const node = values.node ?? shortHostName();
   const nodes = token.nodes ?? [];
   if (nodes.length > 0 && !nodes.includes(node)) {
     context.remark(
@@ -287,12 +291,23 @@ ${network}
 ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   if (token.shared !== undefined) {
     const document = parseDocument(text);
+    const { links } = token.shared;
+    if (links.length > 0 && addresses.length > links.length)
+      throw new UsageError(`expected one address per link (${links.length}), found ${addresses.length}`);
     const ends =
       address === undefined ? [{ interface: values.interface ?? '' }] : addresses.map((one) => ({ address: one }));
-    const omitted = applySharedSettings(document, token.shared, ends);
-    if (omitted > 0)
+    const own = links
+      .slice(0, ends.length)
+      .map(({ id, options }, index) => ({ ...ends[index], ...options, ...(id === index ? {} : { id }) }));
+    const draft = { ...(document.toJS() as FileSettings), links: isOverCorosync ? undefined : own };
+    const shared = { ...token.shared, links: links.slice(0, ends.length) };
+    const settings = withSharedSettings(draft, node, shared);
+    for (const name of ['nodes', 'links', 'link_mode', 'timing', 'quorum'] as const)
+      if (settings[name] !== undefined)
+        document.set(name, document.createNode(settings[name], { flow: name === 'nodes' }));
+    if (links.length > ends.length)
       context.remark(
-        `warning: this node will not use ${omitted} of the cluster's links; --address takes one address per link, separated by commas`,
+        `warning: no address was given for ${links.length - ends.length} of the cluster's links; --address takes one address per link, separated by commas`,
       );
     text = document.toString({ flowCollectionPadding: false, lineWidth: 0 });
   }
@@ -317,7 +332,7 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
     : await networkPreflight({
         node,
         nodes,
-        address: address ?? networkInterfaces()[values.interface ?? '']?.[0]?.address,
+        address: address ?? addressOfInterface(values.interface),
         port,
         multicast,
         isJoining,
@@ -350,7 +365,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
   const written = settings.initial_fencing_grace ?? '';
   const grace = parseDuration(typeof written === 'number' ? `${written}ms` : written);
   const result = writeToken({
-    cluster: settings.cluster ?? '',
+    cluster: settings.cluster,
     ...(settings.wire_name === undefined ? {} : { wireName: settings.wire_name }),
     key: tokenKey(key),
     port: link.port ?? PORT,
@@ -359,10 +374,10 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
     ...(grace.ok ? { graceMs: grace.value } : {}),
-    shared: sharedSettingsOf(settings),
+    shared: sharedSettingsOf(settings, settings.node ?? shortHostName(), (one) => addressOfInterface(one.interface)),
   });
   if (values['single-use'] !== true) return context.answer({ token: result }, result);
-  const host = link.address ?? networkInterfaces()[link.interface ?? '']?.[0]?.address;
+  const host = link.address ?? addressOfInterface(link.interface);
   if (host === undefined) throw new SystoleError('refused', 'a single-use token requires a link with an address');
   const invitation = newInvitation(host, readPort(values.port), readLifetime(values.expires ?? '15m'));
   if (context.options.isDryRun) throw new DryRunStop();
@@ -383,13 +398,9 @@ function readLifetime(text: string): number {
 }
 
 /** The fields of the configuration file that go into a join token. The daemon has already validated the file. */
-interface NodeFile {
-  readonly cluster?: string;
-  readonly wire_name?: string;
+interface NodeFile extends FileSettings {
   readonly key?: string;
   readonly node?: string;
-  readonly nodes?: readonly string[];
-  readonly messaging?: string;
   readonly initial_fencing_grace?: string | number;
   readonly links?: readonly {
     readonly address?: string;

@@ -1,9 +1,11 @@
-/** Applies an agreed change of the network, the nodes or the quorum settings to this node's configuration file and to messaging's sockets. */
+/** Applies a change of the cluster-wide settings to this node's configuration file and to messaging's sockets. */
 import { isDeepStrictEqual } from 'node:util';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
-import type { NetworkChange } from '@systole/api';
+import { type SharedSettings, sharedSettingsOf } from '@systole/api';
+import { defined } from '@systole/kernel';
 import type { LinkConfiguration } from '@systole/messaging';
-import type { FileStep, NodeInput } from '@systole/node';
+import type { FileEdit, NodeEffect, NodeInput, SettingsRevision } from '@systole/node';
+import { errorText } from '@systole/linux/system/error-text';
 import { isLocalAddress, localAddress } from './link-monitor.ts';
 import { preparedLinks } from './links.ts';
 import { NodeFile } from '../../configuration/node-file.ts';
@@ -15,14 +17,20 @@ type Outcome = Omit<Extract<NodeInput, { type: 'fileChanged' }>, 'type' | 'id' |
 const peerHostsOf = (links: readonly LinkConfiguration[]): readonly string[] =>
   links.flatMap(({ peers = [] }) => peers.map(({ address }) => address.host));
 
-const affectsQuorum = ({ type }: NetworkChange): boolean => ['setQuorum', 'addNode', 'removeNode'].includes(type);
+const affectsQuorum = ({ type }: FileEdit): boolean => ['setQuorum', 'addNode', 'removeNode', 'adopt'].includes(type);
 
 const editedByHand =
   'the quorum section of the configuration file was edited since the daemon started; revert the edit, or restart the daemon';
 
+interface NetworkFileParts {
+  /** Opens and closes sockets, and resolves once that has been attempted. */
+  readonly useLinks: (links: readonly LinkSockets[]) => Promise<void>;
+  readonly saveRevision: (revision: SettingsRevision) => Promise<void>;
+}
+
 export class NetworkFile {
   readonly #file: NodeFile;
-  readonly #useLinks: (links: readonly LinkSockets[]) => Promise<void>;
+  readonly #parts: NetworkFileParts;
 
   #clusterName: string;
   #links: readonly LinkSockets[];
@@ -30,22 +38,18 @@ export class NetworkFile {
   peerHosts: readonly string[];
   /** The quorum section that is in effect. */
   quorum: DaemonConfiguration['quorum'];
-  /** The last step. Steps run in order, so that a check sees the result of an aborted change that is still being written. */
-  #lastStep: Promise<unknown> = Promise.resolve();
+  /** The cluster-wide settings that are in effect, as written. */
+  shared: SharedSettings;
 
-  /** `useLinks` opens and closes sockets, and resolves once that has been attempted. */
-  constructor(
-    path: string,
-    configuration: DaemonConfiguration,
-    useLinks: (links: readonly LinkSockets[]) => Promise<void>,
-  ) {
+  constructor(path: string, configuration: DaemonConfiguration, parts: NetworkFileParts) {
     this.#file = new NodeFile(path);
     this.#clusterName = configuration.cluster;
     const { sockets, links } = preparedLinks(configuration);
     this.#links = sockets;
     this.peerHosts = peerHostsOf(links);
     this.quorum = configuration.quorum;
-    this.#useLinks = useLinks;
+    this.shared = this.#sharedOf(configuration);
+    this.#parts = parts;
   }
 
   /** The cluster's current display name. */
@@ -64,30 +68,46 @@ export class NetworkFile {
     return this.#file.setFields(...fields);
   }
 
-  change(step: FileStep, change: NetworkChange): Promise<Outcome> {
-    const outcome = this.#lastStep.then(() => this.#step(step, change));
-    this.#lastStep = outcome;
-    return outcome;
-  }
-
-  async #step(step: FileStep, change: NetworkChange): Promise<Outcome> {
+  async change({ step, change, revision }: Extract<NodeEffect, { type: 'changeFile' }>): Promise<Outcome> {
     try {
-      const takesQuorum = affectsQuorum(change) && (await this.#isQuorumInEffect());
+      const takesQuorum = change.type === 'adopt' || (affectsQuorum(change) && (await this.#isQuorumInEffect()));
       if (change.type === 'setQuorum' && !takesQuorum) return { problem: editedByHand };
       if (step === 'check') return await this.#check(change);
       const result = step === 'undo' ? await this.#file.undo() : await this.#file.apply(change);
       if (!result.ok) return { problem: result.error };
-      this.#clusterName = result.value.cluster;
-      if (change.type === 'rename') return {};
-      if (takesQuorum) this.quorum = result.value.quorum;
-      // A removed node keeps its votes for as long as it is in the CIB.
-      const quorum = takesQuorum && change.type !== 'removeNode' ? { quorum: quorumSettings(this) } : {};
-      if (change.type === 'setQuorum') return quorum;
-      const outcome = await this.#use(result.value);
-      return affectsQuorum(change) ? { ...outcome, ...quorum, nodes: result.value.nodes } : outcome;
+      // The revision follows the file. After a crash in between, the node adopts the same settings again.
+      const unsaved = revision === undefined ? {} : await this.#saveRevision(revision);
+      const outcome = await this.#takeEffect(result.value, change, takesQuorum);
+      const { quorum: written, ...rest } = this.#sharedOf(result.value);
+      this.shared = { ...rest, ...defined({ quorum: takesQuorum ? written : this.shared.quorum }) };
+      return { ...outcome, ...unsaved, shared: this.shared };
     } catch (error) {
       return { problem: (error as Error).message };
     }
+  }
+
+  async #saveRevision(revision: SettingsRevision): Promise<Outcome> {
+    try {
+      await this.#parts.saveRevision(revision);
+      return {};
+    } catch (error) {
+      return { problem: `cannot write to the state directory: ${errorText(error)}` };
+    }
+  }
+
+  async #takeEffect(configuration: DaemonConfiguration, change: FileEdit, takesQuorum: boolean): Promise<Outcome> {
+    this.#clusterName = configuration.cluster;
+    if (change.type === 'rename') return {};
+    if (takesQuorum) this.quorum = configuration.quorum;
+    // A removed node keeps its votes for as long as it is in the CIB.
+    const quorum = takesQuorum && change.type !== 'removeNode' ? { quorum: quorumSettings(this) } : {};
+    if (change.type === 'setQuorum') return quorum;
+    const outcome = await this.#use(configuration);
+    return affectsQuorum(change) ? { ...outcome, ...quorum, nodes: configuration.nodes } : outcome;
+  }
+
+  #sharedOf({ written, node }: DaemonConfiguration): SharedSettings {
+    return sharedSettingsOf(written, node, ({ id }) => this.ownAddress(id));
   }
 
   /** An edit by hand has not been checked against the other nodes, and must not take effect as part of another change. */
@@ -97,7 +117,7 @@ export class NetworkFile {
     return isDeepStrictEqual(read.value.quorum, this.quorum);
   }
 
-  async #check(change: NetworkChange): Promise<Outcome> {
+  async #check(change: FileEdit): Promise<Outcome> {
     const result = await this.#file.check(change);
     if (!result.ok) return { problem: result.error };
     if (affectsQuorum(change)) return { quorum: quorumSettings(result.value) };
@@ -111,7 +131,7 @@ export class NetworkFile {
     const { sockets, links } = preparedLinks(configuration);
     this.#links = sockets;
     this.peerHosts = peerHostsOf(links);
-    await this.#useLinks(sockets);
+    await this.#parts.useLinks(sockets);
     return { messaging: { links, linkMode: configuration.linkMode, timing: configuration.timing } };
   }
 }

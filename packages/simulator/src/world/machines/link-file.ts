@@ -50,7 +50,8 @@ function after(links: Links, change: ChangeFile['change']): Links | string {
     case 'addNode':
     case 'removeNode':
       return `${change.name} cannot be changed in the simulator`;
+    case 'adopt':
     case 'setQuorum':
-      return 'the quorum settings are not part of the links';
+      return 'these settings are not part of the links';
   }
 }

@@ -1,0 +1,35 @@
+/**
+ * Lets a node rejoin after others were added while it was offline. It rejects the datagrams of nodes that it does not know,
+ * so it cannot enter their view, which is where it would receive the new settings. Members therefore send the node list,
+ * outside any view, to every reachable peer that is not a member.
+ */
+import { unreliableBytesMax } from '@systole/messaging';
+import type { SettingsRevision } from '../context/contract.ts';
+import { isRevision } from './settings-replica.ts';
+
+export interface Introduction {
+  readonly type: 'nodes';
+  readonly revision: SettingsRevision;
+  readonly nodes: readonly string[];
+}
+
+/** A name takes at most 67 bytes, and the other fields fewer than 100. */
+const namesPerMessage = Math.floor((unreliableBytesMax - 100) / 67);
+
+export function writeIntroductions(revision: SettingsRevision, nodes: readonly string[]): readonly Uint8Array[] {
+  return Array.from({ length: Math.ceil(nodes.length / namesPerMessage) }, (_, index) => {
+    const part = nodes.slice(index * namesPerMessage, (index + 1) * namesPerMessage);
+    return new TextEncoder().encode(JSON.stringify({ type: 'nodes', revision, nodes: part } satisfies Introduction));
+  });
+}
+
+/** Returns undefined for any other message. */
+export function readIntroduction(body: Uint8Array): Introduction | undefined {
+  try {
+    const given = JSON.parse(new TextDecoder().decode(body)) as Partial<Introduction> | null;
+    const hasNodes = Array.isArray(given?.nodes) && given.nodes.every((node) => typeof node === 'string');
+    return given?.type === 'nodes' && hasNodes && isRevision(given.revision) ? (given as Introduction) : undefined;
+  } catch {
+    return undefined;
+  }
+}
