@@ -114,7 +114,7 @@ export function withSharedSettings(file: FileSettings, self: string, shared: Sha
     const known = { ...listed, ...addresses, ...pick(listed, [shared.source]) };
     const peers = addresses === undefined && own?.peers === undefined ? undefined : peerList(others, known);
     const place = { address, interface: device };
-    return [{ id, ...defined({ ...place, ...options, port, loopback, peers }) } as FileLink];
+    return [{ id, ...defined({ ...place, ...options, port, loopback, peers }) }];
   });
   const areInPlace = links.every(({ id }, index) => id === index) && file.links?.every(({ id }) => id === undefined);
   return {

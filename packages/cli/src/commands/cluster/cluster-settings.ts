@@ -35,7 +35,8 @@ async function noteOfflineNodes(context: Context, change: NetworkChange): Promis
   const { members = [] } = await context.client.network();
   const added = change.type === 'addNode' ? change.name : undefined;
   const offline = members.filter(({ name, isOnline }) => !isOnline && name !== added).map(({ name }) => name);
-  if (offline.length > 0) context.remark(`note: offline nodes get this change when they return: ${offline.join(', ')}`);
+  if (offline.length > 0)
+    context.remark(`note: offline nodes get this change when they return: ${offline.toSorted().join(', ')}`);
 }
 
 /** Waits until the members have agreed on the votes that the settings specify. */
