@@ -31,7 +31,7 @@ describe.skipIf(notHere !== undefined)('the cluster settings', () => {
     await lab.settled(['n2', 'n3', 'n4']);
     await lab.systole('n2', 'cluster', 'remove', 'n5');
     await lab.systole('n3', 'cluster', 'add', 'n6');
-    await lab.systole('n4', 'cluster', 'rename', 'shop');
+    await lab.systole('n4', 'net', 'set', 'link_mode', 'active');
     const { stderr } = await lab.trySystole('n2', ['net', 'set', 'timing.suspect', '1500ms']);
     expect(stderr).toContain('offline nodes get this change when they return: n1, n6');
     const refusal = await lab.trySystole('n2', ['quorum', 'set', 'auto_tie_breaker', 'lowest']);
@@ -48,7 +48,7 @@ describe.skipIf(notHere !== undefined)('the cluster settings', () => {
     lab.restartDaemon('n1');
     const members = ['n1', 'n2', 'n3', 'n4', 'n6'];
     await lab.settled(members);
-    const expected = { cluster: 'shop', wire_name: 'lab', nodes: members, timing: { suspect: '1500ms' } };
+    const expected = { link_mode: 'active', nodes: members, timing: { suspect: '1500ms' } };
     for (const node of ['n1', 'n6']) {
       await vi.waitFor(async () => expect(await settingsOf(node)).toMatchObject(expected), 20_000);
       expect(await settingsOf(node)).toMatchObject({ node, links: [{ address: lab.address(node) }] });

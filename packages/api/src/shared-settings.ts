@@ -107,7 +107,7 @@ export function withSharedSettings(file: FileSettings, self: string, shared: Sha
   const links = shared.links.flatMap(({ id, options, addresses }) => {
     const own = numberedLinks(file).find((link) => link.id === id);
     if (own === undefined && addresses?.[self] === undefined) return [];
-    const local: Section = own ?? { ...options, address: addresses?.[self] };
+    const local: FileLink = own ?? { ...options, ...defined({ address: addresses?.[self] }) };
     const { address, interface: device, port, loopback } = local;
     const listed = own === undefined ? {} : peersOf(file, self, own);
     // The source reports the address that it listens on, which may not be the one at which this node reaches it.

@@ -56,6 +56,8 @@ const changeInProgress = 'another change to the configuration files is in progre
  */
 function riskToOfflineNodes(change: NetworkChange): string | undefined {
   if (change.type === 'setQuorum') return 'the quorum settings can be changed only while all nodes are online';
+  // The keys of SCSI reservations are derived from the name.
+  if (change.type === 'rename') return 'would return with a different cluster name';
   const affectsLink = change.type === 'removeLink' || (change.type === 'setLink' && !change.isNew);
   return affectsLink ? `might not reach the cluster again after link ${change.link} has changed` : undefined;
 }

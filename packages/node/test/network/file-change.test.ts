@@ -99,7 +99,6 @@ describe('a network change', () => {
   test.for([
     { type: 'addNode', name: 'n4', addresses: {} },
     { type: 'setValue', name: 'timing.suspect', value: 500 },
-    { type: 'rename', name: 'shop' },
     change,
   ] as const)('of type $type does not wait for an offline node', (wanted) => {
     const two = new Three(['n1', 'n2']);
