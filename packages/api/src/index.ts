@@ -11,7 +11,7 @@ export * from './console-settings.ts';
 export type * from './inputs.ts';
 export type * from './load-balancers.ts';
 export * from './requests.ts';
-export { clusterStopAttribute, type ErrorBody, statusOfCode } from './routes.ts';
+export { type ErrorBody, statusOfCode } from './routes.ts';
 export * from './shared-settings.ts';
 export * from './status.ts';
 export * from './takeover.ts';

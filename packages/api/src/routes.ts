@@ -90,6 +90,3 @@ export interface ErrorBody {
     readonly details?: Readonly<Record<string, unknown>>;
   };
 }
-
-/** Setting this transient node attribute to a new value makes all members shut down gracefully. */
-export const clusterStopAttribute = '#stop-cluster';

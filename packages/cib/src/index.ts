@@ -198,6 +198,7 @@ export { parseTree } from './xml/tree.ts';
 export { insteadOfOption, presentOptionName } from './xml/upgrade.ts';
 export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
+export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';

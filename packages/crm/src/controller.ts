@@ -7,7 +7,7 @@
  * - `member/local-executor.ts` executes the DC's commands.
  * - `dc/dc-loop.ts` and `dc/dc-transitions.ts` plan and run transitions while this node is the DC.
  */
-import { type Cib, clusterOption, copiedMachineAttribute, Replica } from '@systole/cib';
+import { type Cib, clusterOption, copiedMachineAttribute, Replica, requestsClusterStop } from '@systole/cib';
 import { type QueueUsage, type Instant, StepContext, type Subsystem, unreachable } from '@systole/kernel';
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
@@ -112,7 +112,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       this.#context,
       () => this.#loop.dcName === options.self && this.#agreement.commonFeatureSet >= reportsOutages,
     );
-    this.#requests = new ClientRequests(options, this.#context);
+    const commonFeatureSet = (): number => this.#agreement.commonFeatureSet;
+    this.#requests = new ClientRequests(options, this.#context, commonFeatureSet);
     this.#readiness = new PlanningReadiness(options);
     this.#localState = new LocalNodeState(options.self, options.incarnation, options.watchdogMs);
     if (options.isCopiedMachine === true) this.#localState.keepAttributes({ [copiedMachineAttribute]: 'true' });
@@ -138,7 +139,6 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       position: () => this.#applier.position,
       compareCibs: () => this.#agreement.compareCibs(),
     });
-    const commonFeatureSet = (): number => this.#agreement.commonFeatureSet;
     this.#executor = new LocalExecutor(this.#context, {
       options,
       quorum: this.#quorum,
@@ -402,6 +402,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #bufferEarlyAttributes({ requestId, request }: Extract<CrmInput, { type: 'request' }>): boolean {
     if (request.type !== 'setAttributes' || request.node !== this.#options.self || this.#localState.isKnown)
       return false;
+    if (requestsClusterStop(request.values)) return false;
     this.#localState.keepAttributes(request.values);
     this.#context.emit({ type: 'answer', requestId, answer: { ok: true, value: {} } });
     return true;

@@ -40,6 +40,7 @@ import {
 import { recordSuperseded } from './replication/superseded.ts';
 import type { MessageQueue } from './replication/message-queue.ts';
 import { alertEvents } from './status/alert-events.ts';
+import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
 import { fencingWithheld } from './status/fencing-failures.ts';
 import { nodeState } from './status/node-state.ts';
@@ -281,6 +282,10 @@ export class MessageApplier {
         break;
       }
       case 'attributes': {
+        if (clusterStopTime(message, this.#deps.agreement.commonFeatureSet) !== undefined) {
+          this.#stopCluster(from);
+          break;
+        }
         const { operationId = '' } = message;
         const wasOurs = this.#deps.dc.actionEnded(operationId, true, undefined);
         if (hasChanged && !wasOurs && message.isPrivate !== true)
@@ -336,6 +341,14 @@ export class MessageApplier {
       default:
         unreachable(message);
     }
+  }
+
+  #stopCluster(requester: string): void {
+    const { gracefulLeave, loop } = this.#deps;
+    const reason = `the whole cluster is stopping, as requested on ${requester}`;
+    if (!gracefulLeave.isUnderWay) gracefulLeave.begin(reason);
+    gracefulLeave.ask();
+    loop.news(reason);
   }
 
   #resultDelivered(from: string, message: Extract<ControllerMessage, { type: 'result' }>, hasChanged: boolean): void {

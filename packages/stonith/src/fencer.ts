@@ -67,6 +67,9 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
       case 'memberJoined':
         this.#memberJoined(input);
         break;
+      case 'remoteLost':
+        this.#cancellations.remoteLost(input.node);
+        break;
       case 'optionsChanged':
         this.#context.fencer = input.options;
         this.#context.trackSilence();

@@ -27,6 +27,24 @@ const locks = ['--locks'];
 
 export const variants: readonly Variant[] = [
   {
+    name: 'members leave a stopping cluster before the last resource has stopped',
+    file: 'crm/src/dc/final-probe.ts',
+    find: 'areAllShuttingDown(cib) &&',
+    replace: 'false &&',
+    scenario: 'S39-slow-stop-with-watchdog.json',
+    seeds: 1,
+    took: 1,
+  },
+  {
+    name: 'a request to stop the cluster stops only the node that received it',
+    file: 'crm/src/member/client-requests.ts',
+    find: 'const values = { [clusterStopAttribute]:',
+    replace: 'const values = { shutdown:',
+    seeds: 20,
+    took: 2,
+    with: ['--stop-all'],
+  },
+  {
     name: 'a change is admitted without checking its values',
     file: 'diagnostics/src/admission/admit-change.ts',
     find: '...addedViolations(old, configuration),',

@@ -79,3 +79,6 @@ export const tracksLinks = 10;
 
 /** Members add nodes to their configuration files, and change their quorum settings, while they run. */
 export const changesQuorumOnline = 10;
+
+/** One message shuts down all members (`status/cluster-stop.ts`). */
+export const stopsWholeCluster = 10;

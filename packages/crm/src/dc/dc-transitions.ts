@@ -12,7 +12,7 @@ import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@sy
 import { abortAll } from '@systole/te';
 import { historyName } from '../contract/transition-action.ts';
 import type { CrmOptions } from '../contract/contract.ts';
-import { withFinalProbe, withRemoteStopsFirst } from './final-probe.ts';
+import { withFinalProbe, withStopsFirst } from './final-probe.ts';
 import { asIfPresent, fencedAnyway, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
 import type { Ordered } from './in-flight.ts';
@@ -236,7 +236,7 @@ export class DcTransitions {
     if (scheduleId !== this.#scheduleId) return undefined;
     this.#planned = transition;
     this.#plannedBy = scheduleId;
-    const whole = withGuestsFenced(withRemoteStopsFirst(withFinalProbe(transition), this.#context.cib()));
+    const whole = withGuestsFenced(withStopsFirst(withFinalProbe(transition), this.#context.cib()));
     const rest = withoutAbsent(this.pending.takePlan(whole), this.#context.cib(), this.#absent);
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;

@@ -1,5 +1,6 @@
 import type { Cib } from '@systole/cib';
 import type { Transition } from '@systole/pe';
+import { areAllShuttingDown } from '../status/cluster-stop.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
 
 /**
@@ -20,14 +21,22 @@ export function withFinalProbe(transition: Transition): Transition {
 }
 
 /**
- * Orders stops on remote nodes before the shutdown of members. When the whole cluster shuts down, the first members to
- * leave would otherwise take quorum with them, and no member could issue those stops. If a majority of the members
+ * Whether all members must stay until the last resource has stopped. The first to leave would take quorum with them, and
+ * a watchdog resets a node that is still stopping resources without quorum. They do not wait for fencing, which may fail.
+ */
+export const shutsDownTogether = (actions: Transition['actions'], cib: Cib): boolean =>
+  areAllShuttingDown(cib) && !actions.some(({ kind }) => kind === 'fence');
+
+/**
+ * Orders stops before the shutdown of members that would take quorum with them: all stops if the members shut down
+ * together, and otherwise those on remote nodes, which no member could issue afterwards. If a majority of the members
  * stays, shutdowns do not wait for these stops, which may take long.
  */
-export function withRemoteStopsFirst(transition: Transition, cib: Cib): Transition {
+export function withStopsFirst(transition: Transition, cib: Cib): Transition {
   const { actions, orderings } = transition;
-  const stops = actions.flatMap(({ operation, via }, index) =>
-    operation === 'stop' && via !== undefined ? [index] : [],
+  const isTogether = shutsDownTogether(actions, cib);
+  const stops = actions.flatMap(({ kind, operation, via }, index) =>
+    operation === 'stop' && (via !== undefined || (isTogether && kind === 'rsc')) ? [index] : [],
   );
   if (stops.length === 0 || keepsMajority(cib)) return transition;
   const shutdowns = actions.flatMap(({ operation }, index) => (operation === 'do_shutdown' ? [index] : []));

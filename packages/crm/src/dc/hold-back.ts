@@ -6,6 +6,7 @@ import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { historyName } from '../contract/transition-action.ts';
 import { nodeState } from '../status/node-state.ts';
+import { shutsDownTogether } from './final-probe.ts';
 import { affectsOthers, type InFlight, isMigration } from './in-flight.ts';
 import { withoutPremature } from './premature-actions.ts';
 import { withoutActions } from './without-actions.ts';
@@ -40,11 +41,13 @@ function directBlockers({ actions, pending }: Transition, inFlight: readonly InF
   const toRemote = inFlight.filter(
     ({ operation, target = '' }) => isMigration(operation) && nodeState(cib, target)?.isRemote === true,
   );
+  const lastStop = shutsDownTogether(actions, cib) ? inFlight.find(({ operation }) => operation === 'stop') : undefined;
   const conflictOf = (action: TransitionAction): InFlight | undefined => {
     if (action.kind === 'pseudo') return undefined;
     const fencing = byResource.get(undefined)?.find((fence) => waitsForFencing(action, fence));
     if (fencing !== undefined || action.kind === 'fence') return fencing;
-    if (action.operation === 'do_shutdown') return inFlight.find((one) => involves(one, action.node)) ?? toRemote[0];
+    if (action.operation === 'do_shutdown')
+      return inFlight.find((one) => involves(one, action.node)) ?? toRemote[0] ?? lastStop;
     const arrival = action.operation === 'stop' ? toRemote.find(({ target }) => target === action.resource) : undefined;
     if (arrival !== undefined) return arrival;
     const ofSameResource = byResource.get(historyName(action))?.find((one) => conflicts(action, one));

@@ -7,11 +7,18 @@
  * A request that has left this node is never answered with "nothing was changed", because other members may have
  * applied it.
  */
-import { type Conflict, formatVersion, type ReplicaState } from '@systole/cib';
+import {
+  clusterStopAttribute,
+  type Conflict,
+  formatVersion,
+  type ReplicaState,
+  requestsClusterStop,
+} from '@systole/cib';
 import { unreachable } from '@systole/kernel';
 import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../contract/contract.ts';
 import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
+import { stopsWholeCluster } from '../contract/feature-set.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
 import { outcomeIn } from './request-outcome.ts';
 
@@ -31,6 +38,7 @@ export const requestsMax = 1000;
 export class ClientRequests {
   readonly #options: CrmOptions;
   readonly #context: CrmContext;
+  readonly #commonFeatureSet: () => number;
   /** Pending requests, by the id of their message. */
   readonly #waiting = new Map<number, Waiting>();
 
@@ -45,7 +53,8 @@ export class ClientRequests {
   readonly #fencings = new Set<string>();
   readonly #dampened = new Map<string, { readonly node: string; values: Record<string, string | null> }>();
 
-  constructor(options: CrmOptions, context: CrmContext) {
+  constructor(options: CrmOptions, context: CrmContext, commonFeatureSet: () => number) {
+    this.#commonFeatureSet = commonFeatureSet;
     this.#options = options;
     this.#context = context;
   }
@@ -298,6 +307,7 @@ export class ClientRequests {
       this.#refuse(requestId, 'notFound', `${node} is not currently a member, so it cannot have transient attributes`);
       return;
     }
+    if (requestsClusterStop(values)) return this.#stopCluster(requestId, node);
     if (dampenMs === 0) {
       this.#post(requestId, { type: 'attributes', node, values, ...(isPrivate && { isPrivate }) });
       return;
@@ -309,6 +319,16 @@ export class ClientRequests {
     this.#dampened.set(id, waiting);
     this.#context.emit({ type: 'startTimer', id, delayMs: dampenMs });
     this.#succeed(requestId);
+  }
+
+  #stopCluster(requestId: string, node: string): void {
+    if (this.#commonFeatureSet() < stopsWholeCluster) {
+      const message =
+        'a member runs an older release, and would take over the resources instead of stopping; finish the upgrade, or run systole cluster stop on each node';
+      return this.#refuse(requestId, 'refused', message);
+    }
+    const values = { [clusterStopAttribute]: String(Math.floor(this.#options.wallClock() / 1000)) };
+    this.#post(requestId, { type: 'attributes', node, values });
   }
 
   #post(requestId: string, message: ControllerMessage): void {

@@ -17,6 +17,7 @@ import {
   repeatsMigrations,
   reportsWatchdogs,
 } from '../contract/feature-set.ts';
+import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
@@ -170,8 +171,10 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       return status(cib, withoutRecords(cib, from, message.resource, message.records));
     case 'refused':
       return status(cib, message.resource === undefined ? cib : withoutPending(cib, from, message.resource));
-    case 'attributes':
-      return status(cib, withTheirAttributes(cib, message));
+    case 'attributes': {
+      const stopAt = clusterStopTime(message, how.features);
+      return status(cib, stopAt === undefined ? withTheirAttributes(cib, message) : withAllShuttingDown(cib, stopAt));
+    }
     case 'cleaned':
       return cleaned(cib, message, keepsOpen);
     case 'fenced':

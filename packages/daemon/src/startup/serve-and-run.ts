@@ -1,12 +1,12 @@
 /** Last phase of startup: serves the API, runs the node until it stops, and then closes everything. */
 import { randomBytes } from 'node:crypto';
 import process from 'node:process';
+import { requestsClusterStop } from '@systole/cib';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { serve } from '../http/server.ts';
 import { systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
 import { AddressTracker } from '../host/addresses/address-tracker.ts';
-import { ClusterStop } from '../host/cluster-stop.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
@@ -73,12 +73,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     if (site === undefined) leave();
     else void site.whenPinned().then(leave);
   };
-  const clusterStop = new ClusterStop();
-  daemon.afterTurn(() => {
-    const requester = clusterStop.check(node.cib);
-    if (requester !== undefined)
-      queueMicrotask(() => shutDown(`the whole cluster is stopping, as requested on ${requester}`));
-  });
   const backend: Backend = {
     get cluster() {
       return networkFile.clusterName;
@@ -91,7 +85,11 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     now: () => daemon.now(),
     wall: () => daemon.wall(),
     timeZone,
-    request: (request) => daemon.request(request),
+    request: async (request) => {
+      const isClusterStop = request.type === 'setAttributes' && requestsClusterStop(request.values);
+      if (isClusterStop) await site?.whenPinned();
+      return daemon.request(request);
+    },
     events: daemon.events,
     afterTurn: (listener) => daemon.afterTurn(listener),
     shutDown: () => shutDown('requested through the API'),

@@ -127,6 +127,8 @@ export class CrmRouter {
     for (const name of nodesGoneDown(before, after)) {
       this.#context.enqueue({ for: 'messaging', input: { type: 'nodeDown', node: nodeIdOf(name) } });
     }
+    for (const node of disconnectedRemotes(before, after))
+      this.#context.enqueue({ for: 'stonith', input: { type: 'remoteLost', node } });
     if (!isConfiguration) {
       if (messaging.view !== undefined && !sameGuards(before, after)) messaging.updateFencer();
       // Record a member that joins while services may be left running: it may still leave them running after this node
@@ -139,6 +141,12 @@ export class CrmRouter {
     settings.knowNodes(after);
   }
 }
+
+/** Node states keep their position, and are replaced only if they change. */
+const disconnectedRemotes = ({ status: before }: Cib, { status: after }: Cib): readonly string[] =>
+  after.nodes
+    .filter((state, index) => state !== before.nodes[index] && state.isRemote === true && state.inCluster !== 'true')
+    .map(({ id, name = id }) => name);
 
 const hasNewMember = ({ status: before }: Cib, { status: after }: Cib): boolean =>
   before.nodes !== after.nodes &&

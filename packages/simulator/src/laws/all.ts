@@ -25,6 +25,7 @@ import { asStarted } from './s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './s18-remote-nodes.ts';
 import { oneQuorum, quorumToStart } from './s2-quorum-to-start.ts';
 import { quorumSurvivesChanges } from './s36-one-quorum.ts';
+import { clusterStopsCleanly } from './s39-cluster-stop.ts';
 import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { order } from './s5-order.ts';
@@ -68,6 +69,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   refusedIsAbsent(),
   mistakesAreContained(),
   keepsDeadlines(),
+  clusterStopsCleanly(),
   ...(settings.fencing ? [oneMachinePerName()] : []),
   ...(settings.alerts === true ? [alertsSentOnce()] : []),
   ...((settings.remotes ?? 0) + guestMachines(settings).length > 0

@@ -83,6 +83,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'tieRule':
     case 'quorumDevice':
     case 'quorumProceed':
+    case 'stopCluster':
     case 'mistake':
       return undefined;
   }

@@ -3,13 +3,13 @@
  * changes the configuration continuously. No change acknowledged to either may ever be lost.
  */
 import type { Cib } from '@systole/cib';
-import { diff, fencingFailures, whyNotFenced } from '@systole/cib';
+import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import type { EventQueue } from '../determinism/event-queue.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import { configurationFor } from '../configuration/cluster-configuration.ts';
-import { machineName } from '../world/machines/machine-names.ts';
+import { firstCopy, machineName } from '../world/machines/machine-names.ts';
 import type { Daemons, Running } from '../world/daemons/daemons.ts';
 import { between, pick } from '../determinism/random-choices.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
@@ -108,6 +108,7 @@ export class Operator {
     if (chosen === undefined || cib === undefined) return;
     const [machine] = chosen;
     if (command.type === 'mistake') return this.#makeMistake(machine, cib, command.index);
+    if (command.type === 'stopCluster') return this.#stopCluster(machine, command.downMs);
     const request = requestOf(command, this.#parts.plan.settings.nodes);
     if (request !== undefined) {
       daemons.ask(machine, request, () => undefined);
@@ -116,6 +117,13 @@ export class Operator {
     }
     const wanted = applyCommand(cib, command, this.#parts.plan.settings);
     if (wanted !== undefined) this.#change(machine, wanted, cib, undefined);
+  }
+
+  #stopCluster(machine: number, downMs: number): void {
+    const { daemons, plan } = this.#parts;
+    for (const [id] of daemons.all) daemons.setDowntime(id, between(0, downMs, plan.seed, 'clusterDown', id));
+    const values = { [clusterStopAttribute]: 'true' };
+    daemons.ask(machine, { type: 'setAttributes', node: machineName(machine % firstCopy), values }, () => undefined);
   }
 
   #makeMistake(machine: number, cib: Cib, index: number): void {

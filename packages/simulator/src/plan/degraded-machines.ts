@@ -4,7 +4,7 @@
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import type { Fault } from './fault.ts';
-import type { FaultPlan } from './fault-plan.ts';
+import { type FaultPlan, withPrelude } from './fault-plan.ts';
 import { type ClusterSettings, hasArbiter } from './settings.ts';
 
 type Timed = readonly [ms: number, fault: Fault];
@@ -51,7 +51,7 @@ export function unsavedViews(seed: number, { nodes }: ClusterSettings, index: nu
  * that could justify an outage. Law S25 applies during that phase. The rest of the plan follows it.
  */
 export function withDegradedPrelude(plan: FaultPlan): FaultPlan {
-  const { seed, settings, faultsMs, entries } = plan;
+  const { seed, settings } = plan;
   if (settings.nodes < 2 || share(seed, 'prelude') >= PRELUDE_SHARE) return plan;
   const node = (name: string): number => between(1, settings.nodes, seed, name);
   const failure = (name: string): Fault => ({
@@ -67,12 +67,6 @@ export function withDegradedPrelude(plan: FaultPlan): FaultPlan {
       : []),
     [between(17_000, 19_000, seed, 'preludeAgainAt'), failure('preludeSecond')],
   ];
-  return {
-    ...plan,
-    faultsMs: faultsMs + PRELUDE_MS,
-    entries: [
-      ...prelude.map(([at, fault]) => ({ at, fault })),
-      ...entries.map((entry) => ({ ...entry, at: entry.at + PRELUDE_MS })),
-    ],
-  };
+  const entries = prelude.map(([at, fault]) => ({ at, fault }));
+  return withPrelude(plan, entries, PRELUDE_MS);
 }

@@ -4,12 +4,10 @@
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { remoteMachines } from './machine-numbers.ts';
-import type { FaultPlan, PlanEntry } from './fault-plan.ts';
-import { guestMachines } from './settings.ts';
+import { type FaultPlan, type PlanEntry, withPrelude } from './fault-plan.ts';
+import { guestMachines, startupMs } from './settings.ts';
 
 const graceShare = 0.15;
-/** Enough time for the initial start of all resources. */
-const startMs = 15_000;
 /** Enough time to rejoin after a pause or to recover from a power cut. */
 const recoveryMs = 8000;
 
@@ -22,7 +20,7 @@ export function withGrace(plan: FaultPlan, isForced: boolean): FaultPlan {
 
   const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
   const prologue: PlanEntry[] = [];
-  let at = outside.length === 0 ? startMs : 2 * startMs;
+  let at = startupMs(settings);
   for (let index = 0; index < between(1, 2, seed, 'gracePauses'); index += 1) {
     const forMs = between(400, graceMs - 1000, seed, 'gracePauseMs', index);
     const isOutside = outside.length > 0 && share(seed, 'gracePauseOutside', index) < 0.5;
@@ -39,6 +37,5 @@ export function withGrace(plan: FaultPlan, isForced: boolean): FaultPlan {
     prologue.push({ at, fault: { kind: 'power', node, forMs: recoveryMs } });
     at += recoveryMs;
   }
-  const later = plan.entries.map((entry) => ({ ...entry, at: entry.at + at }));
-  return { seed, settings, faultsMs: plan.faultsMs + at, entries: [...prologue, ...later] };
+  return withPrelude({ ...plan, settings }, prologue, at);
 }

@@ -18,6 +18,7 @@ const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([
   'start',
   'parameter',
   'cleanUp',
+  'stopCluster',
 ]);
 
 export const leavesNodesAbleToStop = (fault: Fault): boolean =>

@@ -28,6 +28,8 @@ export type OperatorCommand =
   | { readonly type: 'tieRule'; readonly rule: TieRule }
   /** Adds or removes the cluster's quorum device. */
   | { readonly type: 'quorumDevice'; readonly isOn: boolean }
+  /** `cluster stop --all`. Each daemon is started again within `downMs` of its exit. */
+  | { readonly type: 'stopCluster'; readonly downMs: number }
   /** Stops waiting for nodes that have not been seen. */
   | { readonly type: 'quorumProceed' };
 

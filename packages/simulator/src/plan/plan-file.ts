@@ -58,6 +58,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   votes: Type.Object({ node, votes: whole }),
   tieRule: Type.Object({ rule: oneOf(...tieRules) }),
   quorumDevice: Type.Object({ isOn: Type.Boolean() }),
+  stopCluster: Type.Object({ downMs: ms }),
   quorumProceed: Type.Object({}),
   parameter: Type.Object({ resource: id, name: Type.Optional(oneOf(...parameterNames)), value: Type.Number() }),
   agentType: Type.Object({ resource: id, agent: oneOf(...simulatedAgents) }),

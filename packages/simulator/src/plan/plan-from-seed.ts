@@ -4,6 +4,7 @@
  */
 import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
+import { withClusterStops } from './cluster-stops.ts';
 import { leavesNodesAbleToStop } from './harmless-faults.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
 import { withGrace } from './grace.ts';
@@ -65,6 +66,8 @@ export interface PlanLimits {
   readonly hasDevices?: boolean;
   /** Every cluster has a fencing grace period. */
   readonly hasGrace?: boolean;
+  /** Every cluster without shared locks is stopped with `cluster stop --all`. */
+  readonly isStopped?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -101,7 +104,8 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
   const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
-  return withGrace(withDegradedPrelude({ seed, settings, faultsMs, entries: kept }), limits.hasGrace === true);
+  const plan = withGrace(withDegradedPrelude({ seed, settings, faultsMs, entries: kept }), limits.hasGrace === true);
+  return limits.isStopped === true ? withClusterStops(plan) : plan;
 }
 
 const faultKinds = [

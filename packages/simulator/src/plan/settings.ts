@@ -112,3 +112,7 @@ export const primitivesOf = (resources: readonly ResourceSettings[]): readonly s
   resources.flatMap(({ id, kind, members }) =>
     kind === 'group' ? members : kind === 'primitive' ? [id] : [`${id}-p`],
   );
+
+/** Enough time for the initial start of all resources. */
+export const startupMs = (settings: ClusterSettings): number =>
+  (settings.remotes ?? 0) + guestMachines(settings).length === 0 ? 15_000 : 30_000;

@@ -86,6 +86,12 @@ export interface MemberJoined {
   readonly isConflictFree: boolean;
 }
 
+/** A remote node is no longer connected, and so is not a full member until it joins again. */
+interface RemoteLost {
+  readonly type: 'remoteLost';
+  readonly node: string;
+}
+
 export interface OptionsChanged {
   readonly type: 'optionsChanged';
   readonly options: FencerOptions;
@@ -197,6 +203,7 @@ export type StonithInput =
   | MembersChanged
   | CibAgreed
   | MemberJoined
+  | RemoteLost
   | OptionsChanged
   | Fence
   | ConfirmDown

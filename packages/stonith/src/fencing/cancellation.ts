@@ -79,6 +79,11 @@ export class CancellationTracker implements Cancellations {
     return isConflictFree ? pending.map(([id]) => id) : [];
   }
 
+  /** Remote nodes are not in the membership, so their loss is reported separately. */
+  remoteLost(node: string): void {
+    this.#joined.delete(node.toLowerCase());
+  }
+
   isCancelled(operation: string): boolean {
     return this.#requests.get(operation)?.isCancelled === true;
   }

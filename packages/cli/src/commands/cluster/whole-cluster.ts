@@ -1,8 +1,10 @@
 /** `systole cluster stop --all` and `cluster start --all`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clusterStopAttribute, type StatusReport } from '@systole/api';
+import type { StatusReport } from '@systole/api';
+import { clusterStopAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
+import { clusterSettings } from './cluster-settings.ts';
 import { service, untilGone } from './cluster.ts';
 
 const defaultTimeoutMs = 300_000;
@@ -10,6 +12,7 @@ const defaultTimeoutMs = 300_000;
 const members = ({ nodes }: StatusReport): StatusReport['nodes'] => nodes.filter(({ kind }) => kind === 'member');
 
 export async function stopAll(context: Context): Promise<void> {
+  await clusterSettings(context); // refuses a daemon of an earlier release, which would ignore the request
   const report = await context.client.status();
   const online = members(report)
     .filter(({ state }) => state === 'online')
@@ -21,7 +24,7 @@ export async function stopAll(context: Context): Promise<void> {
   const what = `all resources, and the daemons on ${online.join(', ')}`;
   if (context.options.isDryRun) return context.answer({ nodes: online }, `would stop ${what}`);
   if (context.terminal.isInteractive && !(await context.confirm(`Stop ${what}?`))) return;
-  await context.client.setAttributes({ node: report.node, values: { [clusterStopAttribute]: String(Date.now()) } });
+  await context.client.setAttributes({ node: report.node, values: { [clusterStopAttribute]: 'true' } });
   await untilGone(context, report.node, context.options.waitMs ?? defaultTimeoutMs);
   context.answer(
     { nodes: online },

@@ -5,13 +5,14 @@
  */
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { baseOf } from '@systole/diagnostics/findings/names';
-import { clusterStopAttribute, type NetworkChange, type StatusReport } from '@systole/api';
+import { type NetworkChange, type StatusReport } from '@systole/api';
 import {
   type AccessRequest,
   applyChange,
   type Change,
   checkAccess,
   type Cib,
+  clusterStopAttribute,
   isAclEnabled,
   readableCib,
   refusalText,

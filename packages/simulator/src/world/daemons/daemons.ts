@@ -250,13 +250,18 @@ export class Daemons {
 
   /** Shuts a daemon down gracefully. An operator restarts it `awayMs` after it has exited, however long that takes. */
   leave(machine: Machine, downMs: number): void {
-    this.#downMs.set(machine.id, downMs);
+    this.setDowntime(machine.id, downMs);
     const running = this.#running.get(machine.id);
     if (running === undefined || running.isLeaving) return; // a second request would make it exit immediately, leaving its services running
     running.isLeaving = true;
     const leave = (): void => running.daemon.give({ type: 'shutDown', reason: 'operator' });
     if (this.#parts.locks === undefined) leave();
     else this.#parts.locks.unmount(machine, leave);
+  }
+
+  /** Sets how long the machine's daemon stays down after its next graceful stop. */
+  setDowntime(machine: number, downMs: number): void {
+    this.#downMs.set(machine, downMs);
   }
 
   /** Makes daemons that stop from now on restart soon. The caller starts those that are already down. */
