@@ -375,6 +375,8 @@ export interface NetworkReport {
   readonly linkMode: string;
   /** Milliseconds. */
   readonly timing: { readonly heartbeatMs: number; readonly suspectMs: number; readonly suspectMaxMs: number };
+  /** Set if Corosync carries the cluster's traffic. */
+  readonly isOverCorosync?: true;
   /** The configured nodes. Absent in earlier releases, as is `quorum`. */
   readonly members?: readonly {
     readonly name: string;

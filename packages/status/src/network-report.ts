@@ -31,7 +31,7 @@ export function networkReport(sources: StatusSources): NetworkReport {
     ...(settings.device === undefined ? {} : { device: settings.device.kind }),
     isSettled: isSettled(settings, members, status, (id) => node.nodeName(id)),
   };
-  return { ...node.network, members, quorum };
+  return { ...node.network, ...(sources.isOverCorosync === true ? { isOverCorosync: true } : {}), members, quorum };
 }
 
 function tieRuleOf(settings: Quorum): NonNullable<NetworkReport['quorum']>['tieRule'] {

@@ -1,5 +1,5 @@
 /** The commands of the `cluster` and `quorum` levels that change the nodes and votes of a running cluster. */
-import { any, type Command, type Level, many, one } from '../interpreter/command-tree.ts';
+import { any, type Command, type Level, many, one, type OptionHelp } from '../interpreter/command-tree.ts';
 
 const members = () => import('../commands/cluster/members.ts');
 const quorumSettings = () => import('../commands/cluster/quorum-settings.ts');
@@ -7,11 +7,13 @@ const quorumSettings = () => import('../commands/cluster/quorum-settings.ts');
 const online =
   'All nodes must be online. No service is interrupted. If the command is interrupted, repeat it on the same node.';
 
+const drainOption: OptionHelp = ['--drain', 'if the node is online, move its resources away and stop its daemon first'];
+
 export const memberCommands: readonly Command[] = [
   {
     word: 'add',
     needsCluster: true,
-    summary: 'add a node to the running cluster, or prepare to replace an offline one',
+    summary: 'add a node to the running cluster',
     details:
       'Run this on an existing node, and then "cluster join" on the new machine. The node starts in standby, and ' +
       'its vote counts once it has joined. Give one address per link; they are required for unicast links.\n\n' +
@@ -22,13 +24,30 @@ export const memberCommands: readonly Command[] = [
     run: async (context, args) => (await members()).add(context, args),
   },
   {
+    word: 'replace',
+    needsCluster: true,
+    summary: 'prepare to replace the machine of a node, keeping its name',
+    usage: ['NODE [ADDRESS …] [--drain]'],
+    details:
+      'Run this on another node, and then "cluster join" on the new machine. The node must be offline, unless you use ' +
+      '--drain. It stays in standby until "node online". With unicast, give the new addresses if they change, one per link.',
+    options: [drainOption],
+    examples: ['systole cluster replace n2 10.0.0.12 --drain'],
+    arguments: [one('NODE', 'node'), any('ADDRESS', 'text')],
+    isRaw: true,
+    run: async (context, args) => (await members()).replace(context, args),
+  },
+  {
     word: 'remove',
     summary: 'permanently remove a node from the cluster',
+    usage: ['NODE [--drain]'],
     details:
-      'Stop the daemon on that node first. If two nodes remain without a quorum device, and fencing is enabled, ' +
-      'two-node mode is enabled.',
-    examples: ['systole cluster remove n3'],
-    arguments: [one('NODE', 'node')],
+      'Run this on another node. The node must be offline, unless you use --drain. If two nodes remain without a ' +
+      'quorum device, and fencing is enabled, two-node mode is enabled.',
+    options: [drainOption],
+    examples: ['systole cluster remove n3 --drain'],
+    arguments: [one('NODE', 'node'), any('OPTION', 'text')],
+    isRaw: true,
     run: async (context, args) => (await members()).remove(context, args),
   },
   {

@@ -102,7 +102,7 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   return warn(text, advice);
 }
 
-function fenceDevices(configuration: Configuration, items: readonly Item[]): readonly Device[] {
+export function fenceDevices(configuration: Configuration, items: readonly Item[]): readonly Device[] {
   return allPrimitives(configuration.resources)
     .filter((primitive) => isDevice(primitive, items))
     .map(({ id, parameters }) => {

@@ -4,7 +4,7 @@ import type { NetworkChange, NetworkReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
 
-export type ClusterSettings = Required<NetworkReport>;
+export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
 
 /** Votes follow their settings within two seconds, but the lease of a removed HTTP witness lasts up to 15 s. */
 const settleTimeoutMs = 20_000;
@@ -56,3 +56,13 @@ export async function untilVotesSettle(context: Context): Promise<void> {
 /** Formats the steps that the operator still has to take. */
 export const remainingSteps = (steps: readonly string[]): string =>
   steps.length === 0 ? '' : `\nNext steps:\n${steps.map((step, index) => `  ${index + 1}. ${step}`).join('\n')}`;
+
+/** Whether these nodes are a pair in which neither could have quorum alone. */
+export function lacksTieRule(
+  { quorum }: ClusterSettings,
+  members: readonly { readonly name: string; readonly votes: number }[],
+): boolean {
+  const voters = members.filter(({ votes }) => votes > 0);
+  const isEvenPair = voters.length === 2 && voters.every(({ votes }) => votes === 1);
+  return isEvenPair && quorum.tieRule === undefined && quorum.device === undefined;
+}

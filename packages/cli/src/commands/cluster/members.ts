@@ -1,68 +1,117 @@
-/** `systole cluster add` and `remove`: changes the nodes of a running cluster. Both can be repeated after an interruption. */
-import type { NetworkChange } from '@systole/api';
+/**
+ * `systole cluster add`, `replace` and `remove`: changes the nodes of a running cluster. Each can be repeated after an
+ * interruption.
+ */
+import type { NetworkChange, NodeRow } from '@systole/api';
 import { clusterMembersMax, SystoleError } from '@systole/kernel';
 import { setNodeAttribute } from '@systole/language/edits/edits';
 import { changeConfiguration } from '../../shell/change.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import {
   changeOnAllNodes,
   type ClusterSettings,
   clusterSettings,
+  lacksTieRule,
   remainingSteps,
   untilVotesSettle,
 } from './cluster-settings.ts';
+import { drain } from './drain.ts';
+import { type MemberChange, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
 import { noNode } from './node.ts';
-import { fencingDelayStep, isFencingEnabled } from './quorum-settings.ts';
+import { isFencingEnabled } from './quorum-settings.ts';
 
 const twoNodeMode = { type: 'setQuorum', settings: { two_node: 'auto' } } as const;
 
-const bothNeededStep =
-  'With two nodes, quorum needs both, so losing either node stops all resources. Add an arbiter (systole quorum device add), or set up fencing and enable two-node mode: systole quorum set two_node auto';
+function readArguments(args: readonly string[]): { readonly words: readonly string[]; readonly mayDrain: boolean } {
+  const options = { drain: { type: 'boolean' } } as const;
+  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  if (positionals.length === 0) throw new UsageError('missing argument NODE');
+  return { words: positionals, mayDrain: values.drain === true };
+}
 
-export async function add(context: Context, [name = '', ...given]: readonly string[]): Promise<void> {
-  const [settings, { nodes }] = await Promise.all([clusterSettings(context), context.client.status()]);
-  const known = nodes.find((node) => node.name === name);
+function refuseUnclean(node: NodeRow | undefined, done: 'replaced' | 'removed'): void {
+  if (node?.unclean !== true) return;
+  throw new SystoleError(
+    'refused',
+    `${node.name} is unclean and must be fenced before it can be ${done}; if it cannot be fenced, power it off and run: systole node clearstate ${node.name}`,
+  );
+}
+
+const stillOnline = (node: string, command: string): SystoleError =>
+  new SystoleError(
+    'refused',
+    `${node} is still a cluster member; first run systole cluster stop on that node, or move its resources and stop it from here: systole cluster ${command} --drain`,
+  );
+
+export async function add(context: Context, [name = '', ...addresses]: readonly string[]): Promise<void> {
+  const known = (await context.client.status()).nodes.find((node) => node.name === name);
   if (known !== undefined && known.kind !== 'member')
     throw new SystoleError('refused', `${name} is already the name of a remote or guest node`);
   if (known?.state === 'online') throw new SystoleError('refused', `${name} is already a member of the cluster`);
-  if (known?.unclean === true)
-    throw new SystoleError('refused', `${name} is unclean and must be fenced before it can be replaced`);
+  refuseUnclean(known, 'replaced');
+  await prepareJoin(context, name, addresses, known === undefined ? 'new' : 'listed');
+}
+
+export async function replace(context: Context, args: readonly string[]): Promise<void> {
+  const { words, mayDrain } = readArguments(args);
+  const [name = '', ...addresses] = words;
+  const members = (await context.client.status()).nodes.filter(({ kind }) => kind === 'member');
+  const node = members.find((each) => each.name === name);
+  if (node === undefined)
+    throw noNode(
+      name,
+      members.map((each) => each.name),
+    );
+  refuseUnclean(node, 'replaced');
+  if (node.state === 'online') {
+    if (!mayDrain) throw stillOnline(name, `replace ${words.join(' ')}`);
+    additionOf(name, addresses, await clusterSettings(context)); // rejects a wrong address before anything moves
+    if (!(await drain(context, name, 'prepare for its replacement'))) return;
+  }
+  await prepareJoin(context, name, addresses, 'replaced');
+}
+
+/** Lists the node with its addresses, in standby, so that a machine can join under its name. */
+async function prepareJoin(
+  context: Context,
+  name: string,
+  addresses: readonly string[],
+  kind: 'new' | 'listed' | 'replaced',
+): Promise<void> {
+  const settings = await clusterSettings(context);
   const others = settings.members.filter((member) => member.name !== name);
   if (others.length >= clusterMembersMax)
     throw new SystoleError('refused', `a cluster can have at most ${clusterMembersMax} nodes`);
-  const change = additionOf(name, given, settings);
+  const change = additionOf(name, addresses, settings);
 
-  const isPair = lacksTieRule(settings, [...others, { name, votes: 1 }]);
+  const members = [...others, { name, votes: 1 }];
   // The quorum settings can be changed only while all nodes are online, so before the new one is listed.
-  const enablesTwoNode = isPair && known === undefined && (await isFencingEnabled(context));
-  const action = `add ${name} in standby${enablesTwoNode ? ' and enable two-node mode' : ''}`;
+  const enablesTwoNode = lacksTieRule(settings, members) && kind === 'new' && (await isFencingEnabled(context));
+  const action =
+    kind === 'replaced'
+      ? `put ${name} in standby and prepare for its replacement`
+      : `add ${name} in standby${enablesTwoNode ? ' and enable two-node mode' : ''}`;
   if (enablesTwoNode && !context.options.isDryRun) {
     await context.client.changeNetwork(change, true);
     await context.client.changeNetwork(twoNodeMode);
   }
   if (!(await changeOnAllNodes(context, change, action))) return;
-  await changeConfiguration(context, `cluster add ${name}`, (draft) =>
-    setNodeAttribute(draft, [name], 'standby', 'on'),
-  );
+  const known = (await context.client.status()).nodes.find((node) => node.name === name);
+  if (known?.standby !== true)
+    await changeConfiguration(context, `cluster ${kind === 'replaced' ? 'replace' : 'add'} ${name}`, (draft) =>
+      setNodeAttribute(draft, [name], 'standby', 'on'),
+    );
 
-  const address = given.length === 0 ? settings.links.map(() => 'ADDRESS').join(',') : given.join(',');
-  const steps = [
-    ...(settings.quorum.device === 'disk'
-      ? ['Give it a slot on the witness disk: systoled --config /etc/systole/systole.yaml --make-witness']
-      : []),
-    'Print the join token on this node: systole cluster token',
-    `On ${name}, run: systole cluster join TOKEN --node ${name} --address ${address}`,
-    `On ${name}, run: systole cluster enable && systole cluster start`,
-    `Set up a fence device for ${name}, and check it: systole stonith verify`,
-    ...(isPair ? [enablesTwoNode ? fencingDelayStep : bothNeededStep] : []),
-    `Let ${name} run resources: systole node online ${name}`,
-  ];
-  const mode = enablesTwoNode ? ' Two-node mode is enabled.' : '';
-  context.answer(
-    { node: name, nextSteps: steps },
-    `Added ${name} in standby. Its vote counts once it has joined.${mode}${remainingSteps(steps)}`,
-  );
+  const { configuration } = await context.client.cib();
+  const pair = pairOf(settings, members, enablesTwoNode);
+  const steps = stepsToJoin({ node: name, settings, configuration, pair }, addresses, kind === 'replaced');
+  const result =
+    kind === 'replaced'
+      ? `${name} is offline and in standby. A new machine can now join under its name.`
+      : `Added ${name} in standby. Its vote counts once it has joined.${enablesTwoNode ? ' Two-node mode is enabled.' : ''}`;
+  context.answer({ node: name, nextSteps: steps }, `${result}${remainingSteps(steps)}`);
 }
 
 function additionOf(name: string, given: readonly string[], { links, members }: ClusterSettings): NetworkChange {
@@ -80,64 +129,66 @@ function additionOf(name: string, given: readonly string[], { links, members }: 
   return { type: 'addNode', name, addresses: { ...addresses, [name]: own } };
 }
 
-/** Whether these nodes are a pair in which neither could have quorum alone. */
-function lacksTieRule(
-  { quorum }: ClusterSettings,
-  members: readonly { readonly name: string; readonly votes: number }[],
-): boolean {
-  const voters = members.filter(({ votes }) => votes > 0);
-  const isEvenPair = voters.length === 2 && voters.every(({ votes }) => votes === 1);
-  return isEvenPair && quorum.tieRule === undefined && quorum.device === undefined;
+/** @param isEnabled Whether two-node mode has been enabled since `settings` were read. */
+function pairOf(
+  settings: ClusterSettings,
+  members: Parameters<typeof lacksTieRule>[1],
+  isEnabled: boolean,
+): MemberChange['pair'] {
+  const { tieRule, ...withoutRule } = settings.quorum;
+  if (!lacksTieRule({ ...settings, quorum: withoutRule }, members)) return undefined;
+  if (isEnabled || tieRule === 'two_node') return 'twoNodeMode';
+  return tieRule === undefined ? 'bothNeeded' : undefined;
 }
 
-export async function remove(context: Context, [target = '']: readonly string[]): Promise<void> {
-  const { nodes } = await context.client.status();
-  const node = nodes.find((each) => each.name === target);
+export async function remove(context: Context, args: readonly string[]): Promise<void> {
+  const { words, mayDrain } = readArguments(args);
+  const [target = '', extra] = words;
+  if (extra !== undefined) throw new UsageError(`unexpected argument "${extra}"`);
+  const node = (await context.client.status()).nodes.find((each) => each.name === target);
+  const isLiveMember = context.copy === undefined && node?.kind === 'member';
   if (node?.state === 'online') {
-    throw new SystoleError(
-      'refused',
-      `${target} is still a cluster member; first run systole cluster stop on that node`,
-    );
+    if (!mayDrain || !isLiveMember) throw stillOnline(target, `remove ${target}`);
+    if (!(await drain(context, target, 'remove it'))) return;
   }
-  if (node?.unclean === true)
-    throw new SystoleError('refused', `${target} is unclean and must be fenced before it can be removed`);
-  const isLive = context.copy === undefined;
+  refuseUnclean(node, 'removed');
   const { isDryRun } = context.options;
+  // A daemon of an earlier release does not report its quorum settings.
+  const hasSettings = isLiveMember && (await context.client.network()).quorum !== undefined;
+  const settings = hasSettings ? await clusterSettings(context) : undefined;
   // Remove the node from the configuration files too. Otherwise it would be added back and its vote would still count.
   if (node !== undefined && !isDryRun) await context.client.changeNetwork({ type: 'removeNode', name: target });
-  await changeConfiguration(context, `node delete ${target}`, (draft) => {
+  const pair = settings && (await adjustQuorum(context, settings, target));
+  // This is the last change, because the command can be repeated only while the node is in the CIB.
+  const committed = await changeConfiguration(context, `node delete ${target}`, (draft) => {
     if (!draft.nodeNames.includes(target)) throw noNode(target, draft.nodeNames);
     draft.removeNode(target);
   });
-  if (!isLive || node?.kind !== 'member') return;
-  await adjustQuorum(context, target);
-}
-
-/** Enables two-node mode if a pair remains and fencing can resolve a split brain. */
-async function adjustQuorum(context: Context, removed: string): Promise<void> {
-  const { quorum } = await context.client.network();
-  if (quorum === undefined) return; // a daemon of an earlier release
-  const settings = await clusterSettings(context);
-  const remaining = settings.members.filter(({ name }) => name !== removed);
-  const isPair = lacksTieRule(settings, remaining);
-  const canEnable = isPair && remaining.every(({ isOnline }) => isOnline) && (await isFencingEnabled(context));
-  if (context.options.isDryRun) {
-    if (isPair) context.remark(canEnable ? 'two-node mode would be enabled' : bothNeededStep);
-    return;
-  }
+  if (isDryRun && pair !== undefined && !context.isJson)
+    context.remark(pair === 'twoNodeMode' ? 'two-node mode would apply' : 'quorum would need both remaining nodes');
+  if (settings === undefined || committed === undefined) return;
   await untilVotesSettle(context);
-  const isEnabled = canEnable && (await tryTwoNodeMode(context));
-  const steps = [
-    `Delete the fence device of ${removed}, or remove ${removed} from its pcmk_host_list`,
-    `On ${removed}, delete /etc/systole and /var/lib/systole. If you cannot, rotate the cluster key: systole key rotate`,
-    ...(isPair ? [isEnabled ? fencingDelayStep : bothNeededStep] : []),
-  ];
-  const mode = isEnabled ? ' Two nodes remain, so two-node mode is enabled.' : '';
-  const facts = { done: true, version: context.committed, node: removed, nextSteps: steps };
-  context.answer(facts, `Removed ${removed}.${mode}${remainingSteps(steps)}`);
+  const steps = stepsAfterRemoval({ node: target, settings, configuration: committed.cib.configuration, pair });
+  const mode = pair === 'twoNodeMode' ? ' Two nodes remain, so two-node mode is enabled.' : '';
+  const facts = { done: true, version: committed.version, node: target, nextSteps: steps };
+  context.answer(facts, `Removed ${target}.${mode}${remainingSteps(steps)}`);
 }
 
-/** The node is removed by now, so a refusal, for example during a rolling upgrade, must not fail the command. */
+/** Enables two-node mode if a pair remains and fencing can resolve a split brain. It applies once the vote is gone. */
+async function adjustQuorum(
+  context: Context,
+  settings: ClusterSettings,
+  removed: string,
+): Promise<MemberChange['pair']> {
+  const remaining = settings.members.filter(({ name }) => name !== removed);
+  const canEnable =
+    lacksTieRule(settings, remaining) &&
+    remaining.every(({ isOnline }) => isOnline) &&
+    (await isFencingEnabled(context));
+  return pairOf(settings, remaining, canEnable && (context.options.isDryRun || (await tryTwoNodeMode(context))));
+}
+
+/** A refusal, for example during a rolling upgrade, must not prevent the removal. */
 async function tryTwoNodeMode(context: Context): Promise<boolean> {
   try {
     await context.client.changeNetwork(twoNodeMode);

@@ -1,0 +1,96 @@
+/** What the operator still has to do after `cluster add`, `replace` and `remove`. */
+import { clusterOption, type Configuration, isFenceHost } from '@systole/cib';
+import { fenceDevices, split } from '@systole/diagnostics/lint/split';
+import { fromConfiguration } from '@systole/language/items';
+import type { ClusterSettings } from './cluster-settings.ts';
+
+export interface MemberChange {
+  readonly node: string;
+  readonly settings: ClusterSettings;
+  readonly configuration: Configuration;
+  /** Set if two nodes without a quorum device result: whether one of them alone has quorum. */
+  readonly pair: 'twoNodeMode' | 'bothNeeded' | undefined;
+}
+
+const retire = 'run systole cluster disable, and delete /etc/systole and /var/lib/systole';
+
+/** @param addresses The new machine's addresses, if the operator gave them. */
+export function stepsToJoin(change: MemberChange, addresses: readonly string[], isReplacement: boolean): string[] {
+  const { node, settings, configuration } = change;
+  const { isOverCorosync = false, links, members, quorum } = settings;
+  const address = (addresses.length === 0 ? links.map(() => 'ADDRESS') : addresses).join(',');
+  const hasNoVote = members.some(({ name, votes }) => name === node && votes === 0);
+  return [
+    ...(isReplacement ? [`Power off the old ${node} permanently. If you keep the machine, ${retire} there`] : []),
+    ...(isOverCorosync ? [`Add ${node} to corosync.conf on all nodes, and start Corosync on it`] : []),
+    ...(quorum.device === 'disk' && !isReplacement
+      ? ['Give it a slot on the witness disk: systoled --config /etc/systole/systole.yaml --make-witness']
+      : []),
+    ...fenceDeviceSteps(change, isReplacement),
+    `Print a join token on this node: systole cluster token${isOverCorosync ? '' : ' --single-use'}`,
+    `On ${node}, run: systole cluster join TOKEN --node ${node}${isOverCorosync ? '' : ` --address ${address}`}`,
+    ...(usesWatchdog(configuration)
+      ? [`On ${node}, set up the watchdog as on the other nodes: systole sbd configure watchdog-device=DEVICE`]
+      : []),
+    `On ${node}, run: systole cluster enable && systole cluster start`,
+    ...(hasNoVote ? [`Give ${node} a vote: systole quorum votes ${node}=1`] : []),
+    ...pairSteps(change),
+    `Check systole status, then let ${node} run resources: systole node online ${node}`,
+  ];
+}
+
+const devicesIn = (configuration: Configuration): ReturnType<typeof fenceDevices> =>
+  fenceDevices(configuration, fromConfiguration(configuration));
+
+const usesWatchdog = (configuration: Configuration): boolean =>
+  clusterOption(configuration, 'fencing-watchdog-timeout') !== 0;
+
+/** These come before the node joins, because the loss of a member that cannot be fenced blocks all recovery. */
+function fenceDeviceSteps({ node, configuration }: MemberChange, isReplacement: boolean): readonly string[] {
+  if (!clusterOption(configuration, 'fencing-enabled')) return [];
+  const devices = devicesIn(configuration);
+  const own = devices.filter(({ parameters }) => isFenceHost(parameters, node)).map(({ id }) => id);
+  const check = 'systole stonith verify';
+  if (own.length === 0)
+    return devices.length === 0 && usesWatchdog(configuration)
+      ? []
+      : [`Set up a fence device for ${node}, and check it: ${check}`];
+  return isReplacement
+    ? [`Make sure that ${own.join(', ')} controls the new machine and not the old one, and check it: ${check}`]
+    : [`Make sure that ${own.join(', ')} can fence ${node}: ${check}`];
+}
+
+/** `configuration` no longer contains the node. */
+export function stepsAfterRemoval(change: MemberChange): string[] {
+  const { node, settings, configuration } = change;
+  // A device without a host list matches every name, including the empty one.
+  const devices = devicesIn(configuration).filter(
+    ({ parameters }) => isFenceHost(parameters, node) && !isFenceHost(parameters, ''),
+  );
+  const isShared = ({ parameters }: (typeof devices)[number]): boolean =>
+    configuration.nodes.some(({ name }) => isFenceHost(parameters, name));
+  const constraints = configuration.constraints.filter((one) => one.kind === 'location' && one.node === node);
+  const unused = [...devices.filter((one) => !isShared(one)), ...constraints].map(({ id }) => id);
+  return [
+    ...(unused.length === 0 ? [] : [`Delete what only ${node} used: systole configure delete ${unused.join(' ')}`]),
+    ...devices.filter(isShared).map(({ id }) => `Remove ${node} from the pcmk_host_list or pcmk_host_map of ${id}`),
+    ...(settings.isOverCorosync === true ? [`Remove ${node} from corosync.conf on all nodes`] : []),
+    `On ${node}, ${retire}. If you cannot, rotate the cluster key: systole key rotate`,
+    ...pairSteps(change),
+  ];
+}
+
+function pairSteps({ pair, configuration }: MemberChange): readonly string[] {
+  if (pair === undefined) return [];
+  if (pair === 'bothNeeded')
+    return [
+      'With two nodes, quorum needs both, so losing either node stops all resources. Add an arbiter (systole quorum device add), or set up fencing and enable two-node mode: systole quorum set two_node auto',
+    ];
+  if (usesWatchdog(configuration) && devicesIn(configuration).length === 0)
+    return [
+      'In two-node mode, a watchdog does not fence a node, so a failed node blocks recovery. Add an arbiter (systole quorum device add) or fence devices',
+    ];
+  return split(configuration, fromConfiguration(configuration), { isTwoNode: true }).map(
+    ({ text, advice }) => `Set a fencing delay, because ${text}. Run: ${advice}`,
+  );
+}
