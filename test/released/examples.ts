@@ -15,8 +15,10 @@ import type { TransitionAction } from '@systole/pe';
 import type { ArbiterReport, ArbiterVerdict, GrantRecord } from '@systole/quorum';
 import type { FencerMessage, FencingEvent } from '@systole/stonith';
 import type { WatchdogNote } from '../../packages/daemon/src/host/disk/watchdog-notes.ts';
-import type { CibRecord, ClusterQuery } from '../../packages/node/src/index.ts';
+import type { CibRecord, ClusterQuery, SettingsRevision } from '../../packages/node/src/index.ts';
 import type { FileMessage } from '../../packages/node/src/network/file-change.ts';
+import type { Introduction } from '../../packages/node/src/network/introductions.ts';
+import type { Announcement } from '../../packages/node/src/network/settings-replica.ts';
 import type { Envelope } from '../../packages/node/src/routing/submissions.ts';
 import type { KeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
 
@@ -278,6 +280,7 @@ const keys = {
   ring: { type: 'ring', ring: { keys: [{ id: 2, print: '0a1b2c3d' }], primary: 2, rotation, arbiterBehind: true } },
 } satisfies OneOfEach<KeyMessage, 'type'>;
 
+const revision = { view: 7, count: 1 };
 const files = {
   propose: {
     type: 'propose',
@@ -288,7 +291,23 @@ const files = {
   applied: { type: 'applied', id: 'n1/1', problem: 'x' },
   commit: { type: 'commit', id: 'n1/1' },
   undo: { type: 'undo', id: 'n1/1' },
-} satisfies OneOfEach<FileMessage, 'type'>;
+  settings: {
+    type: 'settings',
+    revision,
+    settings: {
+      source: 'n1',
+      cluster: 'web',
+      nodes: ['n1'],
+      links: [{ id: 0, options: {}, addresses: { n1: '10.0.0.1' } }],
+      link_mode: 'active',
+      timing: {},
+      quorum: {},
+    },
+    timing: { heartbeatMs: 50, suspectMs: 350, suspectMaxMs: 2000 },
+    problem: 'x',
+  },
+  nodes: { type: 'nodes', revision, nodes: ['n1'] },
+} satisfies OneOfEach<FileMessage | Announcement | Introduction, 'type'>;
 
 /** The cluster queries. `ClusterQueries` builds the messages that carry them. */
 export const queries = {
@@ -382,6 +401,7 @@ interface Records {
   readonly fencing: { readonly format: string; readonly history: readonly Whole<FencingEvent>[] };
   readonly grant: Whole<GrantRecord>;
   readonly resource: Whole<SavedResource>;
+  readonly settings: { readonly format: string; readonly revision: SettingsRevision };
 }
 
 /** The records on disk. */
@@ -424,4 +444,5 @@ export const records: Records = {
     callId: 5,
     mark: 1,
   },
+  settings: { format: 'systole-settings/1', revision },
 };

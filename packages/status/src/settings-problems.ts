@@ -24,8 +24,8 @@ export function settingsProblems(members: ReadonlyMap<string, Announcement>): re
 
 /** The settings that must be equal on all nodes, in a form that does not depend on how they were written. */
 function valuesOf({ settings, timing }: Announcement): Readonly<Record<string, string | undefined>> {
-  const { votes = {}, device, ...quorum } = settings.quorum ?? {};
-  const counts = Object.entries(votes as Readonly<Record<string, number>>).filter(([, count]) => count !== 1);
+  const { votes, device, ...quorum } = settings.quorum ?? {};
+  const counts = Object.entries(votes ?? {}).filter(([, count]) => count !== 1);
   const kind = ['arbiter', 'disk', 'http'].find((name) => Object.hasOwn(device ?? {}, name));
   const rule = (name: string): readonly [string, string | undefined] => {
     const value = quorum[name] as boolean | string | number | readonly string[] | undefined;

@@ -5,7 +5,7 @@
  */
 import { unreliableBytesMax } from '@systole/messaging';
 import type { SettingsRevision } from '../context/contract.ts';
-import { isRevision } from './settings-replica.ts';
+import { isNodeList, isRevision } from './settings-replica.ts';
 
 export interface Introduction {
   readonly type: 'nodes';
@@ -27,8 +27,8 @@ export function writeIntroductions(revision: SettingsRevision, nodes: readonly s
 export function readIntroduction(body: Uint8Array): Introduction | undefined {
   try {
     const given = JSON.parse(new TextDecoder().decode(body)) as Partial<Introduction> | null;
-    const hasNodes = Array.isArray(given?.nodes) && given.nodes.every((node) => typeof node === 'string');
-    return given?.type === 'nodes' && hasNodes && isRevision(given.revision) ? (given as Introduction) : undefined;
+    const isWhole = isNodeList(given?.nodes) && isRevision(given?.revision);
+    return given?.type === 'nodes' && isWhole ? (given as Introduction) : undefined;
   } catch {
     return undefined;
   }

@@ -56,10 +56,15 @@ export function isRevision(value: unknown): value is SettingsRevision {
 /** Validates the shape of a message. The settings themselves are validated as part of the file that they result in. */
 export function readAnnouncement(message: unknown): Announcement | undefined {
   const { type, revision, settings, timing } = (message ?? {}) as Partial<Announcement>;
-  const hasNodes = Array.isArray(settings?.nodes) && settings.nodes.every((node) => typeof node === 'string');
-  const isWhole = hasNodes && Array.isArray(settings?.links) && typeof timing?.heartbeatMs === 'number';
-  return type === 'settings' && isRevision(revision) && isWhole ? (message as Announcement) : undefined;
+  const hasLinks =
+    Array.isArray(settings?.links) && settings.links.every((link?: { id?: unknown }) => Number.isInteger(link?.id));
+  const hasTiming = [timing?.heartbeatMs, timing?.suspectMs, timing?.suspectMaxMs].every((ms) => Number.isFinite(ms));
+  const isWhole = isRevision(revision) && isNodeList(settings?.nodes) && hasLinks && hasTiming;
+  return type === 'settings' && isWhole ? (message as Announcement) : undefined;
 }
+
+export const isNodeList = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((node) => typeof node === 'string');
 
 export const adoptionId = 'adoption';
 
