@@ -26,8 +26,7 @@ export function watchDaemons({ cluster: { events }, allow, report }: Soak): void
   events.on('log', ({ node, level, event, msg }) => {
     const isInternal =
       internalErrors.test(event) || (!allow.hasBadDisk(node) && (level === 'fatal' || diskErrors.test(event)));
-    if (isInternal && !msg.includes('the disk took'))
-      report.violation('daemon-health', `${node} logged ${event}: ${msg}`);
+    if (isInternal) report.violation('daemon-health', `${node} logged ${event}: ${msg}`);
   });
   events.on('daemonExit', (node, exit) => {
     if (!isExpected(exit, allow.hasBadDisk(node)))

@@ -10,6 +10,7 @@ import { parseDuration, SystoleError } from '@systole/kernel';
 import { formatSpan } from '@systole/diagnostics/text/time';
 import { type Context, findSocket } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
+import { nodeFilePath } from '../../shell/node-file.ts';
 
 /** Default timeout for recovery. A fenced machine can take minutes to boot. */
 const BACK_MS = 900_000;
@@ -149,9 +150,8 @@ async function cutOff(context: Context, word: string | undefined): Promise<numbe
 }
 
 async function linkPort(context: Context): Promise<{ readonly port: number }> {
-  const { DEFAULT_CONFIG } = await import('../../shell/context.ts');
   const { parse } = await import('yaml');
-  const file = context.options.config ?? process.env['SYSTOLE_CONFIG'] ?? DEFAULT_CONFIG;
+  const file = nodeFilePath(context);
   const settings = parse(readFileSync(file, 'utf8')) as { readonly links?: readonly { readonly port?: number }[] };
   return { port: settings.links?.[0]?.port ?? 5405 };
 }

@@ -12,7 +12,8 @@ import type { SelfFencingReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { type Document, parseDocument } from 'yaml';
 import { table } from '../../render/table.ts';
-import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
+import type { Context } from '../../shell/context.ts';
+import { nodeFilePath } from '../../shell/node-file.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { checkNodeFile } from './check-node-file.ts';
 
@@ -82,8 +83,8 @@ interface NodeFile {
   readonly isJson: boolean;
 }
 
-function readNodeFile({ options }: Context): NodeFile {
-  const path = options.config ?? process.env['SYSTOLE_CONFIG'] ?? DEFAULT_CONFIG;
+function readNodeFile(context: Context): NodeFile {
+  const path = nodeFilePath(context);
   try {
     const text = readFileSync(path, 'utf8');
     return { path, document: parseDocument(text), isJson: isJson(text) };
