@@ -3,8 +3,8 @@
  * if from another release. All members receive them in the same order, so a message that crashes one member crashes
  * them all.
  */
-import type { NetworkChange } from '@systole/api';
 import { invariant } from '@systole/kernel';
+import type { FileEdit } from '@systole/node';
 import { type ArbiterReport, ArbiterServer, decodeReport, decodeVerdict, initialBase } from '@systole/quorum';
 import type { FencerMessage } from '../../packages/stonith/src/contract/message.ts';
 import type { ControllerMessage } from '../../packages/crm/src/contract/messages.ts';
@@ -12,6 +12,8 @@ import { action, Bus, transition } from '../../packages/crm/test/bus.ts';
 import { changed } from '../../packages/daemon/src/configuration/node-file.ts';
 import { preparedLinks } from '../../packages/daemon/src/host/messaging/links.ts';
 import { FileChanges, type FileMessage, readFileMessage } from '../../packages/node/src/network/file-change.ts';
+import { readAnnouncement } from '../../packages/node/src/network/settings-replica.ts';
+import { settingsProblems } from '../../packages/status/src/settings-problems.ts';
 import { ClusterQueries } from '../../packages/node/src/routing/cluster-query.ts';
 import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
 import { device, level, VirtualFencers, works } from '../../packages/stonith/test/virtual-fencers.ts';
@@ -192,6 +194,19 @@ const fileMessages: readonly FileMessage[] = [
   { type: 'commit', id: 'n2/1' },
   { type: 'undo', id: 'n2/1' },
 ];
+const announcement = {
+  type: 'settings',
+  revision: { view: 7, count: 1 },
+  settings: {
+    source: 'n2',
+    cluster: 'other',
+    nodes: names,
+    links: [{ id: 2, options: { port: 5406 }, addresses }],
+    timing: { profile: 'wan' },
+    quorum: { votes: { n1: 2 }, device: { arbiter: ['10.0.0.9'] } },
+  },
+  timing: { heartbeatMs: 50, suspectMs: 350, suspectMaxMs: 2000 },
+};
 const questions = [
   { type: 'ask', id: 'n2/1', question: { what: 'events', since: 0 } },
   { type: 'ask', id: 'n2/1', question: { what: 'input', transition: 'tr_1' } },
@@ -199,7 +214,7 @@ const questions = [
 ];
 
 /** Treats an exception from `changed` as a refusal, as `NetworkFile` does. */
-function tried(text: string, change: NetworkChange): ReturnType<typeof changed> | undefined {
+function tried(text: string, change: FileEdit): ReturnType<typeof changed> | undefined {
   try {
     return changed(text, '/etc/systole/systole.yaml', change);
   } catch {
@@ -233,6 +248,11 @@ function files(program: Uint8Array): void {
       changes.step({ type: 'done', id: effect.id, step: effect.step });
     }
   }
+  const announced = readAnnouncement(altered(new Script(program), announcement));
+  if (announced === undefined) return;
+  settingsProblems(new Map([['n2', announced]]));
+  const adopted = tried(text, { type: 'adopt', settings: announced.settings });
+  if (adopted?.ok === true) preparedLinks(adopted.value.configuration);
 }
 
 const base = initialBase(
