@@ -320,6 +320,11 @@ const seeds = (): readonly Uint8Array[] => [1, 2, 3].map((salt) => some(100, sal
 export const memberTargets: Readonly<Record<string, Target>> = {
   controllers: { covers: /packages\/crm\/src\//, run: controllers, seeds },
   fencers: { covers: /packages\/stonith\/src\/(?!disk)/, run: fencers, seeds },
-  files: { covers: /daemon\/src\/.*\/(?:file-change|cluster-query|node-file|links)\.ts$/, run: files, seeds },
+  files: {
+    covers:
+      /src\/.*(?:file-change|cluster-query|node-file|links|settings-edits|shared-settings|settings-problems)\.ts$/,
+    run: files,
+    seeds,
+  },
   arbiter: { covers: /quorum\/src\/arbiter\//, run: arbiter, seeds },
 };

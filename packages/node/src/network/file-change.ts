@@ -188,7 +188,9 @@ export class FileChanges {
   /** Advances the change once all members have replied. Only the proposer sends the next message. */
   #advance(change: Change): void {
     if (!(this.#members ?? []).every((node) => change.answers.has(node))) return;
-    const problems = [...change.answers].flatMap(([node, problem]) => (problem === '' ? [] : [`${node}: ${problem}`]));
+    const problems = [...Map.groupBy(change.answers.keys(), (node) => change.answers.get(node))].flatMap(
+      ([problem, nodes]) => (problem === '' ? [] : [`${nodes.toSorted().join(', ')}: ${problem}`]),
+    );
     const isOurs = change.by === this.#self;
     if (problems.length > 0) {
       if (isOurs) this.#effects.push({ type: 'send', message: { type: 'undo', id: change.id } });

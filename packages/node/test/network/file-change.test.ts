@@ -122,6 +122,14 @@ describe('a network change', () => {
     expect(three.answers.at(-1)).toMatchObject({ ok: true });
   });
 
+  test('that several nodes reject for the same reason reports it once', () => {
+    const three = new Three();
+    for (const name of ['n3', 'n1']) three.problems.set(`${name} check`, 'link 1 already exists');
+    three.request('n1');
+    three.settle();
+    expect(three.answers).toMatchObject([{ message: 'n1, n3: link 1 already exists' }]);
+  });
+
   test('that fails verification is rolled back by all', () => {
     const three = new Three();
     three.problems.set('n2 apply', 'n3 does not respond over link 1');

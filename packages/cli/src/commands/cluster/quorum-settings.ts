@@ -55,9 +55,10 @@ function settingOf(name: string, value: string): QuorumSettingsChange {
       throw invalid('on or off');
     case 'last_man_standing_window': {
       const window = parseDuration(value);
-      if (window.ok && window.value > 0) return { last_man_standing_window: window.value };
+      // A bare number would be seconds here, but milliseconds in the configuration file.
+      if (window.ok && window.value > 0 && !/^\d+$/.test(value)) return { last_man_standing_window: window.value };
       if (value === 'default') return { last_man_standing_window: null };
-      throw invalid('a duration such as 10s, or default');
+      throw invalid('a duration with a unit, such as 10s, or default');
     }
     case 'expected_votes':
       if (/^[1-9]\d{0,3}$/.test(value)) return { expected_votes: Number(value) };

@@ -267,7 +267,7 @@ async function setUp(
     );
   }
   // Names such as 2024 or true must be quoted, or YAML does not read them as text.
-  const { parseDocument, stringify } = await import('yaml');
+  const { isScalar, parseDocument, stringify, visit } = await import('yaml');
   const scalar = (value: string): string => stringify(value, { lineWidth: 0 }).trimEnd();
   const list = (items: readonly string[]): string =>
     stringify(items, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trimEnd();
@@ -303,8 +303,8 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
     const shared = { ...token.shared, links: links.slice(0, ends.length) };
     const settings = withSharedSettings(draft, node, shared);
     for (const name of ['nodes', 'links', 'link_mode', 'timing', 'quorum'] as const)
-      if (settings[name] !== undefined)
-        document.set(name, document.createNode(settings[name], { flow: name === 'nodes' }));
+      if (settings[name] !== undefined) document.set(name, document.createNode(settings[name]));
+    visit(document, { Seq: (_key, items) => void (items.flow = items.items.every(isScalar)) });
     if (links.length > ends.length)
       context.remark(
         `warning: no address was given for ${links.length - ends.length} of the cluster's links; --address takes one address per link, separated by commas`,

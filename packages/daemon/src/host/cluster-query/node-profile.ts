@@ -6,10 +6,10 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { release } from 'node:os';
 import process from 'node:process';
+import { numberedLinks } from '@systole/api';
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { localTimeZone } from '@systole/kernel';
 import { type AgentName, type AgentPlaces, formatAgentName, locateAgent, unitName } from '@systole/ra';
-import { parse } from 'yaml';
 import { readConfiguration } from '../../configuration/configuration.ts';
 
 /** Settings that are expected to differ between nodes. */
@@ -47,9 +47,12 @@ function systemName(): string {
 
 function settings(path: string): Readonly<Record<string, string>> {
   try {
-    const text = readFileSync(path, 'utf8');
-    const read = readConfiguration(text, path);
-    return read.ok ? Object.fromEntries(flat(parse(text), '')) : { file: read.error.join('; ') };
+    const read = readConfiguration(readFileSync(path, 'utf8'), path);
+    if (!read.ok) return { file: read.error.join('; ') };
+    const { written } = read.value;
+    // Links are compared by number, whether that is written out or follows from their position.
+    const links = Object.fromEntries(numberedLinks(written).map((link) => [link.id, link]));
+    return Object.fromEntries(flat({ ...written, links }, ''));
   } catch (error) {
     return { file: (error as Error).message };
   }
