@@ -1,4 +1,5 @@
 /** Applies a change of the cluster-wide settings to this node's configuration file and to messaging's sockets. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import { type SharedSettings, sharedSettingsOf } from '@systole/api';
@@ -21,6 +22,9 @@ const affectsQuorum = ({ type }: FileEdit): boolean => ['setQuorum', 'addNode', 
 
 const editedByHand =
   'the quorum section of the configuration file was edited since the daemon started; revert the edit, or restart the daemon';
+
+/** Allows for flushes of 5 s. Without a limit, one hung disk would block every later change. */
+const saveTimeoutMs = 20_000;
 
 interface NetworkFileParts {
   /** Opens and closes sockets, and resolves once that has been attempted. */
@@ -88,8 +92,9 @@ export class NetworkFile {
 
   async #saveRevision(revision: SettingsRevision): Promise<Outcome> {
     try {
-      await this.#parts.saveRevision(revision);
-      return {};
+      const hung = { problem: `the state disk has not finished a write within ${saveTimeoutMs / 1000} s` };
+      const saved = this.#parts.saveRevision(revision).then(() => ({}));
+      return await Promise.race([saved, sleep(saveTimeoutMs, hung, { ref: false })]);
     } catch (error) {
       return { problem: `cannot write to the state directory: ${errorText(error)}` };
     }
