@@ -1,12 +1,9 @@
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { run, sleep, until } from '../lab/command.ts';
+import { startArbiter } from '../lab/arbiter.ts';
+import { sleep, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
-import { root } from '../support/repository.ts';
 import { type ClusterOptions, notHere, openCluster, type TestCluster } from './cluster.ts';
 
-const binaries = join(root, 'node_modules', '.bin');
 const service = `
 primitive power stonith:fence_netns params socket=POWER pcmk_reboot_action=off op monitor interval=60s
 primitive address ocf:systole:vip params ip=10.77.0.100 cidr_netmask=24 nic=eth0 op monitor interval=2s timeout=10s
@@ -20,27 +17,7 @@ function openWith(arbiter: Machine, options: ClusterOptions = {}): Promise<TestC
     nodes: ['n1', 'n2'],
     quorum: { device: { arbiter: ['10.77.0.240'] } },
     ...options,
-    beforeDaemons: async (lab) => {
-      await arbiter.boot();
-      await lab.network.connect(arbiter, '10.77.0.240/24');
-      const derive = [
-        join(binaries, 'systole-arbiter'),
-        'derive',
-        '--cluster',
-        'lab',
-        '--key',
-        join(lab.folder, 'key'),
-      ];
-      const key = await lab.file('arbiter.key', await run(derive));
-      await run(['chmod', '600', key]);
-      const configuration = join(lab.folder, 'arbiter.yaml');
-      const state = join(lab.folder, 'arbiter');
-      await writeFile(
-        configuration,
-        JSON.stringify({ state, address: '10.77.0.240', clusters: [{ name: 'lab', key }] }),
-      );
-      arbiter.start([join(binaries, 'systole-arbiter'), '--config', configuration], () => undefined);
-    },
+    beforeDaemons: (lab) => startArbiter(lab, arbiter, '10.77.0.240'),
   });
 }
 

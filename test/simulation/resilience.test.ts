@@ -5,7 +5,8 @@ import { type ClusterNode, createNode } from '@systole/node';
 import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
 import { quorumOn } from '@systole/status/disk-problems';
 import { quorumReport } from '@systole/status/messaging-facts';
-import { analyzeLosses, type LossFacts } from '@systole/status/resilience/losses';
+import type { LossFacts } from '@systole/status/resilience/loss-facts';
+import { analyzeLosses } from '@systole/status/resilience/losses';
 import { readCib } from '@systole/status/status-report';
 import { describe, expect, test } from 'vitest';
 
@@ -116,7 +117,16 @@ function rolesIn(lines: readonly string[]): Set<string> {
 function factsOf(node: ClusterNode, now: Instant, at: Epoch, isQuorum: LossFacts['isQuorum']): LossFacts {
   const reading = readCib(node.cib, { isQuorate: true, dc: node.controller.state.dc, at, timeZone: 'UTC' });
   const quorum = quorumReport({ state: 'held', reason: '' }, node.messagingStatus(now), node.quorumSettings, now);
-  return { cib: reading.cib, report: { ...reading, quorum }, links: [0], downLinks: [], isQuorum, at, timeZone: 'UTC' };
+  return {
+    cib: reading.cib,
+    report: { ...reading, quorum },
+    links: [0],
+    readiness: new Map(),
+    votes: {},
+    isQuorum,
+    at,
+    timeZone: 'UTC',
+  };
 }
 
 describe.for(cases)('%s', ([, changes, first, fatal]) => {

@@ -52,7 +52,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   daemon: [
     '.',
     'startup',
-    'host host/addresses host/alert-sender host/cluster-query host/console host/self-fencing http',
+    'host host/addresses host/alert-sender host/cluster-query host/console host/readiness host/self-fencing http',
     'host/messaging host/remote http/routes',
     'host/sites',
     'host/corosync host/quorum-device http/request',

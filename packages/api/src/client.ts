@@ -24,7 +24,7 @@ import type {
 } from './requests.ts';
 import type { Finding } from './console.ts';
 import type { ConfigurationRow } from './history.ts';
-import type { Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
+import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import { type ErrorBody, routes } from './routes.ts';
 import type {
   AlertTestRow,
@@ -182,7 +182,7 @@ export class Client {
     return this.#post(routes.device, request, 180_000);
   }
 
-  devices(target: string): Promise<{ readonly devices: readonly string[] }> {
+  devices(target: string): Promise<{ readonly devices: readonly string[] } & Partial<FencingMeans>> {
     return this.#get(`${routes.devices}?target=${encodeURIComponent(target)}`);
   }
 

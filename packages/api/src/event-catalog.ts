@@ -107,6 +107,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'quorum.held': 'This node has quorum.',
   'quorum.lost': 'This node has no quorum.',
   'quorum.uncertain': 'This node cannot confirm its quorum at the moment.',
+  'readiness.failed': 'This node could not check its installed software and services for the resilience analysis.',
   'record.damaged': 'A state file is damaged.',
   'record.failed': 'A state file could not be written.',
   'record.lost': 'State that this node had saved is missing or outdated.',

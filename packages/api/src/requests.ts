@@ -209,7 +209,15 @@ export const requestSchemas = {
     },
     strict,
   ),
-  resiliencePreview: Type.Object({ change: Type.Optional(change), stoppedNode: optionalName }, strict),
+  resiliencePreview: Type.Object(
+    {
+      change: Type.Optional(change),
+      stoppedNode: optionalName,
+      quorum: Type.Optional(quorumSettingsChange),
+      removedLink: Type.Optional(Type.Integer({ minimum: 0, maximum: 7 })),
+    },
+    strict,
+  ),
   replace: Type.Object(
     {
       configuration: Type.Object({}),

@@ -1,5 +1,6 @@
 /** `GET /v1/resilience`: which single failures the cluster would survive, format `systole-resilience/1`. Fields are only ever added. */
 import type { Change } from '@systole/cib';
+import type { QuorumSettingsChange } from './requests.ts';
 
 export interface Resilience {
   readonly format: 'systole-resilience/1';
@@ -12,8 +13,24 @@ export interface Resilience {
   readonly summary: string;
   /** How to remove the weakest point. */
   readonly fix?: string;
+  /** Further weak points, the most serious first. */
+  readonly otherWeakPoints?: readonly WeakPoint[];
   /** One row for each online node, link, fence device and arbiter or witness. Empty while the state is `unknown`. */
   readonly losses: readonly Loss[];
+}
+
+export interface WeakPoint {
+  readonly text: string;
+  readonly fix: string;
+}
+
+/** Part of `GET /v1/fencing/devices`: what could fence a node, apart from the devices that the queried member may use. */
+export interface FencingMeans {
+  readonly hasWatchdog: boolean;
+  /** Devices that only other members may use. */
+  readonly otherDevices: readonly string[];
+  /** Present if the configuration and the recorded failures show that the node cannot be fenced. */
+  readonly problem?: WeakPoint;
 }
 
 /** The predicted result of losing one component. */
@@ -39,9 +56,15 @@ export interface ResiliencePreviewRequest {
   readonly change?: Change;
   /** A node that is about to shut down. */
   readonly stoppedNode?: string;
+  readonly quorum?: QuorumSettingsChange;
+  readonly removedLink?: number;
 }
 
 export interface ResiliencePreview {
   /** The losses that the cluster survives now, but would not survive after the operation. */
   readonly lowered: readonly Loss[];
+  /** Other weak points that the operation creates. */
+  readonly weakPoints?: readonly WeakPoint[];
+  /** In a large cluster: the nodes for whose loss only quorum and fencing could be checked in time. */
+  readonly unchecked?: readonly string[];
 }

@@ -29,7 +29,7 @@ import type {
   TestAlertsRequest,
   UndoRequest,
 } from './requests.ts';
-import type { Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
+import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import { routes, type ErrorBody } from './routes.ts';
 import type {
   AlertTestRow,
@@ -70,7 +70,7 @@ export interface RouteBodies {
   getFencingHistory: { response: { history: readonly FencingRow[] } };
   clearFencingHistory: { response: Empty };
   queryDevice: { request: DeviceRequest; response: { isOk: boolean; reason: string; targets?: readonly string[] } };
-  listDevices: { response: { devices: readonly string[] } };
+  listDevices: { response: { devices: readonly string[] } & FencingMeans };
   getQuorum: { response: Diagnostics };
   proceedWithoutNodes: { response: Empty };
   forceQuorum: { response: Empty };

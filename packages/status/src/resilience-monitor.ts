@@ -3,16 +3,27 @@
  * with a failover. A small cluster is analyzed in this thread, one node per turn of the event loop. A large one is analyzed in
  * the low-priority query process, with one bounded question per node.
  */
-import type { Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
-import { applyChange, type Cib, withQuorum } from '@systole/cib';
-import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
-import { epoch, sh, SystoleError } from '@systole/kernel';
+import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
+import { allPrimitives, applyChange, type Cib, withQuorum } from '@systole/cib';
+import { noneStranded, settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-question';
+import { epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
+import { watchdogDevice } from '@systole/stonith';
+import { withoutEmptyProbes } from './empty-probes.ts';
+import { memberFacts } from './finding-facts.ts';
+import { FencingCoverage } from './resilience/fencing-coverage.ts';
+import type { LossFacts } from './resilience/loss-facts.ts';
+import { analyzeLosses, type Predict } from './resilience/losses.ts';
+import { missingSoftware } from './resilience/missing-software.ts';
+import { predictionInput } from './resilience/placement.ts';
+import { withQuorumSettings } from './resilience/planned-settings.ts';
+import { enableFencing } from './resilience/quorum.ts';
+import { readinessIn } from './resilience/readiness.ts';
+import { risksOf } from './resilience/risks.ts';
+import { loweredLosses, summarizeLosses, unknownResilience } from './resilience/summary.ts';
 import { readCib } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
-import { memberFacts } from './finding-facts.ts';
-import { analyzeLosses, type LossFacts, type Predict } from './resilience/losses.ts';
-import { loweredLosses, summarizeLosses, unknownResilience } from './resilience/summary.ts';
 
 const nextTurn = (): Promise<void> =>
   new Promise((resolve) => {
@@ -23,111 +34,243 @@ const nextTurn = (): Promise<void> =>
 const smallClusterMax = 300;
 /** How long the result for a large cluster stays valid while only node attributes and operation records change. */
 const largeResultMs = 300_000;
+/** How long to wait after the query process has failed, so that polling clients cannot keep it busy. */
+const retryMs = 60_000;
+/** How long a command waits for the placement of a large cluster to be previewed. */
+const previewMs = 3000;
 
 export interface ResilienceParts {
-  readonly sources: StatusSources;
+  readonly sources: Pick<StatusSources, 'node' | 'answers' | 'now' | 'wall' | 'timeZone' | 'isQuorum'>;
   readonly report: () => Promise<StatusReport>;
 }
 
 interface Analysis {
   readonly key: string;
   readonly cib: Cib;
-  readonly startedAt: number;
   readonly result: Promise<Resilience>;
+  validUntil: number;
   isDone: boolean;
 }
 
-const isSmall = ({ nodes, resources }: LossFacts['report']): boolean =>
-  nodes.length * resources.length <= smallClusterMax;
-
-const noPlacement: Predict = () => Promise.resolve({ resources: [], reasons: [], missingOn: [] });
+const isSmall = ({ cib, report }: LossFacts): boolean =>
+  report.nodes.length * Math.max(report.resources.length, allPrimitives(cib.configuration.resources).length) <=
+  smallClusterMax;
 
 export class ResilienceMonitor {
   readonly #parts: ResilienceParts;
   #analysis: Analysis | undefined;
+  /** The background analysis waits for this, because an operator is waiting for the preview. */
+  #previews: Promise<unknown> = Promise.resolve();
 
   constructor(parts: ResilienceParts) {
     this.#parts = parts;
   }
 
-  /** `background`: do not wait for the analysis of a large cluster. */
+  /** `background`: do not wait for the placement of a large cluster. */
   async current(mode: 'wait' | 'background'): Promise<Resilience> {
     const { node, now } = this.#parts.sources;
     const report = await this.#parts.report();
     if (!report.quorate) return unknownResilience('the cluster has no quorum');
     if (report.transition.state !== 'idle') return unknownResilience('the cluster is busy');
     const facts = this.#factsOf(node.cib, report);
-    const key = JSON.stringify([node.cib.version.epoch, facts.report, facts.links, facts.downLinks]);
+    const key = JSON.stringify([node.cib.version.epoch, facts.report, facts.links, facts.votes, [...facts.readiness]]);
     const known = this.#analysis;
-    const isFresh =
-      known?.key === key && (known.cib === node.cib || (!isSmall(report) && now() - known.startedAt < largeResultMs));
-    const isRunning = unknownResilience('the analysis is still running; run "systole resilience" to wait for it');
+    const isFresh = known?.key === key && (isSmall(facts) ? known.cib === node.cib : now() < known.validUntil);
     const analysis = isFresh ? known : this.#start(key, facts);
-    return analysis.isDone || isSmall(report) || mode === 'wait' ? await analysis.result : isRunning;
+    if (analysis.isDone || isSmall(facts) || mode === 'wait') return await analysis.result;
+    // Quorum and fencing need no policy engine, so their weak points are known immediately.
+    const partial = summarizeLosses(await analyzeLosses(facts, () => Promise.resolve(noneStranded)), risksOf(facts));
+    return partial.state === 'degraded'
+      ? { ...partial, losses: partial.losses.filter(({ isSurvived }) => !isSurvived) }
+      : unknownResilience('the analysis is still running; run "systole resilience" to wait for it');
   }
 
-  /** In a large cluster only quorum and fencing are previewed, because placement would delay the command by many seconds. */
-  async preview({ change, stoppedNode }: ResiliencePreviewRequest): Promise<ResiliencePreview> {
-    const { node, wall, timeZone } = this.#parts.sources;
+  /** How a node could be fenced, other than by the devices that this member may use. */
+  async fencingOf(target: string): Promise<FencingMeans> {
+    const { node } = this.#parts.sources;
+    const facts = this.#factsOf(node.cib, await this.#parts.report());
+    const coverage = new FencingCoverage(facts, missingSoftware(facts));
+    const works = (id: string): boolean => coverage.defectOf(id, target) === undefined;
+    return {
+      hasWatchdog: works(watchdogDevice),
+      otherDevices: coverage.devices
+        .map(({ id }) => id)
+        .filter((id) => !coverage.isAllowed(id, node.self) && works(id)),
+      ...(coverage.canFence(target) ? {} : { problem: coverage.problemOf(target) }),
+    };
+  }
+
+  /** Also works while resources are starting or moving, because commands often follow each other quickly. */
+  async preview(request: ResiliencePreviewRequest): Promise<ResiliencePreview> {
     const report = await this.#parts.report();
-    if (!report.quorate || report.transition.state !== 'idle') return { lowered: [] };
-    const present = { now: wall(), timeZone };
-    const before = this.#factsOf(node.cib, report);
-    const changed = change === undefined ? { ok: true as const, value: before.cib } : applyChange(before.cib, change);
+    if (!report.quorate || report.nodes.some(({ unclean }) => unclean === true)) return { lowered: [] };
+    const result = this.#preview(
+      this.#factsOf(this.#parts.sources.node.cib, report),
+      request,
+      report.transition.state === 'idle',
+    );
+    this.#previews = Promise.allSettled([this.#previews, result]).then(() => undefined);
+    return await result;
+  }
+
+  async #preview(current: LossFacts, request: ResiliencePreviewRequest, isIdle: boolean): Promise<ResiliencePreview> {
+    const { now } = this.#parts.sources;
+    const planned = this.#planned(current, request);
+    const isLarge = !isSmall(current) || !isSmall(planned);
+    const deadline = now() + previewMs;
+    const inTime = <T>(ask: () => Promise<T>): Promise<T | undefined> => withinMs(deadline - now(), ask);
+    const settle = async (facts: LossFacts): Promise<LossFacts | undefined> => {
+      const input = predictionInput(facts, missingSoftware(facts));
+      await nextTurn();
+      const cib = isLarge ? await inTime(() => this.#ask({ type: 'settle' }, input)) : settled(input, this.#present);
+      return cib && this.#reread(facts, { ...facts.cib, status: cib.status });
+    };
+    const unchecked = new Set<string>();
+    const predictFor =
+      (isWanted: (node: string) => boolean): Predict =>
+      async (cib, lost) => {
+        if (!isWanted(lost)) return noneStranded;
+        const stranded = await (isLarge
+          ? inTime(() => this.#predictInBackground(cib, lost))
+          : this.#predictHere(cib, lost));
+        if (stranded === undefined) unchecked.add(lost);
+        return stranded ?? noneStranded;
+      };
+
+    // Votes and links do not affect placement.
+    const affectsPlacement = request.change !== undefined || request.stoppedNode !== undefined;
+    const after = (affectsPlacement ? await settle(planned) : undefined) ?? this.#reread(planned, planned.cib);
+    const lossesAfter = await analyzeLosses(
+      after,
+      predictFor(() => affectsPlacement),
+    );
+    const stranded = new Set(
+      lossesAfter.flatMap(({ problems }) => problems.flatMap(({ resources = [] }) => resources)),
+    );
+    const before = (isIdle || stranded.size === 0 ? undefined : await settle(current)) ?? current;
+    const hosts = new Set(before.report.resources.filter(({ rsc }) => stranded.has(rsc)).flatMap(({ nodes }) => nodes));
+    const lossesBefore = await analyzeLosses(
+      before,
+      predictFor((node) => stranded.size > 0 && (!isLarge || hosts.has(node))),
+    );
+    // Admission control already warns of a change that disables fencing.
+    const known = new Set([
+      ...risksOf(before).map(({ fix }) => fix),
+      ...(request.change === undefined ? [] : [enableFencing]),
+    ]);
+    const risks = risksOf(after).filter(({ fix }) => !known.has(fix));
+    return {
+      lowered: loweredLosses(lossesBefore, lossesAfter),
+      ...(risks.length === 0 ? {} : { weakPoints: risks }),
+      ...(unchecked.size === 0 ? {} : { unchecked: [...unchecked] }),
+    };
+  }
+
+  /** The facts right after the operation, before the cluster has reacted. */
+  #planned(facts: LossFacts, { change, stoppedNode, quorum, removedLink }: ResiliencePreviewRequest): LossFacts {
+    const { node, now, wall } = this.#parts.sources;
+    const changed = change === undefined ? { ok: true as const, value: facts.cib } : applyChange(facts.cib, change);
     if (!changed.ok) throw new SystoleError('conflict', 'the change does not apply to the current configuration');
-    const stopped = inject(changed.value, { nodesDown: stoppedNode === undefined ? [] : [stoppedNode] }, present.now);
+    const stopped = inject(changed.value, { nodesDown: stoppedNode === undefined ? [] : [stoppedNode] }, wall());
     if (!stopped.ok) throw new SystoleError('notFound', stopped.error.join('; '));
-    const cib = isSmall(report) ? settled(stopped.value, present) : stopped.value;
-    const reading = readCib(cib, { isQuorate: true, dc: report.dc, at: present.now, timeZone });
-    const after = this.#factsOf(cib, { ...reading, quorum: report.quorum });
-    const predict = isSmall(report) && isSmall(after.report) ? this.#predictHere : noPlacement;
-    return { lowered: loweredLosses(await analyzeLosses(before, predict), await analyzeLosses(after, predict)) };
+    const planned = { ...facts, cib: stopped.value, links: facts.links.filter((link) => link !== removedLink) };
+    if (quorum === undefined) return planned;
+    const { memory } = node.messagingStatus(now());
+    return withQuorumSettings(planned, quorum, {
+      settings: node.quorumSettings,
+      memory,
+      nameOf: (id) => node.nodeName(id),
+    });
+  }
+
+  #reread(facts: LossFacts, cib: Cib): LossFacts {
+    const { at, timeZone } = facts;
+    const { nodes, resources, failures } = readCib(withoutEmptyProbes(cib), {
+      isQuorate: true,
+      dc: undefined,
+      at,
+      timeZone,
+    });
+    const readiness = [...facts.readiness].filter(([node]) =>
+      nodes.some(({ name, state }) => name === node && state === 'online'),
+    );
+    return { ...facts, cib, readiness: new Map(readiness), report: { ...facts.report, nodes, resources, failures } };
   }
 
   #start(key: string, facts: LossFacts): Analysis {
     const { node, now } = this.#parts.sources;
+    let isOutdated = false;
     const predict: Predict = async (cib, lost) => {
+      await this.#previews;
       await nextTurn();
-      if (this.#analysis !== analysis || !node.controller.state.isSettled)
-        throw new SystoleError('unavailable', 'the cluster changed during the analysis');
-      return await (isSmall(facts.report) ? this.#predictHere : this.#predictInBackground)(cib, lost);
+      isOutdated = this.#analysis !== analysis || !node.controller.state.isSettled;
+      if (isOutdated) throw new SystoleError('unavailable', 'the cluster changed during the analysis');
+      return await (isSmall(facts) ? this.#predictHere(cib, lost) : this.#predictInBackground(cib, lost));
     };
     const result = analyzeLosses(facts, predict)
-      .then(summarizeLosses, (error: unknown) => {
-        if (this.#analysis === analysis) this.#analysis = undefined;
+      .then((losses) => summarizeLosses(losses, risksOf(facts)))
+      .catch((error: unknown) => {
+        analysis.validUntil = now() + retryMs;
+        if (isOutdated && this.#analysis === analysis) this.#analysis = undefined;
         return unknownResilience(error instanceof Error ? error.message : String(error));
       })
       .finally(() => (analysis.isDone = true));
-    const analysis: Analysis = { key, cib: node.cib, startedAt: now(), result, isDone: false };
+    const analysis: Analysis = { key, cib: node.cib, validUntil: now() + largeResultMs, result, isDone: false };
     this.#analysis = analysis;
     return analysis;
   }
 
-  readonly #predictHere: Predict = async (cib, lost) => {
+  get #present(): { readonly now: number; readonly timeZone: string } {
     const { wall, timeZone } = this.#parts.sources;
+    return { now: wall(), timeZone };
+  }
+
+  readonly #predictHere: Predict = async (cib, lost) => {
     await nextTurn();
-    return strandedServices(cib, lost, { now: wall(), timeZone });
+    return strandedServices(cib, lost, this.#present);
   };
 
-  readonly #predictInBackground: Predict = async (cib, lost) => {
-    const { answers, wall, timeZone } = this.#parts.sources;
-    const command = sh`systole simulate --live --node-fail ${lost}`;
-    const outcome = await answers.ask({ type: 'nodeLoss', node: lost }, cib, { now: wall(), timeZone }, command);
-    if (!outcome.ok) throw new SystoleError(outcome.code, outcome.message);
-    return outcome.value;
-  };
+  readonly #predictInBackground: Predict = (cib, node) => this.#ask({ type: 'nodeLoss', node }, cib);
+
+  async #ask<Query extends Question>(question: Query, cib: Cib): Promise<AnswerTo<Query>> {
+    const outcome = await this.#parts.sources.answers.ask(question, cib, this.#present, '');
+    if (outcome.ok) return outcome.value;
+    const tooSlow =
+      'the analysis exceeded its time or memory limit; to check one node, run: systole simulate --live --node-fail NODE';
+    throw new SystoleError(outcome.code, outcome.code === 'timedOut' ? tooSlow : outcome.message);
+  }
 
   #factsOf(cib: Cib, { nodes, resources, failures, quorum }: LossFacts['report']): LossFacts {
     const { node, now, wall, timeZone, isQuorum } = this.#parts.sources;
     const { downLinks } = memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id));
+    const published = readinessIn(cib);
+    const readiness = nodes
+      .filter(({ state }) => state === 'online')
+      .map(({ name }) => [name, { ...published.get(name), ...(name === node.self ? { downLinks } : {}) }] as const);
     return {
       cib: withQuorum(cib, true),
       report: { nodes, resources, failures, quorum },
       links: node.network.links.map(({ id }) => id),
-      downLinks: downLinks.map(({ link }) => link),
+      readiness: new Map(readiness),
+      votes: node.quorumSettings.votes ?? {},
       isQuorum,
       at: epoch(wall()),
       timeZone,
     };
+  }
+}
+
+/** Resolves to undefined if the query process is late or fails. */
+async function withinMs<T>(limitMs: number, ask: () => Promise<T>): Promise<T | undefined> {
+  if (limitMs <= 0) return undefined;
+  const { promise: late, resolve } = Promise.withResolvers<undefined>();
+  const timer = setTimeout(() => resolve(undefined), limitMs);
+  try {
+    return await Promise.race([ask(), late]);
+  } catch (error) {
+    if (error instanceof SystoleError) return undefined;
+    throw error;
+  } finally {
+    clearTimeout(timer);
   }
 }

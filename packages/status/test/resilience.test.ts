@@ -1,40 +1,31 @@
-import type { Loss, StatusReport } from '@systole/api';
-import { type Cib, emptyCib, type NodeState, withQuorum } from '@systole/cib';
+import type { Loss } from '@systole/api';
+import type { Cib, NodeState } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
-import { epoch } from '@systole/kernel';
-import { editByLines } from '@systole/language/edits/line';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import { analyzeLosses, type LossFacts } from '../src/resilience/losses.ts';
+import type { LossFacts } from '../src/resilience/loss-facts.ts';
+import { analyzeLosses } from '../src/resilience/losses.ts';
+import { formatReadiness, type Readiness } from '../src/resilience/readiness.ts';
+import { risksOf } from '../src/resilience/risks.ts';
 import { loweredLosses, summarizeLosses } from '../src/resilience/summary.ts';
-import { readCib } from '../src/status-report.ts';
+import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
 
-const present = { now: 1_800_000_000_000, timeZone: 'UTC' };
-const names = ['n1', 'n2', 'n3'];
-const fence = 'primitive fence stonith:fence_dummy';
-const web = ['primitive web ocf:heartbeat:Dummy', 'location home web 100: n1'];
+const lossesOf = (facts: LossFacts): Promise<readonly Loss[]> =>
+  analyzeLosses(facts, (given, node) => Promise.resolve(strandedServices(given, node, present)));
 
-/** Three nodes on which everything that these statements configure is running. */
-function cluster(statements: readonly string[]): Cib {
-  const known = { now: present.now, nodes: () => names, stopMs: () => undefined, placesOf: () => [] };
-  const lines = [...names.map((name) => `node ${name}`), ...statements].map((line) => `configure ${line}`);
-  const configured = withQuorum(
-    { ...emptyCib, configuration: editByLines(emptyCib.configuration, lines, known).finish() },
-    true,
-  );
-  const online = inject(configured, { nodesUp: names }, present.now);
-  if (!online.ok) throw new Error(online.error.join());
-  return settled(online.value, present);
-}
+const analyze = (cib: Cib, more: Partial<LossFacts> = {}): Promise<readonly Loss[]> => lossesOf(factsOf(cib, more));
 
-function analyze(cib: Cib, more: Partial<LossFacts> = {}): Promise<readonly Loss[]> {
-  const quorum: StatusReport['quorum'] = { state: 'held', reason: '' };
-  const report = { ...readCib(cib, { isQuorate: true, dc: 'n1', at: present.now, timeZone: 'UTC' }), quorum };
-  const facts = { cib, report, links: [0], downLinks: [], at: epoch(present.now), timeZone: 'UTC' };
-  return analyzeLosses({ ...facts, isQuorum: (members) => members.length >= 2, ...more }, (given, node) =>
-    Promise.resolve(strandedServices(given, node, present)),
+/** One line for each weak point. */
+async function weakPoints(facts: LossFacts): Promise<readonly string[]> {
+  const { summary, fix, otherWeakPoints = [] } = summarizeLosses(await lossesOf(facts), risksOf(facts));
+  return [...(fix === undefined ? [] : [{ text: summary, fix }]), ...otherWeakPoints].map(
+    (one) => `${one.text} | ${one.fix}`,
   );
 }
+
+const reporting = (reports: Readonly<Record<string, Readiness>>): Partial<LossFacts> => ({
+  readiness: new Map(Object.entries(reports)),
+});
 
 /** Changes the status of these nodes, and lets the cluster react. */
 function on(nodes: readonly string[], cib: Cib, change: (state: NodeState) => Partial<NodeState>): Cib {
@@ -56,14 +47,12 @@ const notInstalled = ({ history }: NodeState): Partial<NodeState> => ({
   ),
 });
 
-const weakestPoint = async (statements: readonly string[], fault = (cib: Cib): Cib => cib): Promise<string> => {
-  const { summary, fix } = summarizeLosses(await analyze(fault(cluster(statements))));
-  return `${summary} | ${fix}`;
-};
+const weakestPoint = async (statements: readonly string[], fault = (cib: Cib): Cib => cib): Promise<string> =>
+  (await weakPoints(factsOf(fault(cluster(statements))))).join('\n');
 
 describe('the weakest point', () => {
   test('is absent when every node can be lost', async () => {
-    expect(summarizeLosses(await analyze(cluster([fence, ...web])))).toMatchObject({
+    expect(summarizeLosses(await analyze(cluster([fence, ...web])), [])).toMatchObject({
       state: 'resilient',
       summary: 'Survives the loss of any one node',
     });
@@ -114,7 +103,7 @@ describe('the weakest point', () => {
       return result.ok ? settled(result.value, present) : cib;
     };
     const losses = await analyze(capacity(cluster([fence, 'property placement-strategy=utilization', ...full])));
-    expect(summarizeLosses(losses).summary).toMatch(/\(nor of 2 other nodes\): vm-n\d could not be recovered.*cpu/);
+    expect(summarizeLosses(losses, []).summary).toMatch(/\(nor of 2 other nodes\): vm-n\d could not be recovered.*cpu/);
   });
 });
 
@@ -125,7 +114,21 @@ describe('a link', () => {
   test('can be lost only if another one works', async () => {
     expect(await link({})).toEqual([false]);
     expect(await link({ links: [0, 1] })).toEqual([true, true]);
-    expect(await link({ links: [0, 1], downLinks: [1] })).toEqual([false, true]);
+    const down = (...peers: string[]): Readiness => ({ downLinks: peers.map((peer) => ({ link: 1, peer })) });
+    expect(await link({ links: [0, 1], ...reporting({ n1: down('n2', 'n3'), n2: down('n3') }) })).toEqual([
+      false,
+      true,
+    ]);
+  });
+
+  test('is a weak point if it is down between any two members', async () => {
+    const facts = factsOf(cluster([fence]), {
+      links: [0, 1],
+      ...reporting({ n3: { downLinks: [{ link: 1, peer: 'n2' }] } }),
+    });
+    expect(await weakPoints(facts)).toEqual([
+      expect.stringMatching(/but link 1 is down between n2 and n3 \| repair link 1/),
+    ]);
   });
 });
 
@@ -142,4 +145,118 @@ test('a change lowers resilience only if it makes something new fatal', async ()
   expect(loweredLosses(free, fixed).map(({ name }) => name)).toEqual(['n1']);
   expect(loweredLosses(fixed, fixed)).toEqual([]);
   expect(loweredLosses(fixed, free)).toEqual([]);
+});
+
+describe('a node that cannot be fenced', () => {
+  const listed = `${fence} params pcmk_host_list="n1 n2 n3"`;
+  const watchdog = (ms: number) => (): Partial<NodeState> => ({ other: { 'systole-watchdog-ms': String(ms) } });
+
+  test.for([
+    [[`${listed} meta target-role=Stopped`], /fence is stopped.*resource start fence/],
+    [[listed, 'location a fence -inf: n2', 'location b fence -inf: n3'], /loss of n1: .*fence is banned from n2, n3/],
+    [
+      [listed, 'primitive pdu stonith:fence_dummy params pcmk_host_list=n2', 'fencing_topology n1: fence,pdu'],
+      /add n1 to .* of pdu/,
+    ],
+  ] as const)('is explained: %j', async ([statements, expected]) => {
+    expect(await weakestPoint(statements)).toMatch(expected);
+  });
+
+  test('may be the only one on which the device still works', async () => {
+    const found = await weakestPoint([listed], (cib) => on(['n2', 'n3'], cib, failedToStart('fence')));
+    expect(found).toMatch(/^Would not survive the loss of n1: .*fence has failed on n2, n3/);
+  });
+
+  test('may be unknown to the device, or lack its agent on the others', async () => {
+    const cib = cluster([fence]);
+    const unknown = reporting({ n1: { unknownHosts: [{ device: 'fence', nodes: ['n2'] }] } });
+    expect(await weakPoints(factsOf(cib, unknown))).toEqual([expect.stringMatching(/loss of n2: .*does not know it/)]);
+    const missing = { missing: [{ what: 'stonith:fence_dummy', agent: 'stonith:fence_dummy' }] };
+    expect(await weakPoints(factsOf(cib, reporting({ n2: missing, n3: missing })))).toEqual([
+      expect.stringMatching(/loss of n1: .*install fence_dummy on n2, n3/),
+    ]);
+  });
+
+  test.for([
+    [5000, /^$/],
+    [0, /loss of n2: .*has no watchdog/],
+    [60_000, /loss of n2: .*its timeout is 60 s/],
+  ] as const)('depends on its watchdog of %i ms', async ([ms, expected]) => {
+    expect(
+      await weakestPoint(['property fencing-watchdog-timeout=10s'], (cib) => on(['n2'], cib, watchdog(ms))),
+    ).toMatch(expected);
+  });
+
+  test('falls back to its watchdog when all levels fail', async () => {
+    const statements = [
+      `${fence} meta target-role=Stopped`,
+      'fencing_topology n1: fence',
+      'property fencing-watchdog-timeout=10s',
+    ];
+    expect(await weakestPoint(statements)).toBe('');
+  });
+});
+
+describe('in a pair', () => {
+  const delayed = `${fence} params pcmk_delay_base=n1:15s`;
+  const site = ['primitive ip ocf:heartbeat:IPaddr2', web[0] ?? '', 'group site ip web', 'location home site 100: n1'];
+  const pair = (statements: readonly string[], commands: readonly string[] = [], more: Partial<LossFacts> = {}) => {
+    const cib = settled(edited(cluster(statements, ['n1', 'n2']), commands), present);
+    return weakPoints(factsOf(cib, { isQuorum: () => true, ...more }, { isTwoNode: true }));
+  };
+
+  test.for([
+    ['node standby n2', /ip, web could not be recovered \(n2 is in standby\) \| .*systole node online n2$/],
+    ['node maintenance n2', /systole node ready n2$/],
+    ['resource unmanage site', /systole resource manage site$/],
+    ['resource ban site n2', /systole resource clear site$/],
+    ['configure location never site -inf: n2', /systole configure edit never$/],
+  ] as const)('"%s" is one weak point, with the command that undoes it', async ([command, expected]) => {
+    expect(await pair([delayed, ...site], [command])).toEqual([expect.stringMatching(expected)]);
+  });
+
+  test('each of several weak points is listed', async () => {
+    const mail = ['primitive mail ocf:heartbeat:mail', 'location only mail -inf: n2'];
+    const n2: Readiness = {
+      missing: [{ what: '/usr/sbin/nginx', resource: 'web' }],
+      enabledUnits: [{ unit: 'nginx.service', resource: 'web' }],
+      isDisabledAtBoot: true,
+    };
+    const found = await pair([`${fence} params pcmk_host_list=n1`, ...site, ...mail], [], reporting({ n2 }));
+    expect(found.join('\n')).toMatch(/n2 cannot be fenced/);
+    for (const fix of [
+      'install /usr/sbin/nginx on n2',
+      'edit only',
+      'systemctl disable nginx.service',
+      'systole cluster enable',
+    ])
+      expect(found).toContainEqual(expect.stringContaining(fix));
+  });
+
+  test('a split brain needs fencing, and a delay to decide it', async () => {
+    expect(await pair([delayed, ...site])).toEqual([]);
+    expect(await pair([fence, ...site])).toEqual([
+      expect.stringMatching(/but in a split brain, the two nodes fence each other/),
+    ]);
+    expect(await pair(['property fencing-enabled=false', ...site])).toEqual([
+      expect.stringContaining('but fencing is disabled'),
+    ]);
+  });
+
+  test('the survivor must reach the witness', async () => {
+    const more = { isQuorum: (members: readonly string[], hasVote: boolean) => members.length + Number(hasVote) >= 2 };
+    const reports = reporting({ n2: { deviceProblem: 'timeout' } });
+    const facts = factsOf(
+      cluster([fence], ['n1', 'n2']),
+      { ...more, ...reports },
+      { device: { kind: 'http', hasVoted: false } },
+    );
+    expect(await weakPoints(facts)).toEqual([
+      expect.stringMatching(/loss of n1: n2 would have no quorum.*reachable from n2 \(timeout\)/),
+    ]);
+  });
+});
+
+test('a node with nothing to report publishes nothing', () => {
+  expect(formatReadiness({ missing: [], downLinks: [] })).toBeNull();
 });

@@ -10,3 +10,4 @@ export type * from './contract/message.ts';
 export { historyLengthMax } from './contract/fencing-history.ts';
 export { watchdogDevice } from './fencing/choose-device.ts';
 export { levelsFor } from './fencing/topology.ts';
+export { whyWatchdogFails } from './contract/fencer-context.ts';

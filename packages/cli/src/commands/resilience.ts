@@ -11,11 +11,16 @@ export async function resilience(context: Context): Promise<void> {
 
 const nameOf = ({ kind, name }: Loss): string => (kind === 'arbiter' ? name : `${kind.replace('-', ' ')} ${name}`);
 
-function render({ summary, losses }: Resilience): string {
+function render({ summary, fix: firstFix, otherWeakPoints = [], losses }: Resilience): string {
   if (losses.length === 0) return `${summary}.`;
   const rows = losses.flatMap((loss) => {
     const [first = '', ...more] = loss.problems.flatMap(({ text, fix }) => [text, `→ ${fix}`]);
     return [[nameOf(loss), loss.isSurvived ? 'yes' : 'NO', first], ...more.map((line) => ['', '', line])];
   });
-  return `${summary}.\n\n${table([['Loss of', 'Survived', 'Consequence'], ...rows])}`;
+  const head = [
+    `${summary}.`,
+    ...(firstFix === undefined ? [] : [`  → ${firstFix}`]),
+    ...otherWeakPoints.flatMap(({ text, fix }) => [`Also: ${text}.`, `  → ${fix}`]),
+  ];
+  return `${head.join('\n')}\n\n${table([['Loss of', 'Survived', 'Consequence'], ...rows])}`;
 }

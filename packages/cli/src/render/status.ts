@@ -70,12 +70,24 @@ function findingLines(found: readonly StatusFinding[], paint: Paint, now: number
     .join('\n');
 }
 
+/** How many weak points are listed after the weakest. */
+const weakPointsMax = 7;
+
 /** Nothing while the cluster is busy or has no quorum, which the headline reports. */
 function resilienceLines(report: StatusReport, resilience: Resilience | undefined, paint: Paint): readonly string[] {
   if (resilience === undefined || !report.quorate || report.transition.state !== 'idle') return [];
-  const { state, summary, fix } = printableValues(resilience);
-  const style = ({ resilient: 'green', degraded: 'yellow', unknown: 'dim' } as const)[state];
-  return [paint(style, `${summary}.`), ...(fix === undefined ? [] : [`        ${paint('dim', `→ ${fix}`)}`])];
+  const { state, summary, fix, otherWeakPoints: others = [] } = printableValues(resilience);
+  if (fix === undefined) return [paint(state === 'unknown' ? 'dim' : 'green', `${summary}.`)];
+  const shown = [
+    { text: summary, fix },
+    ...others.slice(0, weakPointsMax).map((one) => ({ ...one, text: `Also: ${one.text}` })),
+  ];
+  return [
+    ...shown.flatMap((one) => [paint('yellow', `${one.text}.`), `        ${paint('dim', `→ ${one.fix}`)}`]),
+    ...(others.length > weakPointsMax
+      ? [`${counted(others.length - weakPointsMax, 'more weak point')}: systole resilience`]
+      : []),
+  ];
 }
 
 function nodeLines(report: StatusReport, paint: Paint): string {

@@ -1,7 +1,7 @@
 /** Asks the daemon what the cluster would survive, now or after a planned operation. */
-import type { Resilience, ResiliencePreviewRequest } from '@systole/api';
-import { allPrimitives, type Cib, type Configuration, diff } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import type { Loss, Resilience, ResiliencePreviewRequest } from '@systole/api';
+import { allPrimitives, type Cib, type Configuration, diff, membersOf, type Resource } from '@systole/cib';
+import { counted, printable, SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
 const warningsMax = 3;
@@ -23,26 +23,59 @@ async function ifOffered<T>(answer: Promise<T>): Promise<T | undefined> {
 export const knownResilience = (context: Context): Promise<Resilience | undefined> =>
   ifOffered(context.client.resilience({ wait: false }));
 
-/** Whether a change touches quorum policy, fencing or where resources may run. */
+/** Whether a change touches quorum policy, fencing, or where and whether resources are recovered. */
 function affectsResilience(before: Configuration, after: Configuration): boolean {
-  const relevant = ({ nodes, constraints, options, fencingLevels, resources }: Configuration): string =>
+  const relevant = ({
+    nodes,
+    constraints,
+    options,
+    fencingLevels,
+    resources,
+    resourceDefaults,
+  }: Configuration): string =>
     JSON.stringify([
       nodes,
       constraints,
       options,
       fencingLevels,
+      resourceDefaults,
       allPrimitives(resources).filter(({ agent, utilization }) => agent?.class === 'stonith' || utilization.length > 0),
+      resources.flatMap(recoverySettings),
     ]);
   return relevant(before) !== relevant(after);
 }
 
-/** Prints a warning for each loss that the operation makes fatal, unless this command has printed it already. */
+/** Meta attributes, except the one that merely starts or stops the resource. */
+const recoverySettings = (resource: Resource): readonly string[] => [
+  ...resource.meta
+    .flatMap(({ pairs }) => pairs)
+    .filter(({ name }) => name !== 'target-role')
+    .map(({ name, value }) => `${resource.id} ${name}=${value}`),
+  ...membersOf(resource).flatMap(recoverySettings),
+];
+
+/** Prints a warning for each weak point that the operation creates, unless this command has printed it already. */
 export async function warnOfLowerResilience(context: Context, planned: ResiliencePreviewRequest): Promise<void> {
-  const { lowered = [] } = (await ifOffered(context.client.previewResilience(planned))) ?? {};
-  for (const { name, problems } of lowered.slice(0, warningsMax)) {
-    const text = `warning: after this, the cluster would not survive the loss of ${name}: ${problems[0]?.text ?? ''}`;
-    if (!context.remarks.includes(text)) context.remark(text);
-  }
+  const {
+    lowered = [],
+    weakPoints = [],
+    unchecked = [],
+  } = (await ifOffered(context.client.previewResilience(planned))) ?? {};
+  const warnings = [...lowered.slice(0, warningsMax).map(describeLoss), ...weakPoints.map(({ text }) => text)];
+  const lines = warnings.map((text) => `warning: after this, ${text}`);
+  if (unchecked.length > 0)
+    lines.push(
+      `note: the effect on failover was not checked in time for ${counted(unchecked.length, 'node')}; afterwards, run: systole resilience`,
+    );
+  for (const line of lines) if (!context.remarks.includes(line)) context.remark(printable(line));
+}
+
+function describeLoss({ kind, name, isSurvived, problems: [problem] }: Loss): string {
+  const lost = kind === 'link' ? `link ${name}` : kind === 'arbiter' ? `the ${name}` : name;
+  const risk = isSurvived
+    ? `${lost} would have no backup; without it,`
+    : `the cluster would not survive the loss of ${lost}:`;
+  return `${risk} ${problem?.text ?? ''}`;
 }
 
 /** The same for a change of the live configuration. */

@@ -29,15 +29,16 @@ export function Resilience(): JSX.Element {
   const { quorate } = useCluster().status;
   const version = `${useStateVersion()} ${quorate} ${useClock(pollMs)}`;
   const query = useQuery<Analysis>(urlOf(consoleRoutes.resilience, { wait: 'false' }), version);
-  const { state = 'unknown', summary, fix, losses = [] } = query.data ?? {};
+  const { state = 'unknown', summary, fix, otherWeakPoints = [], losses = [] } = query.data ?? {};
+  const tone = fix === undefined ? tones[state] : 'warning';
   const sorted = losses.toSorted((a, b) => Number(a.isSurvived) - Number(b.isSurvived));
   const weak = sorted.filter(({ problems }) => problems.length > 0);
   return (
     <Card title="What the cluster would survive">
       <Pending query={query} />
       {summary !== undefined && (
-        <div class={`callout ${tones[state]}`}>
-          <StatusLine tone={tones[state]}>
+        <div class={`callout ${tone}`}>
+          <StatusLine tone={tone}>
             <strong>
               <Message text={summary} />
             </strong>
@@ -48,6 +49,20 @@ export function Resilience(): JSX.Element {
             )}
           </StatusLine>
         </div>
+      )}
+      {otherWeakPoints.length > 0 && (
+        <ShortList>
+          {otherWeakPoints.map((point) => (
+            <li key={point.fix}>
+              <StatusLine tone="warning">
+                <Message text={point.text} />
+                <div class="muted">
+                  <Message text={point.fix} />
+                </div>
+              </StatusLine>
+            </li>
+          ))}
+        </ShortList>
       )}
       {losses.length > 0 && <p class="legend">Predicted result of losing one component:</p>}
       <div class="chips">

@@ -10,6 +10,7 @@ import { AddressTracker } from '../host/addresses/address-tracker.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
+import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
 import { Identity } from '../http/request/caller-identity.ts';
 import { readKeys } from '../configuration/key-file.ts';
@@ -183,6 +184,14 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
   });
   resilience.start();
+  const readiness = new ReadinessReporter({
+    sources: backend,
+    places: started.places,
+    deviceProblem: () => messaging.deviceProblem,
+    request: backend.request,
+    log,
+  });
+  daemon.afterTurn(() => readiness.update());
   const addresses = new AddressTracker({
     ...started.addresses,
     node,
@@ -197,6 +206,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
   resilience.stop();
+  readiness.stop();
   addresses.stop();
   hostNames.resolver.close();
   site?.close();

@@ -4,7 +4,7 @@ import process from 'node:process';
 import { localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { cryptoSeal } from '@systole/messaging';
-import { formatAgentName } from '@systole/ra';
+import { type AgentPlaces, formatAgentName } from '@systole/ra';
 import { agentsIn } from '@systole/ra/installed';
 import type { Registry } from 'prom-client';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
@@ -64,6 +64,7 @@ export interface StartedNode {
   readonly disk: DiskWatch;
   readonly hostNames: ClusterNames;
   readonly answers: Answers;
+  readonly places: AgentPlaces;
   readonly consolePeers: ConsolePeers;
   readonly daemon: Daemon;
   readonly timeZone: string;
@@ -274,6 +275,7 @@ export async function startNode(
     daemon,
     consolePeers,
     answers: new Answers(places),
+    places,
     timeZone,
     messaging,
     networkFile,

@@ -37,7 +37,8 @@ function cluster(isLeading = true) {
     own: new Registry(),
     cluster: () => 'shop',
     status: () => Promise.resolve(report),
-    resilience: () => Promise.resolve(summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: false, problems: [] }])),
+    resilience: () =>
+      Promise.resolve(summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: false, problems: [] }], [])),
     configured: () => [
       { name: 'www', isWanted: true },
       { name: 'spread', isWanted: true },

@@ -1,9 +1,10 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
-import { allPrimitives, type Cib, type Location, withClusterFacts } from '@systole/cib';
-import { invariant } from '@systole/kernel';
+import { type Cib, type Location, withClusterFacts } from '@systole/cib';
+import { defined, invariant } from '@systole/kernel';
 import {
   applyTransition,
   type ClusterState,
+  type Decision,
   explain,
   inject,
   isPrimitive,
@@ -15,16 +16,34 @@ import type { Present } from './plan.ts';
 export interface StrandedServices {
   /** Resources that would run nowhere, or would be left without a promoted instance. */
   readonly resources: readonly string[];
-  /** For the first of them: why each remaining node does not take it. */
-  readonly reasons: readonly string[];
-  /** For the first of them: the nodes on which its agent or software is not installed. */
-  readonly missingOn: readonly string[];
+  /** For the first few of them. */
+  readonly causes: readonly StrandedCause[];
 }
+
+export interface StrandedCause {
+  readonly resource: string;
+  /** Instances would still run, but none would be promoted. */
+  readonly isUnpromoted: boolean;
+  /** Conditions that prevent its recovery on any node. */
+  readonly held: readonly string[];
+  readonly obstacles: readonly Obstacle[];
+}
+
+/** Why one of the remaining nodes does not take a resource. */
+export interface Obstacle {
+  readonly node: string;
+  readonly text: string;
+  /** The source of the negative score, if there is one. */
+  readonly type?: string;
+  readonly constraint?: string;
+}
+
+export const noneStranded: StrandedServices = { resources: [], causes: [] };
 
 /** Guest nodes and bundles need a further transition after their connection has started. */
 const transitionsMax = 4;
+const causesMax = 10;
 const banScore = -1_000_000;
-const [exitNotInstalled, statusNotInstalled] = [5, 7];
 
 /** Assumes that quorum holds and that fencing succeeds; the caller checks both. */
 export function strandedServices(given: Cib, lostNode: string, present: Present): StrandedServices {
@@ -32,36 +51,30 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
   const state = readClusterState(cib, present.now, present);
   const before = servicesIn(state, undefined);
   const isMember = state.nodeByName.get(lostNode)?.kind === 'member';
-  const bans = [...missingAgentBans(cib), ...(isMember ? [] : [ban(lostNode, { pattern: '.*' })])];
-  const banned = {
-    ...cib,
-    configuration: { ...cib.configuration, constraints: [...cib.configuration.constraints, ...bans] },
-  };
   const failed = inject(
-    banned,
+    isMember ? cib : withBans(cib, [{ node: lostNode }]),
     { nodesFailed: isMember ? [lostNode] : [], hasWatchdog: true, hasQuorum: true },
     present.now,
   );
   invariant(failed.ok, 'the lost node is part of the cluster');
 
   let resources: readonly string[] = [];
+  let left = before;
   for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
     const next = afterTransition(after, present);
-    const left = servicesIn(readClusterState(next, present.now, present), lostNode);
+    const roles = (left = servicesIn(readClusterState(next, present.now, present), lostNode));
     resources = [...before]
-      .filter(([id, role]) => left.get(id) !== 'promoted' && left.get(id) !== role)
+      .filter(([id, role]) => roles.get(id) !== 'promoted' && roles.get(id) !== role)
       .map(([id]) => id);
     if (resources.length === 0 || next === after) break;
     after = next;
   }
-  const [first] = resources;
-  if (first === undefined) return { resources, reasons: [], missingOn: [] };
-  const missingOn = bans.flatMap(({ resource, node }) => (resource === first && node !== undefined ? [node] : []));
-  const reasons =
-    missingOn.length > 0
-      ? [`not installed on ${missingOn.join(', ')}`]
-      : reasonsFor(first, failed.value, lostNode, present);
-  return { resources, reasons, missingOn };
+  if (resources.length === 0) return noneStranded;
+  const decision = schedule(failed.value, { ...present, explains: true });
+  const causes = resources
+    .slice(0, causesMax)
+    .map((resource) => ({ resource, isUnpromoted: left.has(resource), ...causeOf(decision, resource, lostNode) }));
+  return { resources, causes };
 }
 
 /** The CIB after the cluster has carried out everything that it has to do. */
@@ -93,39 +106,31 @@ function servicesIn(state: ClusterState, lostNode: string | undefined): Readonly
   return roles;
 }
 
-/**
- * The policy engine treats a probe that reports "not installed" as "stopped", and finds out only when the start fails.
- * With a shared file system the software may be on a volume that is not mounted yet, so only a missing agent counts
- * there.
- */
-function missingAgentBans({ configuration, status }: Cib): readonly Location[] {
-  const primitives = allPrimitives(configuration.resources);
-  const hasVolumes = primitives.some(({ agent }) => agent?.type === 'Filesystem');
-  const configured = new Set(primitives.map(({ id }) => id));
-  return status.nodes.flatMap(({ id: nodeId, name = nodeId, history }) =>
-    history.flatMap(({ id: resource, operations }) => {
-      const isMissing = operations.every(
-        (record) => record.status === statusNotInstalled || (!hasVolumes && record.exitCode === exitNotInstalled),
-      );
-      return operations.length > 0 && isMissing && configured.has(resource) ? [ban(name, { resource })] : [];
-    }),
-  );
+/** A ban without a resource applies to all resources. */
+export function withBans(cib: Cib, bans: readonly { readonly node: string; readonly resource?: string }[]): Cib {
+  const added = bans.map(({ node, resource }): Location => ({
+    kind: 'location',
+    id: `resilience-${resource ?? 'all'}-on-${node}`,
+    ...(resource === undefined ? { pattern: '.*' } : { resource }),
+    node,
+    score: banScore,
+    rules: [],
+  }));
+  const { configuration } = cib;
+  return { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...added] } };
 }
 
-const ban = (node: string, subject: Pick<Location, 'resource' | 'pattern'>): Location => ({
-  kind: 'location',
-  id: `resilience-${subject.resource ?? 'all'}-on-${node}`,
-  ...subject,
-  node,
-  score: banScore,
-  rules: [],
-});
-
-function reasonsFor(resource: string, cib: Cib, lostNode: string, present: Present): readonly string[] {
-  const instances = explain(schedule(cib, { ...present, explains: true }), resource)?.instances ?? [];
+function causeOf(decision: Decision, resource: string, lostNode: string): Pick<StrandedCause, 'held' | 'obstacles'> {
+  const instances = explain(decision, resource)?.instances ?? [];
   const affected = instances.find(({ before }) => before.nodes.includes(lostNode)) ?? instances[0];
-  if (affected === undefined) return [];
-  if (affected.held.length > 0) return affected.held;
-  if (affected.after.node !== undefined) return [];
-  return affected.nodes.filter(({ node }) => node !== lostNode).map(({ node, sentence }) => `${node}: ${sentence}`);
+  const { held = [], nodes = [], after } = affected ?? {};
+  const candidates = after?.node === undefined ? nodes.filter(({ node }) => node !== lostNode) : [];
+  const obstacles = candidates.flatMap(({ node, sentence, contributions }): readonly Obstacle[] => {
+    const [worst] = contributions.filter(({ score }) => score < 0).toSorted((a, b) => a.score - b.score);
+    if (worst?.type === 'limit') return [];
+    const reason = sentence.replace(/^not possible: (?:score \S+, because \S+ )?/, '');
+    const text = reason.split(' ').includes(node) ? reason : `${node}: ${reason}`;
+    return [{ node, text, ...defined({ type: worst?.type, constraint: worst?.constraint }) }];
+  });
+  return { held, obstacles };
 }

@@ -13,7 +13,7 @@ import {
 } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
-import type { Item } from '@systole/language/items';
+import { fromConfiguration, type Item } from '@systole/language/items';
 import { type Finding, isDevice, values } from './finding.ts';
 
 /** The quorum settings from the nodes' configuration files. They are unknown when checking a file. */
@@ -101,6 +101,10 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   const text = `${both}, both nodes may be fenced: their delays differ by only ${apartMs / 1000} s, and a device may take longer than that`;
   return warn(text, advice);
 }
+
+/** The same check for a cluster in which each node is known to have quorum on its own. */
+export const splitBrainFindings = (configuration: Configuration): readonly Finding[] =>
+  split(configuration, fromConfiguration(configuration), { isTwoNode: true });
 
 export function fenceDevices(configuration: Configuration, items: readonly Item[]): readonly Device[] {
   return allPrimitives(configuration.resources)

@@ -7,7 +7,7 @@ import type { AclUser, Cib, Configuration } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Present } from '../decision/plan.ts';
 import { diffItems } from '../decision/diff.ts';
-import { type StrandedServices, strandedServices } from '../decision/stranded-services.ts';
+import { settled, type StrandedServices, strandedServices } from '../decision/stranded-services.ts';
 import { why, type WhyQuestion } from '../decision/why.ts';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
@@ -31,6 +31,7 @@ export type Question =
   | { readonly type: 'agents'; readonly name: string | undefined }
   | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }
   | { readonly type: 'nodeLoss'; readonly node: string }
+  | { readonly type: 'settle' }
   | { readonly type: 'print' };
 
 interface Answers {
@@ -40,6 +41,8 @@ interface Answers {
   /** The diff, with secrets redacted. */
   readonly difference: string;
   readonly nodeLoss: StrandedServices;
+  /** The CIB after the cluster has done everything that is pending. */
+  readonly settle: Cib;
   readonly print: ConfigurationText['items'];
 }
 
@@ -88,6 +91,8 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
     }
     case 'nodeLoss':
       return strandedServices(cib, question.node, present);
+    case 'settle':
+      return settled(cib, present);
     case 'print': {
       const items = fromConfiguration(cib.configuration);
       const secrets = secretsIn(cib.configuration);

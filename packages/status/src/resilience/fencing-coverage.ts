@@ -1,31 +1,41 @@
-/** Determines which nodes can be fenced with the fence devices that currently work. */
-import type { StatusReport } from '@systole/api';
-import { type Cib, clusterOption, isFenceHost, watchdogTimeoutMs } from '@systole/cib';
-import type { Epoch } from '@systole/kernel';
+/** Determines which nodes can be fenced with the fence devices that currently work, and why the others cannot. */
+import type { LossProblem } from '@systole/api';
+import { clusterOption, isFenceHost, watchdogTimeoutMs } from '@systole/cib';
+import { sh } from '@systole/kernel';
 import { fenceDevices, fencerNodes } from '@systole/node';
-import { type FenceDevice, levelsFor, watchdogDevice } from '@systole/stonith';
+import { type FenceDevice, levelsFor, watchdogDevice, whyWatchdogFails } from '@systole/stonith';
+import { listed, type LossFacts, membersIn } from './loss-facts.ts';
+import type { Missing } from './missing-software.ts';
 
-export interface CoverageFacts {
-  readonly cib: Cib;
-  readonly report: Pick<StatusReport, 'resources' | 'failures' | 'quorum'>;
-  /** The members that could run a fence device. */
-  readonly members: readonly string[];
-  readonly at: Epoch;
-  readonly timeZone: string;
+/** Why a device cannot fence a node. */
+interface Defect {
+  readonly reason: string;
+  readonly fix: string;
 }
 
 export class FencingCoverage {
-  readonly #facts: CoverageFacts;
+  readonly #facts: LossFacts;
+  readonly #missing: readonly Missing[];
   readonly #nodes: ReturnType<typeof fencerNodes>;
-  /** The configured devices as each member sees them: a location constraint can forbid a member to use one. */
-  readonly #byMember: ReadonlyMap<string, readonly FenceDevice[]>;
+  /** The ids of the devices that each online member may use: a location constraint can forbid it. */
+  readonly #allowed: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly #defects = new Map<string, Defect | undefined>();
   readonly devices: readonly FenceDevice[];
 
-  constructor(facts: CoverageFacts) {
+  constructor(facts: LossFacts, missing: readonly Missing[]) {
     this.#facts = facts;
+    this.#missing = missing;
     this.#nodes = fencerNodes(facts.cib, facts);
-    this.#byMember = new Map(facts.members.map((member) => [member, fenceDevices(facts.cib, member, facts).devices]));
-    this.devices = [...this.#byMember.values()][0] ?? [];
+    const byMember = membersIn(facts, 'online').map(
+      (member) => [member, fenceDevices(facts.cib, member, facts).devices] as const,
+    );
+    this.#allowed = new Map(
+      byMember.map(([member, devices]) => [
+        member,
+        new Set(devices.filter((one) => one.isAllowedHere).map(({ id }) => id)),
+      ]),
+    );
+    this.devices = byMember[0]?.[1] ?? [];
   }
 
   get isEnabled(): boolean {
@@ -34,37 +44,115 @@ export class FencingCoverage {
 
   /** `without`: a device that is assumed to be lost. */
   canFence(target: string, without?: string): boolean {
-    const works = (id: string): boolean =>
-      id === watchdogDevice ? this.#hasWatchdog(target) : id !== without && this.#isUsable(id, target);
+    const levels = this.#levelsFor(target);
+    // Unless the levels give the watchdog a place, it is the last resort.
+    const ways = levels.flat().includes(watchdogDevice) ? levels : [...levels, [watchdogDevice]];
+    return ways.some((level) => level.every((id) => id !== without && this.defectOf(id, target) === undefined));
+  }
+
+  isAllowed(id: string, member: string): boolean {
+    return this.#allowed.get(member)?.has(id) === true;
+  }
+
+  /** The problem of a node that cannot be fenced, with the defect of the first device that is meant for it. */
+  problemOf(target: string): LossProblem {
+    const hasWatchdogs = watchdogTimeoutMs(this.#facts.cib.configuration, 1) > 0;
+    const meant = [...this.#levelsFor(target).flat(), ...(hasWatchdogs ? [watchdogDevice] : [])];
+    const [defect] = meant.flatMap((id) => this.defectOf(id, target) ?? []);
+    const [existing] = this.devices;
+    const alternative = existing === undefined ? '' : `, or ${addHost(target, existing.id)}`;
+    return {
+      kind: 'fencing',
+      text: `${target} cannot be fenced, which blocks recovery${defect === undefined ? '' : ` (${defect.reason})`}`,
+      fix: defect?.fix ?? `configure a fence device for ${target}${alternative}`,
+    };
+  }
+
+  /** Without a topology, each device that is configured for the node is a level of its own. */
+  #levelsFor(target: string): readonly (readonly string[])[] {
     const levels = levelsFor(target, this.#facts.cib.configuration.fencingLevels, this.#nodes);
-    if (levels.length > 0) return levels.some((level) => level.every(works));
-    return this.#hasWatchdog(target) || this.devices.some(({ id }) => works(id));
+    if (levels.length > 0) return levels;
+    return this.devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => [id]);
   }
 
-  /** The devices that are configured for the node, whether they work or not. */
-  configuredFor(target: string): readonly string[] {
-    return this.devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id);
+  /** Undefined if the device, or the target's watchdog, works. */
+  defectOf(id: string, target: string): Defect | undefined {
+    const key = `${id} ${target}`;
+    if (!this.#defects.has(key))
+      this.#defects.set(key, id === watchdogDevice ? this.#watchdogDefect(target) : this.#deviceDefect(id, target));
+    return this.#defects.get(key);
   }
 
-  /** The device has failed, and the cluster could not start it anywhere since. */
-  hasFailed(id: string): boolean {
-    const { resources, failures } = this.#facts.report;
-    const isWorking = resources.some((row) => row.rsc === id && row.nodes.length > 0 && !row.failed);
-    return !isWorking && failures.some(({ resource }) => resource === id);
-  }
-
-  #isUsable(id: string, target: string): boolean {
-    const isAllowed = [...this.#byMember].some(
-      ([member, devices]) => member !== target && devices.some((device) => device.id === id && device.isAllowedHere),
+  #deviceDefect(id: string, target: string): Defect | undefined {
+    const device = this.devices.find((one) => one.id === id);
+    if (device === undefined)
+      return {
+        reason: `its fencing level uses ${id}, which is not a fence device`,
+        fix: 'correct the levels: systole configure edit fencing_topology',
+      };
+    if (!isFenceHost(device.parameters, target))
+      return { reason: `its fencing level uses ${id}, which does not list it`, fix: addHost(target, id) };
+    const rows = this.#facts.report.resources.filter(({ rsc }) => rsc === id);
+    if (rows.some(({ flags }) => flags.includes('disabled')) && ![...this.#allowed.values()].some((ids) => ids.has(id)))
+      return { reason: `fence device ${id} is stopped`, fix: `start it: ${sh`systole resource start ${id}`}` };
+    const others = [...this.#allowed.keys()].filter((member) => member !== target);
+    const allowed = others.filter((member) => this.isAllowed(id, member));
+    if (allowed.length === 0)
+      return {
+        reason: `fence device ${id} is banned from ${listed(others)}`,
+        fix: `allow ${id} on another node; to see its constraints, run: ${sh`systole resource constraints ${id}`}`,
+      };
+    const installed = allowed.filter(
+      (member) => !this.#missing.some(({ resource, node }) => resource === id && node === member),
     );
-    return isAllowed && this.configuredFor(target).includes(id) && !this.hasFailed(id);
+    if (installed.length === 0)
+      return {
+        reason: `${device.agent.type} is not installed on ${listed(allowed)}`,
+        fix: `install ${device.agent.type} on ${listed(allowed)}, then run: ${sh`systole resource refresh ${id}`}`,
+      };
+    const workingOn = rows.filter(({ failed }) => !failed).flatMap(({ nodes }) => nodes);
+    const failures = this.#facts.report.failures.filter(
+      ({ resource, node }) => resource === id && !workingOn.includes(node),
+    );
+    const hasFailedOnAll = installed.every((member) => failures.some(({ node }) => node === member));
+    const [failure] = failures;
+    if (failure !== undefined && (workingOn.length === 0 || hasFailedOnAll))
+      return {
+        reason: `fence device ${id} has failed on ${listed([...new Set(failures.map(({ node }) => node))])}`,
+        fix: `repair fence device ${id} (${sh`systole stonith test ${id}`}), then run: ${sh`systole resource cleanup ${id}`}`,
+      };
+    const isUnknown = [...this.#facts.readiness.values()].some(({ unknownHosts = [] }) =>
+      unknownHosts.some((one) => one.device === id && one.nodes.includes(target)),
+    );
+    if (!isUnknown) return undefined;
+    return {
+      reason: `fence device ${id} does not know it`,
+      fix: `set the port of ${target} in pcmk_host_map of ${id}, and check it: ${sh`systole stonith test ${id} status ${target}`}`,
+    };
   }
 
-  /** In two-node mode an isolated node keeps quorum and feeds its watchdog, so the watchdog does not fence it. */
-  #hasWatchdog(target: string): boolean {
+  #watchdogDefect(target: string): Defect | undefined {
     const { cib, report } = this.#facts;
     const node = this.#nodes.find(({ name }) => name === target);
-    if (node === undefined || node.isUnguarded === true || node.watchdogMs === 0) return false;
-    return report.quorum.isTwoNode !== true && watchdogTimeoutMs(cib.configuration, node.watchdogMs) > 0;
+    if (watchdogTimeoutMs(cib.configuration, 1) === 0)
+      return {
+        reason: 'its fencing level uses the watchdog, but fencing-watchdog-timeout is not set',
+        fix: 'set fencing-watchdog-timeout, or remove the watchdog from the level',
+      };
+    // In two-node mode an isolated node keeps quorum and feeds its watchdog.
+    if (report.quorum.isTwoNode === true)
+      return {
+        reason: 'watchdog fencing does not work in two-node mode',
+        fix: 'add an arbiter (systole quorum device add), or configure a fence device for each node',
+      };
+    const reason = whyWatchdogFails(node, watchdogTimeoutMs(cib.configuration, node?.watchdogMs ?? 1));
+    if (reason === undefined) return undefined;
+    const watchdog = 'give the node a watchdog with a timeout below fencing-watchdog-timeout (systole sbd configure)';
+    return {
+      reason,
+      fix: node?.isRemote === true ? 'configure a fence device for the remote node' : `${watchdog}, or a fence device`,
+    };
   }
 }
+
+const addHost = (node: string, device: string): string => `add ${node} to pcmk_host_list or pcmk_host_map of ${device}`;

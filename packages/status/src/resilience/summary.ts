@@ -1,5 +1,6 @@
-/** Condenses the predicted losses into the line that `status` shows. */
-import type { Loss, Resilience } from '@systole/api';
+/** Condenses the predicted losses into the lines that `status` shows. */
+import type { Loss, Resilience, WeakPoint } from '@systole/api';
+import { counted } from '@systole/kernel';
 
 const format = 'systole-resilience/1';
 
@@ -10,27 +11,41 @@ export const unknownResilience = (reason: string): Resilience => ({
   losses: [],
 });
 
-export function summarizeLosses(losses: readonly Loss[]): Resilience {
-  const fatal = losses.filter(({ kind, isSurvived }) => kind === 'node' && !isSurvived);
-  const [weakest] = fatal.toSorted((a, b) => severity(b) - severity(a));
-  const [problem] = weakest?.problems ?? [];
-  if (weakest === undefined || problem === undefined)
-    return { format, state: 'resilient', summary: 'Survives the loss of any one node', losses };
-  const others =
-    fatal.length === 1 ? '' : ` (nor of ${fatal.length - 1} other ${fatal.length === 2 ? 'node' : 'nodes'})`;
-  const summary = `Would not survive the loss of ${weakest.name}${others}: ${problem.text}`;
-  return { format, state: 'degraded', summary, fix: problem.fix, losses };
+/** Weak points with the same fix are listed once. */
+export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoint[]): Resilience {
+  const problems = losses
+    .filter(({ kind, isSurvived }) => kind === 'node' && !isSurvived)
+    .flatMap(({ name, problems: own }) => own.map((problem) => ({ name, ...problem })))
+    // Lost quorum and blocked fencing affect every service.
+    .toSorted(
+      (a, b) => (b.resources?.length ?? Number.MAX_SAFE_INTEGER) - (a.resources?.length ?? Number.MAX_SAFE_INTEGER),
+    );
+  const fatal = [...Map.groupBy(problems, ({ fix }) => fix)].map(([fix, [first, ...more]]) => {
+    const others =
+      more.length === 0 ? '' : ` (nor of ${more.length === 1 ? more[0]?.name : counted(more.length, 'other node')})`;
+    return { text: `would not survive the loss of ${first?.name}${others}: ${first?.text}`, fix };
+  });
+  const [weakest, ...others] = [...fatal, ...risks].filter(
+    ({ fix }, index, all) => all.findIndex((one) => one.fix === fix) === index,
+  );
+  const survives = 'Survives the loss of any one node';
+  if (weakest === undefined) return { format, state: 'resilient', summary: survives, losses };
+  const rest = { fix: weakest.fix, ...(others.length === 0 ? {} : { otherWeakPoints: others }), losses };
+  return fatal.length === 0
+    ? { format, state: 'resilient', summary: `${survives}, but ${weakest.text}`, ...rest }
+    : { format, state: 'degraded', summary: weakest.text.replace(/^w/, 'W'), ...rest };
 }
 
-/** Lost quorum and blocked fencing affect every service. */
-const severity = ({ problems: [first] }: Loss): number => first?.resources?.length ?? Number.MAX_SAFE_INTEGER;
-
-/** The losses of `after` that have become worse: no longer survived, or with more services affected. */
+/** The losses of `after` that have become worse, each with only its new problems. */
 export function loweredLosses(before: readonly Loss[], after: readonly Loss[]): readonly Loss[] {
-  const isFatal = ({ kind, isSurvived }: Loss): boolean => kind !== 'link' && !isSurvived;
-  const effects = ({ kind, name, problems }: Loss): readonly string[] =>
-    problems.flatMap((problem) => problem.resources ?? [`${kind} ${name} ${problem.kind}`]);
+  const effects = ({ kind, name }: Loss, problem: Loss['problems'][number]): readonly string[] =>
+    problem.resources ?? [kind === 'link' ? `link ${name}` : `${kind} ${name} ${problem.kind}`];
+  // A link matters as soon as it has no backup, even if one node could continue alone.
+  const matters = ({ kind, isSurvived }: Loss): boolean => kind === 'link' || !isSurvived;
   // A stranded service counts once, whichever node it runs on: moving it does not lower resilience.
-  const known = new Set(before.filter(isFatal).flatMap(effects));
-  return after.filter((loss) => isFatal(loss) && effects(loss).some((effect) => !known.has(effect)));
+  const known = new Set(before.filter(matters).flatMap((loss) => loss.problems.flatMap((one) => effects(loss, one))));
+  return after.filter(matters).flatMap((loss) => {
+    const problems = loss.problems.filter((one) => effects(loss, one).some((effect) => !known.has(effect)));
+    return problems.length === 0 ? [] : [{ ...loss, problems }];
+  });
 }

@@ -88,13 +88,8 @@ export class FencerContext extends StepContext<StonithEffect> {
   watchdogDoubt(target: string): string | undefined {
     const { watchdogTimeoutMs } = this.fencer;
     if (watchdogTimeoutMs === 0) return undefined;
-    const ownMs = this.nodes.find(({ name }) => sameName(name, target))?.watchdogMs;
-    if (this.isRemote(target)) return 'it is a remote node, which needs a fence device';
-    if (this.isUnguarded(target)) return 'it may have been shut down gracefully with resources left running';
-    if (ownMs === 0) return 'the node has no watchdog';
-    if (ownMs !== undefined && ownMs >= watchdogTimeoutMs)
-      return `its timeout is ${ownMs / 1000} s, and fencing-watchdog-timeout is ${watchdogTimeoutMs / 1000} s`;
-    return this.isQuorate ? undefined : 'this partition has no quorum';
+    const node = this.nodes.find(({ name }) => sameName(name, target));
+    return whyWatchdogFails(node, watchdogTimeoutMs) ?? (this.isQuorate ? undefined : 'this partition has no quorum');
   }
 
   /** Must be called whenever the members, quorum or options change. */
@@ -169,4 +164,14 @@ export class FencerContext extends StepContext<StonithEffect> {
   historyChanged(): void {
     this.emit({ type: 'historyChanged', history: this.history.list() });
   }
+}
+
+/** Why a node's watchdog would not reset it within `timeoutMs`, or undefined if nothing says so. */
+export function whyWatchdogFails(node: FencerNode | undefined, timeoutMs: number): string | undefined {
+  const { isRemote = false, isUnguarded = false, watchdogMs } = node ?? {};
+  if (isRemote) return 'it is a remote node, which needs a fence device';
+  if (isUnguarded) return 'it may have been shut down gracefully with resources left running';
+  if (watchdogMs === 0) return 'the node has no watchdog';
+  if (watchdogMs === undefined || watchdogMs < timeoutMs) return undefined;
+  return `its timeout is ${watchdogMs / 1000} s, and fencing-watchdog-timeout is ${timeoutMs / 1000} s`;
 }

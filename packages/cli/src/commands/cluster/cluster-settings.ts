@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NetworkChange, NetworkReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
+import { warnOfLowerResilience } from '../../shell/resilience.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
 
@@ -25,6 +26,9 @@ export async function clusterSettings(context: Context): Promise<ClusterSettings
  */
 export async function changeOnAllNodes(context: Context, change: NetworkChange, action: string): Promise<boolean> {
   const { isDryRun } = context.options;
+  if (change.type === 'removeLink') await warnOfLowerResilience(context, { removedLink: change.link });
+  if (change.type === 'setQuorum' && (change.settings.device ?? null) === null)
+    await warnOfLowerResilience(context, { quorum: change.settings });
   await context.client.changeNetwork(change, isDryRun);
   if (isDryRun) context.answer({ change, isDryRun }, `would ${action}; all members have checked the change`);
   else await noteOfflineNodes(context, change);

@@ -1,4 +1,5 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
+import type { WeakPoint } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { isDevice } from '@systole/diagnostics/lint/finding';
 import { fromConfiguration } from '@systole/language/items';
@@ -36,13 +37,13 @@ export async function cleanFencing(context: Context, args: readonly string[]): P
 
 export async function fencingDevices(context: Context, args: readonly string[]): Promise<void> {
   const [target = ''] = args;
-  const { devices } = await context.client.devices(target);
-  if (devices.length === 0)
+  const { devices, hasWatchdog } = await fencingOf(context, target);
+  if (devices.length === 0 && !hasWatchdog)
     throw new SystoleError(
       'notFound',
       `no device can fence ${target}: if it fails, it stays unclean and its resources are not recovered`,
     );
-  context.answer(devices, devices.join('\n'));
+  context.answer(devices, devices.length === 0 ? 'watchdog' : devices.join('\n'));
 }
 
 export async function testDevice(context: Context, args: readonly string[]): Promise<number> {
@@ -56,13 +57,23 @@ export async function testDevice(context: Context, args: readonly string[]): Pro
   return answer.isOk ? 0 : 1;
 }
 
-/** Maps each node to the devices that can fence it, according to the local daemon. */
-async function devicesByNode(context: Context): Promise<ReadonlyMap<string, readonly string[]>> {
+interface NodeFencing {
+  readonly node: string;
+  readonly devices: readonly string[];
+  readonly hasWatchdog: boolean;
+  readonly problem: WeakPoint | undefined;
+}
+
+/** The local daemon asks the devices that it may use, and knows the others from the configuration. */
+async function fencingOf(context: Context, node: string): Promise<NodeFencing> {
+  const { devices, otherDevices = [], hasWatchdog = false, problem } = await context.client.devices(node);
+  return { node, devices: [...devices, ...otherDevices], hasWatchdog, problem };
+}
+
+/** A guest node is left out, because it is fenced by restarting its virtual machine or container. */
+async function fencingOfAll(context: Context): Promise<readonly NodeFencing[]> {
   const { nodes } = await context.client.status();
-  const rows = await Promise.all(
-    nodes.map(async ({ name }) => [name, (await context.client.devices(name)).devices] as const),
-  );
-  return new Map(rows);
+  return await Promise.all(nodes.filter(({ kind }) => kind !== 'guest').map(({ name }) => fencingOf(context, name)));
 }
 
 /** Lists all fence devices with their agent, the nodes they run on and the nodes they can fence. */
@@ -70,7 +81,7 @@ export async function listDevices(context: Context): Promise<void> {
   const [{ configuration }, report, byNode] = await Promise.all([
     context.client.cib(),
     context.client.status(),
-    devicesByNode(context),
+    fencingOfAll(context),
   ]);
   const items = fromConfiguration(configuration);
   const devices = items
@@ -79,8 +90,11 @@ export async function listDevices(context: Context): Promise<void> {
       device: id,
       agent: agent === undefined ? '' : `${agent.class}:${agent.type}`,
       nodes: [...new Set(report.resources.filter((row) => row.id === id).flatMap((row) => row.nodes))],
-      fences: [...byNode].filter(([, list]) => list.includes(id)).map(([node]) => node),
+      fences: byNode.filter((row) => row.devices.includes(id)).map(({ node }) => node),
     }));
+  const guarded = byNode.filter(({ hasWatchdog }) => hasWatchdog).map(({ node }) => node);
+  if (devices.length === 0 && guarded.length > 0)
+    return context.answer(devices, `no fence devices are configured; fenced by watchdog: ${guarded.join(', ')}`);
   context.answer(devices, () =>
     devices.length === 0
       ? 'no fence devices are configured, so the cluster cannot recover from a node failure\nList the agents with: systole ra list stonith\nThen add a device with: systole configure primitive ID stonith:AGENT params …'
@@ -111,10 +125,10 @@ export async function showLevels(context: Context): Promise<void> {
 type DeviceAnswer = Awaited<ReturnType<Context['client']['device']>>;
 
 /**
- * Runs the monitor action of every device, and checks that every node has a device. @returns 1 if either check fails.
+ * Runs the monitor action of every device, and checks that every node has a device or a watchdog. @returns 1 if either check fails.
  */
 export async function verifyDevices(context: Context): Promise<number> {
-  const [{ configuration }, byNode] = await Promise.all([context.client.cib(), devicesByNode(context)]);
+  const [{ configuration }, byNode] = await Promise.all([context.client.cib(), fencingOfAll(context)]);
   const items = fromConfiguration(configuration);
   const devices = items.flatMap((item) =>
     item.kind === 'primitive' && isDevice(item.value, items) ? [item.value.id] : [],
@@ -125,14 +139,19 @@ export async function verifyDevices(context: Context): Promise<number> {
     answers.push({ device, ...(await context.client.device({ device, action: 'monitor' })) });
   }
   context.terminal.progress();
-  const open = [...byNode].filter(([, list]) => list.length === 0).map(([node]) => node);
-  context.answer({ devices: answers, withoutDevice: open }, () =>
+  const open = byNode.filter((row) => (row.devices.length === 0 && !row.hasWatchdog) || row.problem !== undefined);
+  const withWatchdog = byNode.filter(({ hasWatchdog }) => hasWatchdog).map(({ node }) => node);
+  context.answer({ devices: answers, withoutDevice: open.map(({ node }) => node), withWatchdog }, () =>
     [
       ...answers.map(
         ({ device, isOk, reason }) => `${device} ${isOk ? 'works' : 'FAILED'}${reason === '' ? '' : `: ${reason}`}`,
       ),
-      ...open.map((node) => `error: no device can fence ${node}: its resources would not be recovered`),
-      ...(open.length === 0 ? ['every node can be fenced'] : []),
+      ...(withWatchdog.length === 0 ? [] : [`watchdog fencing covers ${withWatchdog.join(', ')}`]),
+      ...open.flatMap(({ node, problem }) => [
+        `error: no device can fence ${node}: its resources would not be recovered`,
+        ...(problem === undefined ? [] : [`  → ${problem.fix}`]),
+      ]),
+      ...(open.length === 0 && answers.every(({ isOk }) => isOk) ? ['every node can be fenced'] : []),
     ].join('\n'),
   );
   return open.length > 0 || answers.some(({ isOk }) => !isOk) ? exitStatus.failed : exitStatus.done;

@@ -43,6 +43,8 @@ export class MessagingClient implements MessagingPort {
   #waiting: ThreadInput[] = [];
   /** This machine's address according to Corosync, if that is the transport and has reported it. */
   address: string | undefined;
+  /** Why this node cannot use the quorum device, if that is the case. */
+  deviceProblem: string | undefined;
   /** Returns the quorum device that belongs to a changed setup. */
   readonly #deviceFor: DeviceFor;
   /** A description of the thread's scheduling, for the log. */
@@ -112,6 +114,7 @@ export class MessagingClient implements MessagingPort {
       if (message.type === 'effects') events.effects(message.effects);
       else if (message.type === 'problem') events.problem(message.text);
       else if (message.type === 'address') remote.address = message.address;
+      else if (message.type === 'deviceProblem') remote.deviceProblem = message.problem;
       else if (message.type === 'arbiters') events.arbiters(message.areBehind);
       else if (message.type === 'linksOpen') {
         remote.#opening.get(message.id)?.();

@@ -142,6 +142,7 @@ class MessagingLoop {
   #useDevice(options: QuorumDeviceOptions | undefined): void {
     if (isSameDevice(options, this.#deviceOptions)) return;
     if (this.#device !== undefined) post({ type: 'arbiters', areBehind: false });
+    if (this.#device !== undefined) post({ type: 'deviceProblem', problem: undefined });
     this.#device?.close();
     this.#deviceOptions = options;
     this.#device =
@@ -149,6 +150,7 @@ class MessagingLoop {
       openDevice(options, this.#engine.status(systemClock.now()).incarnation, strongRandom, {
         give: (input) => this.give(input),
         behind: (areBehind) => post({ type: 'arbiters', areBehind }),
+        problemChanged: (problem) => post({ type: 'deviceProblem', problem }),
         voteChanged: (vote, reason) => post({ type: 'device', vote, reason }),
       });
   }

@@ -72,6 +72,8 @@ export type FromThread =
   /** This machine's address in Corosync's configuration. */
   | { readonly type: 'address'; readonly address: string }
   | { readonly type: 'recorded'; readonly id: number; readonly path?: string; readonly problem?: string }
+  /** Why this node cannot use the quorum device, or undefined when it can again. */
+  | { readonly type: 'deviceProblem'; readonly problem: string | undefined }
   /** The quorum device's vote has changed. */
   | { readonly type: 'device'; readonly vote: 'grant' | 'deny' | 'wait'; readonly reason: string }
   | { readonly type: 'problem'; readonly text: string };

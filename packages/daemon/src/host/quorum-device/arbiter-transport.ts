@@ -92,6 +92,9 @@ export class ArbiterTransport implements QuorumDeviceTransport {
         this.#silent.delete(arbiter);
         this.#events.voteChanged('grant', `the arbiter at ${host} answers again`);
       }
+      const silent = this.#options.arbiters.filter((_, index) => this.#silent.has(index)).map((one) => one.host);
+      const hasMajority = 2 * silent.length < this.#options.arbiters.length;
+      this.#events.problemChanged(hasMajority ? undefined : `no response from ${silent.join(', ')}`);
     }
   }
 

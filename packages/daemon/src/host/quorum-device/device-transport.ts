@@ -13,6 +13,8 @@ export interface QuorumDeviceEvents {
   readonly give: (input: EngineInput) => void;
   /** Reports whether any arbiter replies with a key other than the cluster's primary key. */
   readonly behind: (areBehind: boolean) => void;
+  /** Reports why this node cannot use the device, or undefined when it can again. */
+  readonly problemChanged: (problem: string | undefined) => void;
   /** The device's vote has changed. */
   readonly voteChanged: (vote: 'grant' | 'deny' | 'wait', reason: string) => void;
 }

@@ -1,14 +1,31 @@
 /** The base class of the witness transports: the timer for `WitnessConnection` and the dispatch of its effects. */
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
-import { type WitnessCore, WitnessConnection, type WitnessConnectionEffect } from '@systole/node';
+import {
+  type DiskAnswer,
+  type HttpAnswer,
+  type WitnessCore,
+  WitnessConnection,
+  type WitnessConnectionEffect,
+} from '@systole/node';
 import { Alarm, systemClock } from '@systole/linux/system/clock';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
-export abstract class WitnessTransport<Request extends object, Answer> implements QuorumDeviceTransport {
+/** A witness is reported as unusable after this long without a successful request. */
+const unusableAfterMs = 5000;
+
+export abstract class WitnessTransport<
+  Request extends object,
+  Answer extends DiskAnswer | HttpAnswer,
+> implements QuorumDeviceTransport {
   readonly #voter: WitnessConnection<Request, Answer>;
   readonly #events: QuorumDeviceEvents;
   readonly #alarm = new Alarm(() => this.#execute(this.#voter.tick(systemClock.now())));
   #isClosed = false;
+  /** Runs from the first request that has not succeeded. */
+  readonly #unusable = new Alarm(() => this.#reportProblem(this.#lastFailure ?? 'no response'));
+  #isFailing = false;
+  #lastFailure: string | undefined;
+  #problem: string | undefined;
 
   constructor(core: WitnessCore<Request, Answer>, events: QuorumDeviceEvents) {
     this.#voter = new WitnessConnection(core);
@@ -19,7 +36,25 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
   protected abstract ask(request: Request): void;
 
   protected answered(answer: Answer): void {
-    if (!this.#isClosed) this.#execute(this.#voter.answered(answer, systemClock.now()));
+    if (this.#isClosed) return;
+    this.#lastFailure = answer.type === 'failed' ? answer.problem : undefined;
+    if (answer.type !== 'failed') {
+      this.#isFailing = false;
+      this.#unusable.clear();
+      this.#reportProblem(undefined);
+    }
+    this.#execute(this.#voter.answered(answer, systemClock.now()));
+  }
+
+  #send(request: Request): void {
+    if (!this.#isFailing) this.#unusable.set(unusableAfterMs);
+    this.#isFailing = true;
+    this.ask(request);
+  }
+
+  #reportProblem(problem: string | undefined): void {
+    if (problem !== this.#problem) this.#events.problemChanged(problem);
+    this.#problem = problem;
   }
 
   update(status: EngineStatus): void {
@@ -34,11 +69,12 @@ export abstract class WitnessTransport<Request extends object, Answer> implement
   close(): void {
     this.#isClosed = true;
     this.#alarm.clear();
+    this.#unusable.clear();
   }
 
   #execute(effects: readonly WitnessConnectionEffect<Request>[]): void {
     for (const effect of effects) {
-      if (effect.type === 'ask') this.ask(effect.request);
+      if (effect.type === 'ask') this.#send(effect.request);
       else if (effect.type === 'told') this.#events.voteChanged(effect.vote, effect.reason);
       else this.#events.give(effect);
     }

@@ -3,11 +3,12 @@ import { defined } from '@systole/kernel';
 import { type ConfirmRequest, type DeviceRequest, type FenceRequest, routes } from '@systole/api';
 import { fencingRows } from '@systole/status/fencing-rows';
 import type { Backend } from '../request/backend.ts';
-import { answerWith, type App, readers, withBody } from '../request/respond.ts';
+import { answerWith, type App, readers, refuse, withBody } from '../request/respond.ts';
 
 const deviceTimeoutMs = 60_000;
 
-export function fencingRoutes(app: App, { node }: Backend): void {
+export function fencingRoutes(app: App, backend: Backend): void {
+  const { node } = backend;
   app.post(routes.fence, (context) =>
     withBody<FenceRequest>(context, 'fence', ({ target, action = 'reboot' }, access) =>
       access.request({ type: 'fence', target, action, user: access.caller.user }),
@@ -23,9 +24,12 @@ export function fencingRoutes(app: App, { node }: Backend): void {
       access.request({ type: 'askDevice', timeoutMs, ...request }),
     ),
   );
-  app.get(routes.devices, (context) =>
-    answerWith(context, context.var.access.request({ type: 'findDevices', target: context.req.query('target') ?? '' })),
-  );
+  app.get(routes.devices, async (context) => {
+    const target = context.req.query('target') ?? '';
+    const found = await context.var.access.request({ type: 'findDevices', target });
+    if (!found.ok) return refuse(context, found);
+    return context.json({ ...(found.value as object), ...(await backend.status.resilience.fencingOf(target)) });
+  });
   app.get(
     routes.fencingHistory,
     readers('read the fencing history', (context) => context.json({ history: fencingRows(node) })),

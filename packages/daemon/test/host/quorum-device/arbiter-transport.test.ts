@@ -83,6 +83,7 @@ describe('the arbiter transport', () => {
       {
         give: (input) => input.type === 'deviceVerdict' && grants.push(input.vote),
         behind: (areBehind) => behind.push(areBehind),
+        problemChanged: () => undefined,
         voteChanged: () => undefined,
       },
     );

@@ -55,6 +55,7 @@ const listener = (): Heard & { readonly events: ConstructorParameters<typeof Dis
     events: {
       give: (input: EngineInput) => input.type === 'deviceVerdict' && votes.push(input.vote),
       behind: () => undefined,
+      problemChanged: () => undefined,
       voteChanged: (_vote, reason) => reasons.push(reason),
     },
   };

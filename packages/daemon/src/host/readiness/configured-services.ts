@@ -1,0 +1,37 @@
+/** Extracts what the checks of this machine need to know about each primitive. */
+import { allPrimitives, type Configuration, type ResourceHistory, unconditionalValues } from '@systole/cib';
+import { type AgentName, formatAgentName } from '@systole/ra';
+
+export interface ConfiguredService {
+  readonly id: string;
+  readonly agent: AgentName;
+  readonly agentName: string;
+  readonly parameters: ReadonlyMap<string, string>;
+  /** It is neither cloned nor in a bundle, so a second copy is a fault. */
+  readonly isSingle: boolean;
+}
+
+/** The primitives inside bundles are left out, because their software is in the container. */
+export function configuredServices({ resources }: Configuration): readonly ConfiguredService[] {
+  const templates = new Map(resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one] as const] : [])));
+  return resources
+    .filter(({ kind }) => kind !== 'bundle')
+    .flatMap((top) =>
+      allPrimitives([top]).flatMap((primitive) => {
+        const template = templates.get(primitive.template ?? '');
+        const agent = primitive.agent ?? template?.agent;
+        if (agent === undefined) return [];
+        const parameters = new Map([
+          ...unconditionalValues(template?.parameters ?? []),
+          ...unconditionalValues(primitive.parameters),
+        ]);
+        return [
+          { id: primitive.id, agent, agentName: formatAgentName(agent), parameters, isSingle: top.kind !== 'clone' },
+        ];
+      }),
+    );
+}
+
+/** The latest probe, start, stop or other operation that does not recur. */
+export const lastAction = (entry: ResourceHistory | undefined): ResourceHistory['operations'][number] | undefined =>
+  entry?.operations.filter(({ intervalMs }) => intervalMs === 0).toSorted((a, b) => b.callId - a.callId)[0];

@@ -1,0 +1,148 @@
+/**
+ * Notices agents, units and programs that are missing on this machine. A resource is probed only once, so the cluster would
+ * otherwise find out during a failover. No agent is run: the programs that one needs are guessed from its script and its
+ * parameters, and a guess counts only if the program was there when the resource was probed.
+ */
+import { accessSync, constants, existsSync } from 'node:fs';
+import { access, readFile } from 'node:fs/promises';
+import type { ResourceHistory } from '@systole/cib';
+import { type AgentPlaces, locateAgent, unitName } from '@systole/ra';
+import type { MissingSoftware } from '@systole/status/resilience/readiness';
+import { type ConfiguredService, lastAction } from './configured-services.ts';
+import type { UnitStates } from './units.ts';
+
+const programsPerAgentMax = 100;
+const searchPath = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
+
+/** What was installed when a resource was last probed or started here. */
+interface Baseline {
+  readonly stamp: string;
+  readonly present: readonly string[];
+}
+
+export class SoftwareWatch {
+  readonly #places: AgentPlaces;
+  readonly #scripts = new Map<string, readonly string[]>();
+  #baselines = new Map<string, Baseline>();
+
+  constructor(places: AgentPlaces) {
+    this.#places = places;
+  }
+
+  /** `history` is this node's. */
+  async check(
+    services: readonly ConfiguredService[],
+    history: readonly ResourceHistory[],
+    units: UnitStates,
+  ): Promise<readonly MissingSoftware[]> {
+    const volumes = services.flatMap(({ agent, parameters }) =>
+      agent.type === 'Filesystem' ? (parameters.get('directory') ?? []) : [],
+    );
+    // A cluster volume is mounted on one node only, and a look at it could hang or make its unmount fail.
+    const isLocal = (path: string): boolean => !volumes.some((volume) => path.startsWith(volume.replace(/\/*$/, '/')));
+    const results = new Map<string, Promise<boolean>>();
+    const exists = (path: string): Promise<boolean> => {
+      const result = results.get(path) ?? isExecutable(path);
+      results.set(path, result);
+      return result;
+    };
+    const entries = new Map(history.map((entry) => [entry.id, entry]));
+    const baselines = new Map<string, Baseline>();
+    const missing = new Map<string, MissingSoftware>();
+    for (const [agentName, users] of Map.groupBy(services, (service) => service.agentName)) {
+      const agent = users[0]?.agent;
+      if (agent === undefined || !isLocal(agent.type)) continue;
+      const located = locateAgent(agent, this.#places, (paths) => paths.find(isExecutableNow));
+      const unit = located?.kind === 'systemd' ? units.get(unitName(agent.type)) : undefined;
+      let what: string | undefined;
+      if (located === undefined) what = agentName;
+      else if (unit?.isLoaded === false) what = unitName(agent.type);
+      else if (unit?.program !== undefined && isLocal(unit.program) && !(await exists(unit.program)))
+        what = unit.program;
+      if (what !== undefined) {
+        missing.set(agentName, { what, agent: agentName });
+        continue;
+      }
+      const named = located?.kind === 'ocf' || located?.kind === 'lsb' ? await this.#programsOf(located.path) : [];
+      for (const service of users) {
+        const entry = entries.get(service.id);
+        const candidates = [...named, ...programsAmong(service.parameters)].filter(isLocal);
+        const baseline = await this.#baselineOf(service, entry, candidates, exists);
+        baselines.set(service.id, baseline);
+        const [removed] = await where(baseline.present, async (path) => !(await exists(path)));
+        if (removed !== undefined) {
+          const user = named.includes(removed) ? { agent: agentName } : { resource: service.id };
+          missing.set(JSON.stringify(user), { what: removed, ...user });
+        }
+      }
+    }
+    this.#baselines = baselines;
+    return [...missing.values()];
+  }
+
+  /** A later probe or start knows better than the guess, so it sets a new baseline. */
+  async #baselineOf(
+    { id, agentName }: ConfiguredService,
+    entry: ResourceHistory | undefined,
+    candidates: readonly string[],
+    exists: (path: string) => Promise<boolean>,
+  ): Promise<Baseline> {
+    const known = this.#baselines.get(id);
+    const last = lastAction(entry);
+    const stamp = `${agentName} ${last?.callId}`;
+    if (known !== undefined && (known.stamp === stamp || last?.operation === 'stop')) return known;
+    return { stamp, present: await where(candidates, exists) };
+  }
+
+  async #programsOf(script: string): Promise<readonly string[]> {
+    const programs = this.#scripts.get(script) ?? programsIn(await readFile(script, 'latin1'));
+    this.#scripts.set(script, programs);
+    return programs;
+  }
+}
+
+/** The programs that a shell script names by path, tests with `-x`, or checks in the way that OCF agents do. */
+export function programsIn(script: string): readonly string[] {
+  const code = script.startsWith('#!') ? script.replaceAll(/^\s*#.*$/gm, '') : '';
+  const found = (pattern: RegExp): readonly string[] => [...code.matchAll(pattern)].map(([, name = '']) => name);
+  const programs = [
+    ...found(/(?<![\w}/.])((?:\/[\w.+-]+)*\/(?:s?bin|libexec)(?:\/[\w.+-]+)+)/g),
+    ...found(/-x +"?(\/[\w./+-]+)/g),
+    ...found(/(?:check_binary +|command -v +|_(?:bin|binary)_default=)"?([\w/][\w./+-]*)/g).flatMap(onSearchPath),
+  ];
+  return [...new Set(programs)].slice(0, programsPerAgentMax);
+}
+
+const onSearchPath = (program: string): readonly string[] =>
+  program.startsWith('/') ? [program] : searchPath.map((directory) => `${directory}/${program}`);
+
+const programsAmong = (parameters: ReadonlyMap<string, string>): readonly string[] =>
+  [...parameters]
+    .filter(
+      ([name, value]) =>
+        /^[\w./+-]+$/.test(value) && (/bin(?!d)|program|command|exec/.test(name) || /\/s?bin\//.test(value)),
+    )
+    .flatMap(([, value]) => onSearchPath(value));
+
+/** Tests one path at a time, so that a hung file system can block at most one thread of the pool. */
+async function where(paths: readonly string[], test: (path: string) => Promise<boolean>): Promise<readonly string[]> {
+  const passed: string[] = [];
+  for (const path of paths) if (await test(path)) passed.push(path);
+  return passed;
+}
+
+const isExecutable = (path: string): Promise<boolean> =>
+  access(path, constants.X_OK).then(
+    () => true,
+    () => false,
+  );
+
+function isExecutableNow(path: string): boolean {
+  if (!existsSync(path)) return false;
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,31 @@
+/** The input of the resilience analysis. */
+import type { StatusReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import type { Epoch } from '@systole/kernel';
+import type { Readiness } from './readiness.ts';
+
+export interface LossFacts {
+  readonly cib: Cib;
+  readonly report: Pick<StatusReport, 'nodes' | 'resources' | 'failures' | 'quorum'>;
+  /** Ids of the configured links. */
+  readonly links: readonly number[];
+  /** What each online member reports about itself. */
+  readonly readiness: ReadonlyMap<string, Readiness>;
+  /** The votes of the nodes that do not have exactly one. */
+  readonly votes: Readonly<Record<string, number>>;
+  readonly isQuorum: (members: readonly string[], hasDeviceVote: boolean) => boolean;
+  readonly at: Epoch;
+  readonly timeZone: string;
+}
+
+export const membersIn = ({ report }: LossFacts, state: 'online' | 'absent'): readonly string[] =>
+  report.nodes
+    .filter((node) => node.kind === 'member' && (node.state === 'online') === (state === 'online'))
+    .map(({ name }) => name);
+
+export const namesListedMax = 3;
+
+export function listed(names: readonly string[]): string {
+  const more = names.length - namesListedMax;
+  return more > 0 ? `${names.slice(0, namesListedMax).join(', ')} and ${more} more` : names.join(', ');
+}

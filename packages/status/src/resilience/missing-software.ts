@@ -1,0 +1,44 @@
+/** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
+import type { Cib } from '@systole/cib';
+import type { LossFacts } from './loss-facts.ts';
+
+export interface Missing {
+  readonly resource: string;
+  readonly node: string;
+  /** Absent if only the probe found it, which does not say what is missing. */
+  readonly what?: string;
+  /** The probe has failed, so the resource stays banned from the node until it is probed again. */
+  readonly isProbed?: true;
+}
+
+const [exitNotInstalled, statusNotInstalled] = [5, 7];
+
+export function missingSoftware({ cib, report, readiness }: LossFacts): readonly Missing[] {
+  const reported = [...readiness].flatMap(([node, { missing = [] }]) =>
+    missing.flatMap(({ what, agent, resource }) => {
+      const rows = report.resources.filter((row) =>
+        agent === undefined ? primitiveOf(row.rsc) === resource : row.agent === agent,
+      );
+      return rows.map(({ rsc }) => ({ resource: primitiveOf(rsc), node, what }));
+    }),
+  );
+  const merged = new Map<string, Missing>();
+  for (const one of [...failedProbes(cib), ...reported]) {
+    const key = `${one.node} ${one.resource}`;
+    merged.set(key, { ...merged.get(key), ...one });
+  }
+  return [...merged.values()];
+}
+
+const primitiveOf = (instance: string): string => instance.replace(/:\d+$/, '');
+
+const failedProbes = ({ status }: Cib): readonly Missing[] =>
+  status.nodes.flatMap(({ id, name: node = id, history }) =>
+    history
+      .filter(
+        ({ operations }) =>
+          operations.length > 0 &&
+          operations.every((record) => record.status === statusNotInstalled || record.exitCode === exitNotInstalled),
+      )
+      .map(({ id: resource }) => ({ resource: primitiveOf(resource), node, isProbed: true }) as const),
+  );

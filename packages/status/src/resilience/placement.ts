@@ -1,0 +1,151 @@
+/** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
+import type { LossProblem } from '@systole/api';
+import { type Cib, clusterOption, temporaryConstraint } from '@systole/cib';
+import {
+  type Obstacle,
+  type StrandedCause,
+  type StrandedServices,
+  withBans,
+} from '@systole/diagnostics/decision/stranded-services';
+import { sh } from '@systole/kernel';
+import { withoutEmptyProbes } from '../empty-probes.ts';
+import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
+import type { Missing } from './missing-software.ts';
+
+/** Bans resources from the nodes that lack their software. Without probes, a large cluster is predicted several times faster. */
+export function predictionInput({ cib, report }: LossFacts, missing: readonly Missing[]): Cib {
+  const running = new Set(report.resources.flatMap(({ rsc, nodes }) => nodes.map((node) => `${node} ${rsc}`)));
+  const bans = missing.filter(
+    ({ resource, node, isProbed = false }) => !isProbed && !running.has(`${node} ${resource}`),
+  );
+  const { configuration, ...rest } = withBans(withoutEmptyProbes(cib), bans);
+  const name = 'enable-startup-probes';
+  const options = [
+    ...configuration.options.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),
+    { id: 'resilience-options', pairs: [{ name, value: 'false' }] },
+  ];
+  return { ...rest, configuration: { ...configuration, options } };
+}
+
+/** One problem for each distinct fix. Resources that are stranded only because they depend on others count towards the first. */
+export function placementProblems(
+  facts: LossFacts,
+  lost: string,
+  { resources, causes }: StrandedServices,
+  missing: readonly Missing[],
+): readonly LossProblem[] {
+  const [firstCause] = causes;
+  if (firstCause === undefined) return [];
+  const diagnosed = causes.flatMap((cause) => {
+    const absent = missing.filter(({ resource, node }) => resource === cause.resource && node !== lost);
+    const fix = fixFor(facts, lost, cause, absent);
+    return fix === undefined ? [] : [{ cause, absent, fix }];
+  });
+  const { resource } = firstCause;
+  const fallback = {
+    cause: firstCause,
+    absent: [],
+    fix: `let another node run ${resource}; for details, run: ${sh`systole explain ${resource}`}`,
+  };
+  const groups = [...Map.groupBy(diagnosed.length === 0 ? [fallback] : diagnosed, ({ fix }) => fix).values()];
+  const later = new Set(groups.slice(1).flatMap((group) => group.map(({ cause }) => cause.resource)));
+  return groups.map(([first = fallback, ...more], index) => {
+    const own = [first, ...more].map(({ cause }) => cause.resource);
+    const affected = index === 0 ? [...new Set([...own, ...resources.filter((id) => !later.has(id))])] : own;
+    const reasons = reasonsFor(first.cause, first.absent).slice(0, namesListedMax);
+    const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
+    const outcome = first.cause.isUnpromoted ? 'promoted on another node' : 'recovered';
+    return {
+      kind: 'placement',
+      text: `${listed(affected)} could not be ${outcome}${why}`,
+      fix: first.fix,
+      resources: affected,
+    };
+  });
+}
+
+function reasonsFor({ held, obstacles }: StrandedCause, absent: readonly Missing[]): readonly string[] {
+  if (absent.length === 0 && obstacles.length === 0) return held;
+  const byName = [...Map.groupBy(absent, ({ what }) => what)].map(
+    ([what, rows]) =>
+      `${what === undefined ? '' : `${what} is `}not installed on ${listed(rows.map(({ node }) => node))}`,
+  );
+  const others = obstacles.filter(({ node }) => !absent.some((one) => one.node === node));
+  return [...byName, ...others.map(({ text }) => text)];
+}
+
+/** Undefined if the resource has no obstacle of its own. */
+function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: readonly Missing[]): string | undefined {
+  const { resource, obstacles, isUnpromoted } = cause;
+  const unmanaged = unmanagedFix(facts, lost, resource);
+  if (unmanaged !== undefined) return unmanaged;
+  const [first] = absent;
+  if (first !== undefined) {
+    const nodes = listed(absent.filter(({ what }) => what === first.what).map(({ node }) => node));
+    const refresh = first.isProbed === true ? `, then run: ${sh`systole resource refresh ${resource}`}` : '';
+    return `install ${first.what ?? `the agent and software of ${resource}`} on ${nodes}${refresh}`;
+  }
+  const unavailable = facts.report.nodes.find(
+    ({ name, state, standby = false, maintenance = false, standbyByFailure = false }) =>
+      name !== lost &&
+      state === 'online' &&
+      (standby || maintenance) &&
+      !standbyByFailure &&
+      !obstacles.some(({ node, type }) => node === name && type !== undefined),
+  );
+  if (unavailable !== undefined) {
+    const { name } = unavailable;
+    return unavailable.maintenance === true
+      ? endMaintenanceOf(name)
+      : `take ${name} out of standby: ${sh`systole node online ${name}`}`;
+  }
+  const [fix] = obstacles.flatMap((obstacle) => obstacleFix(facts, resource, obstacle) ?? []);
+  if (fix !== undefined || !isUnpromoted) return fix;
+  return `check that another instance of ${resource} is in sync and may be promoted: ${sh`systole explain ${resource}`}`;
+}
+
+const endMaintenanceOf = (node: string): string => `end the maintenance of ${node}: ${sh`systole node ready ${node}`}`;
+
+function unmanagedFix({ cib, report }: LossFacts, lost: string, resource: string): string | undefined {
+  if (clusterOption(cib.configuration, 'maintenance-mode')) return 'end maintenance mode: systole maintenance off';
+  // The resources of a node in maintenance are managed again once it has been fenced.
+  if (report.nodes.some(({ name, maintenance }) => name === lost && maintenance === true)) return undefined;
+  const row = report.resources.find(({ rsc, managed }) => rsc === resource && !managed);
+  if (row === undefined) return undefined;
+  const id = row.within ?? resource;
+  return row.flags.includes('maintenance')
+    ? `end the maintenance of ${id}: ${sh`systole resource maintenance ${id} off`}`
+    : `let the cluster manage ${id}: ${sh`systole resource manage ${id}`}`;
+}
+
+function obstacleFix(
+  { cib, report }: LossFacts,
+  resource: string,
+  { node, type, constraint = '' }: Obstacle,
+): string | undefined {
+  const edit = `change or delete the constraint ${constraint}: ${sh`systole configure edit ${constraint}`}`;
+  switch (type) {
+    case 'failures':
+      return `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${resource}`}`;
+    case 'utilization':
+      return 'add capacity or a node, or lower the utilization of the resources';
+    case 'health':
+      return `restore the health of ${node}; for details, run: ${sh`systole node show ${node}`}`;
+    case 'location': {
+      if (!cib.configuration.constraints.some(({ id }) => id === constraint)) return undefined;
+      const left = temporaryConstraint(constraint);
+      return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;
+    }
+    case 'colocation': {
+      const found = cib.configuration.constraints.find(({ id }) => id === constraint);
+      return found?.kind === 'colocation' && (found.score ?? 0) < 0 ? `add a node, or ${edit}` : undefined;
+    }
+    default: {
+      const isStandby = report.nodes.some(({ name, standbyByFailure }) => name === node && standbyByFailure === true);
+      const failed = isStandby ? report.failures.find((failure) => failure.node === node)?.resource : undefined;
+      return failed === undefined
+        ? undefined
+        : `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${failed}`}`;
+    }
+  }
+}

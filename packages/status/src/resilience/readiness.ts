@@ -1,0 +1,62 @@
+/**
+ * What only a node itself can know about its ability to take over from another. Each member checks itself and publishes
+ * the result in a private attribute, so that the analysis is the same on all of them.
+ */
+import type { Cib } from '@systole/cib';
+import { transientAttributes } from '@systole/crm';
+
+export const readinessAttribute = '#readiness';
+
+/** Empty lists are omitted, and a node with nothing to report has no attribute. */
+export interface Readiness {
+  readonly missing?: readonly MissingSoftware[];
+  /** For the fence devices that run here: the nodes that they are configured for, but do not know. */
+  readonly unknownHosts?: readonly { readonly device: string; readonly nodes: readonly string[] }[];
+  readonly downLinks?: readonly { readonly link: number; readonly peer: string }[];
+  /** Why this node cannot use the arbiter or witness. */
+  readonly deviceProblem?: string;
+  /** Units that systemd starts at boot, although the cluster manages them. */
+  readonly enabledUnits?: readonly { readonly unit: string; readonly resource: string }[];
+  readonly isDisabledAtBoot?: true;
+}
+
+export interface MissingSoftware {
+  /** An agent's name, a unit or a path. */
+  readonly what: string;
+  /** The agent that needs it, which affects all of its resources. */
+  readonly agent?: string;
+  /** The only resource that needs it. */
+  readonly resource?: string;
+}
+
+/** Keeps the attribute small, however many resources a mistake affects. */
+const listedMax = 50;
+const lists = ['missing', 'unknownHosts', 'downLinks', 'enabledUnits'] as const;
+
+/** Returns null if there is nothing to report. */
+export function formatReadiness(readiness: Readiness): string | null {
+  const text = JSON.stringify(readiness, (_name, value: unknown) =>
+    Array.isArray(value) ? (value.length === 0 ? undefined : value.slice(0, listedMax)) : value,
+  );
+  return text === '{}' ? null : text;
+}
+
+/** The reports by node name. A value that no daemon wrote is ignored. */
+export function readinessIn({ status }: Cib): ReadonlyMap<string, Readiness> {
+  return new Map(
+    status.nodes.flatMap((state) => {
+      const readiness = parse(transientAttributes(state).get(readinessAttribute));
+      return readiness === undefined ? [] : [[state.name ?? state.id, readiness] as const];
+    }),
+  );
+}
+
+function parse(text: string | undefined): Readiness | undefined {
+  if (text?.startsWith('{') !== true) return undefined;
+  try {
+    const value = JSON.parse(text) as Readiness;
+    return lists.every((name) => Array.isArray(value[name] ?? [])) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

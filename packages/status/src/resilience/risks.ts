@@ -1,0 +1,41 @@
+/** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
+import type { WeakPoint } from '@systole/api';
+import { clusterOption } from '@systole/cib';
+import { sh } from '@systole/kernel';
+import { listed, type LossFacts, membersIn } from './loss-facts.ts';
+import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints } from './quorum.ts';
+
+/** The most serious first. */
+export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
+  ...fencingDisabled(facts),
+  ...splitBrainWeakPoints(facts),
+  ...enabledServices(facts),
+  ...deviceWeakPoints(facts),
+  ...linkWeakPoints(facts),
+  ...disabledDaemons(facts),
+];
+
+function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
+  if (clusterOption(facts.cib.configuration, 'fencing-enabled') || membersIn(facts, 'online').length < 2) return [];
+  const text =
+    'fencing is disabled, so a node that hangs or is cut off may run a second copy of its resources (split brain)';
+  return [{ text, fix: enableFencing }];
+}
+
+function enabledServices({ readiness }: LossFacts): readonly WeakPoint[] {
+  const all = [...readiness].flatMap(([node, { enabledUnits = [] }]) => enabledUnits.map((one) => ({ ...one, node })));
+  return [...Map.groupBy(all, ({ unit }) => unit)].map(([unit, rows]) => {
+    const nodes = listed(rows.map(({ node }) => node));
+    return {
+      text: `${unit} is enabled at boot on ${nodes}, so a reboot would start a second copy of ${rows[0]?.resource}`,
+      fix: `on ${nodes}, run: ${sh`systemctl disable ${unit}`}`,
+    };
+  });
+}
+
+function disabledDaemons({ readiness }: LossFacts): readonly WeakPoint[] {
+  const nodes = listed([...readiness].filter(([, one]) => one.isDisabledAtBoot === true).map(([node]) => node));
+  if (nodes === '') return [];
+  const text = `the daemon is not enabled at boot on ${nodes}, which would not rejoin after a reboot or fencing`;
+  return [{ text, fix: `on ${nodes}, run: systole cluster enable` }];
+}

@@ -1,0 +1,46 @@
+/** Builds clusters for the tests of the resilience analysis. */
+import type { StatusReport } from '@systole/api';
+import { type Cib, emptyCib, withQuorum } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { epoch } from '@systole/kernel';
+import { editByLines } from '@systole/language/edits/line';
+import { inject } from '@systole/pe';
+import type { LossFacts } from '../src/resilience/loss-facts.ts';
+import { readCib } from '../src/status-report.ts';
+
+export const present = { now: 1_800_000_000_000, timeZone: 'UTC' };
+export const names = ['n1', 'n2', 'n3'];
+export const fence = 'primitive fence stonith:fence_dummy';
+export const web = ['primitive web ocf:heartbeat:Dummy', 'location home web 100: n1'];
+
+export function edited(cib: Cib, lines: readonly string[], nodes = names): Cib {
+  const known = { now: present.now, nodes: () => nodes, stopMs: () => undefined, placesOf: () => [] };
+  return { ...cib, configuration: editByLines(cib.configuration, lines, known).finish() };
+}
+
+/** Nodes on which everything that these statements configure is running. */
+export function cluster(statements: readonly string[], nodes = names): Cib {
+  const lines = [...nodes.map((name) => `node ${name}`), ...statements].map((line) => `configure ${line}`);
+  const online = inject(withQuorum(edited(emptyCib, lines, nodes), true), { nodesUp: nodes }, present.now);
+  if (!online.ok) throw new Error(online.error.join());
+  return settled(online.value, present);
+}
+
+export function factsOf(
+  cib: Cib,
+  more: Partial<LossFacts> = {},
+  quorum: Partial<StatusReport['quorum']> = {},
+): LossFacts {
+  const reading = readCib(cib, { isQuorate: true, dc: 'n1', at: present.now, timeZone: 'UTC' });
+  return {
+    cib,
+    report: { ...reading, quorum: { state: 'held', reason: '', ...quorum } },
+    links: [0],
+    readiness: new Map(),
+    votes: {},
+    isQuorum: (members) => members.length >= 2,
+    at: epoch(present.now),
+    timeZone: 'UTC',
+    ...more,
+  };
+}
