@@ -1,7 +1,7 @@
 /** The shell's terminal: standard input, output and error. */
 import { fstatSync, readSync, writeSync } from 'node:fs';
 import process from 'node:process';
-import { printable } from '@systole/kernel';
+import { printable, SystoleError } from '@systole/kernel';
 import { decodeText } from '@systole/language/decode';
 import { forTerminal } from '../render/terminal-text.ts';
 
@@ -88,6 +88,10 @@ export const terminal: Terminal = {
         const answer = answers.find((each) => each.startsWith(given));
         if (answer !== undefined) return answer;
       }
+    } catch (error) {
+      if ((error as Error).name !== 'AbortError') throw error;
+      writeAll(2, '\n'); // Ctrl+C or Ctrl+D
+      throw new SystoleError('refused', 'cancelled', { cause: error });
     } finally {
       reader.close();
     }
