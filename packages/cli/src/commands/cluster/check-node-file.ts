@@ -2,7 +2,7 @@
  * Validates a configuration file with `systoled --check` before it is installed, so that the shell never writes one
  * that the daemon rejects.
  */
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import process from 'node:process';
@@ -29,12 +29,7 @@ function refusal(context: Context, path: string, content: string): string | unde
   const draft = `${path}.check`;
   writeFileSync(draft, content, { mode: 0o600 });
   try {
-    const PATH = [dirname(process.argv[1] ?? '/'), process.env['PATH'] ?? '/usr/bin', '/usr/sbin'].join(':');
-    const { status, stderr, error } = spawnSync('systoled', ['--config', draft, '--check'], {
-      encoding: 'utf8',
-      env: { ...process.env, PATH },
-      timeout: checkTimeoutMs,
-    });
+    const { status, stderr, error } = runCheck(draft);
     if (error !== undefined) {
       context.remark(`note: the settings were not checked, because systoled could not be run: ${error.message}`);
       return undefined;
@@ -48,4 +43,10 @@ function refusal(context: Context, path: string, content: string): string | unde
   } finally {
     rmSync(draft, { force: true });
   }
+}
+
+export function runCheck(path: string): SpawnSyncReturns<string> {
+  const PATH = [dirname(process.argv[1] ?? '/'), process.env['PATH'] ?? '/usr/bin', '/usr/sbin'].join(':');
+  const options = { encoding: 'utf8', env: { ...process.env, PATH }, timeout: checkTimeoutMs } as const;
+  return spawnSync('systoled', ['--config', path, '--check'], options);
 }

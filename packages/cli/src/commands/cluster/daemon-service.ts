@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { printable, SystoleError } from '@systole/kernel';
 import { DEFAULT_CONFIG } from '../../shell/context.ts';
+import { runCheck } from './check-node-file.ts';
 
 const UNIT = 'systoled.service';
 const JOURNAL_TIMEOUT_MS = 5000;
@@ -24,7 +25,7 @@ export function controlDaemon(action: ServiceAction, file = DEFAULT_CONFIG): voi
     });
   }
   if (status === 0) return;
-  const errors = isStart ? errorsIn(journalSince(since)) : [];
+  const errors = isStart ? startErrors(since) : [];
   if (errors.length === 0) throw new SystoleError('failed', `systemctl ${action} systoled: ${stderr.trim()}`);
   const advice = existsSync(DEFAULT_CONFIG)
     ? 'Fix the cause, then run systole cluster start again. Full log: journalctl -u systoled'
@@ -33,6 +34,14 @@ export function controlDaemon(action: ServiceAction, file = DEFAULT_CONFIG): voi
     'failed',
     ['the daemon failed to start:', ...errors.map((line) => `  ${line}`), advice].join('\n'),
   );
+}
+
+/** If the journal has nothing, for example because it is disabled, the configuration file may still explain the failure. */
+function startErrors(since: number): readonly string[] {
+  const logged = errorsIn(journalSince(since));
+  if (logged.length > 0) return logged;
+  const { status, stderr, error } = runCheck(DEFAULT_CONFIG);
+  return error !== undefined || status === 0 ? [] : errorsIn(stderr);
 }
 
 /** The daemon's output since a Unix time in milliseconds. Empty if the journal cannot be read. */

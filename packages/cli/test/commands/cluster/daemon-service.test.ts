@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { controlDaemon } from '../../../src/commands/cluster/daemon-service.ts';
 
 /** Installs a systemctl that always fails, and a journal with these lines. Returns the file of systemctl's calls. */
-function failingSystemd(journal: readonly string[]): string {
+function failingSystemd(journal: readonly string[], check = 'exit 0'): string {
   const directory = mkdtempSync(join(tmpdir(), 'systole-service-'));
   const calls = join(directory, 'calls');
   const install = (name: string, script: string): void =>
@@ -13,6 +13,7 @@ function failingSystemd(journal: readonly string[]): string {
   writeFileSync(join(directory, 'journal'), journal.join('\n'));
   install('systemctl', `echo "$1" >>${calls}; echo 'Job failed' >&2; exit 1`);
   install('journalctl', `cat ${directory}/journal`);
+  install('systoled', check);
   vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
   onTestFinished(() => {
     vi.unstubAllEnvs();
@@ -35,4 +36,9 @@ test("a start clears the start limit, and reports each of the daemon's errors on
 test("systemd's error is reported if the daemon printed none", () => {
   failingSystemd([]);
   expect(() => controlDaemon('restart')).toThrow('systemctl restart systoled: Job failed');
+});
+
+test('without a journal, the configuration file is checked', () => {
+  failingSystemd([], "echo 'systoled: timing must be object' >&2; exit 1");
+  expect(() => controlDaemon('start')).toThrow(/failed to start:\n {2}timing must be object/);
 });
