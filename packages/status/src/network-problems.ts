@@ -23,10 +23,12 @@ export function networkProblems(
   if (links.length === 0 || status.isNameTaken === true) return rejected;
   const explained = new Set(rejected.flatMap((problem) => ('peer' in problem ? [problem.peer] : [])));
   const unexplained = peers.filter(({ name }) => !explained.has(name));
+  const ofLinks = links.flatMap((link) => linkProblems(status, link, peers));
+  const canSend = ofLinks.filter(({ type }) => type === 'sendFails').length < links.length;
   return [
     ...rejected,
-    ...links.flatMap((link) => linkProblems(status, link, peers)),
-    ...oneWay(unexplained, links),
+    ...ofLinks,
+    ...(canSend ? oneWay(unexplained, links) : []),
     // With quorum, the findings about the missing nodes say all that is known.
     ...(status.quorum.state === 'lost' ? silent(unexplained, links) : []),
   ];

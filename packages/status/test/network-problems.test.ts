@@ -67,3 +67,8 @@ test('one-way traffic and lost multicast are reported only when they persist', (
 test('an MTU mismatch names both sizes', () => {
   expect(findings({ heard: true, links: [{ ...up, reducedMtu: 1200 }] })).toMatch(/^link.mtu: .*1500 bytes.*1200$/);
 });
+
+test("a node that cannot send does not blame its peer's firewall", () => {
+  const blocked = { links: [{ link: 0, sendError: 'EPERM' }] };
+  expect(findings({ heard: true, oneWayMs: 5000 }, blocked)).toMatch(/^link.sendFails: [^\n]*$/);
+});

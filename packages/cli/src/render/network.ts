@@ -141,7 +141,7 @@ export function renderLinks(links: readonly LinkRow[]): string {
         name,
         isUp ? `up, ${path ?? ''}` : 'DOWN',
         rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
-        loss === undefined ? '' : `${(100 * loss).toFixed(1)} % loss`,
+        loss === undefined || !isUp ? '' : `${(100 * loss).toFixed(1)} % loss`,
       ]);
       return `link ${link}: ${state}\n${table(rows, '  ')}`;
     })

@@ -202,7 +202,7 @@ function reasonFor(
   const ofDevice = deviceGranted ? ', with the device’s vote' : ', without the device’s vote';
   const device = now.base.deviceVotes === 0 ? '' : ofDevice;
   if (waitingFor.length > 0) {
-    return `${votes} would be enough, but no member has seen all voters since it started (wait_for_all): waiting for ${names(waitingFor)}; run "systole quorum proceed" to stop waiting`;
+    return `${votes} would be enough, but no member has seen all voters since it started (wait_for_all): waiting for ${names(waitingFor)}; unless that risks a split brain, run "systole quorum proceed" to stop waiting`;
   }
   if (!now.enough) return `${votes}, ${now.needed} needed${device}`;
   if (next !== undefined && !next.enough) {
