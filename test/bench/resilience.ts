@@ -26,7 +26,10 @@ function statements(resources: number): readonly string[] {
     'rsc_defaults resource-stickiness=100',
     ...range(0, resources, 1).map((at) => `primitive r${at} ocf:heartbeat:Dummy op monitor interval=10s`),
     ...range(0, half, 4).map((at) => `group g${at} r${at} r${at + 1} r${at + 2} r${at + 3}`),
-    ...range(half, resources, 10).flatMap((at) => [`colocation c${at} inf: r${at} r${at + 1}`, `order o${at} r${at + 1} r${at}`]),
+    ...range(half, resources, 10).flatMap((at) => [
+      `colocation c${at} inf: r${at} r${at + 1}`,
+      `order o${at} r${at + 1} r${at}`,
+    ]),
   ];
 }
 
@@ -51,7 +54,9 @@ async function measure(title: string, work: () => Promise<string>): Promise<void
   delay.disable();
   const { cpuMs, peakMB } = queryProcess();
   console.log(`${title}: ${result}`);
-  console.log(`  ${tookMs} ms; main thread ${Math.round((user + system) / 1000)} ms CPU, longest pause ${Math.round(delay.max / 1e6)} ms`);
+  console.log(
+    `  ${tookMs} ms; main thread ${Math.round((user + system) / 1000)} ms CPU, longest pause ${Math.round(delay.max / 1e6)} ms`,
+  );
   console.log(`  query process ${cpuMs - child.cpuMs} ms CPU, peak ${peakMB} MB`);
 }
 

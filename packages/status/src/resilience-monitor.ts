@@ -10,19 +10,16 @@ import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-q
 import { epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
-import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
-import { predictionInput } from './resilience/placement.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
-import { enableFencing } from './resilience/quorum.ts';
+import { type Planner, previewResilience } from './resilience/preview.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { risksOf } from './resilience/risks.ts';
-import { loweredLosses, summarizeLosses, unknownResilience } from './resilience/summary.ts';
-import { readCib } from './status-report.ts';
+import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
 import type { StatusSources } from './status-sources.ts';
 
 const nextTurn = (): Promise<void> =>
@@ -38,6 +35,8 @@ const largeResultMs = 300_000;
 const retryMs = 60_000;
 /** How long a command waits for the placement of a large cluster to be previewed. */
 const previewMs = 3000;
+/** The part of that time that is reserved for checking whether a weak point is new. */
+const comparisonMs = 600;
 
 export interface ResilienceParts {
   readonly sources: Pick<StatusSources, 'node' | 'answers' | 'now' | 'wall' | 'timeZone' | 'isQuorum'>;
@@ -104,65 +103,28 @@ export class ResilienceMonitor {
   async preview(request: ResiliencePreviewRequest): Promise<ResiliencePreview> {
     const report = await this.#parts.report();
     if (!report.quorate || report.nodes.some(({ unclean }) => unclean === true)) return { lowered: [] };
-    const result = this.#preview(
-      this.#factsOf(this.#parts.sources.node.cib, report),
-      request,
-      report.transition.state === 'idle',
+    const current = this.#factsOf(this.#parts.sources.node.cib, report);
+    const planned = this.#planned(current, request);
+    const planner = (limitMs: number): Planner =>
+      isSmall(current) && isSmall(planned) ? this.#plannerHere : this.#plannerWithin(limitMs);
+    const result = previewResilience(
+      { request, current, planned, isIdle: report.transition.state === 'idle' },
+      { after: planner(previewMs - comparisonMs), before: planner(previewMs) },
     );
     this.#previews = Promise.allSettled([this.#previews, result]).then(() => undefined);
     return await result;
   }
 
-  async #preview(current: LossFacts, request: ResiliencePreviewRequest, isIdle: boolean): Promise<ResiliencePreview> {
-    const { now } = this.#parts.sources;
-    const planned = this.#planned(current, request);
-    const isLarge = !isSmall(current) || !isSmall(planned);
-    const deadline = now() + previewMs;
-    const inTime = <T>(ask: () => Promise<T>): Promise<T | undefined> => withinMs(deadline - now(), ask);
-    const settle = async (facts: LossFacts): Promise<LossFacts | undefined> => {
-      const input = predictionInput(facts, missingSoftware(facts));
-      await nextTurn();
-      const cib = isLarge ? await inTime(() => this.#ask({ type: 'settle' }, input)) : settled(input, this.#present);
-      return cib && this.#reread(facts, { ...facts.cib, status: cib.status });
-    };
-    const unchecked = new Set<string>();
-    const predictFor =
-      (isWanted: (node: string) => boolean): Predict =>
-      async (cib, lost) => {
-        if (!isWanted(lost)) return noneStranded;
-        const stranded = await (isLarge
-          ? inTime(() => this.#predictInBackground(cib, lost))
-          : this.#predictHere(cib, lost));
-        if (stranded === undefined) unchecked.add(lost);
-        return stranded ?? noneStranded;
-      };
+  get #plannerHere(): Planner {
+    return { settle: (cib) => nextTurn().then(() => settled(cib, this.#present)), predict: this.#predictHere };
+  }
 
-    // Votes and links do not affect placement.
-    const affectsPlacement = request.change !== undefined || request.stoppedNode !== undefined;
-    const after = (affectsPlacement ? await settle(planned) : undefined) ?? this.#reread(planned, planned.cib);
-    const lossesAfter = await analyzeLosses(
-      after,
-      predictFor(() => affectsPlacement),
-    );
-    const stranded = new Set(
-      lossesAfter.flatMap(({ problems }) => problems.flatMap(({ resources = [] }) => resources)),
-    );
-    const before = (isIdle || stranded.size === 0 ? undefined : await settle(current)) ?? current;
-    const hosts = new Set(before.report.resources.filter(({ rsc }) => stranded.has(rsc)).flatMap(({ nodes }) => nodes));
-    const lossesBefore = await analyzeLosses(
-      before,
-      predictFor((node) => stranded.size > 0 && (!isLarge || hosts.has(node))),
-    );
-    // Admission control already warns of a change that disables fencing.
-    const known = new Set([
-      ...risksOf(before).map(({ fix }) => fix),
-      ...(request.change === undefined ? [] : [enableFencing]),
-    ]);
-    const risks = risksOf(after).filter(({ fix }) => !known.has(fix));
+  #plannerWithin(limitMs: number): Planner {
+    const { now } = this.#parts.sources;
+    const deadline = now() + limitMs;
     return {
-      lowered: loweredLosses(lossesBefore, lossesAfter),
-      ...(risks.length === 0 ? {} : { weakPoints: risks }),
-      ...(unchecked.size === 0 ? {} : { unchecked: [...unchecked] }),
+      settle: (cib) => withinMs(deadline - now(), () => this.#ask({ type: 'settle' }, cib)),
+      predict: (cib, lost) => withinMs(deadline - now(), () => this.#predictInBackground(cib, lost)),
     };
   }
 
@@ -181,20 +143,6 @@ export class ResilienceMonitor {
       memory,
       nameOf: (id) => node.nodeName(id),
     });
-  }
-
-  #reread(facts: LossFacts, cib: Cib): LossFacts {
-    const { at, timeZone } = facts;
-    const { nodes, resources, failures } = readCib(withoutEmptyProbes(cib), {
-      isQuorate: true,
-      dc: undefined,
-      at,
-      timeZone,
-    });
-    const readiness = [...facts.readiness].filter(([node]) =>
-      nodes.some(({ name, state }) => name === node && state === 'online'),
-    );
-    return { ...facts, cib, readiness: new Map(readiness), report: { ...facts.report, nodes, resources, failures } };
   }
 
   #start(key: string, facts: LossFacts): Analysis {

@@ -78,8 +78,13 @@ function describeLoss({ kind, name, isSurvived, problems: [problem] }: Loss): st
   return `${risk} ${problem?.text ?? ''}`;
 }
 
+/** A change that needs confirmation is checked before the question, and not again when it is committed. */
+const previewed = new WeakSet<Cib>();
+
 /** The same for a change of the live configuration. */
 export async function warnOfRiskyChange(context: Context, before: Cib, after: Cib): Promise<void> {
-  if (context.copy === undefined && affectsResilience(before.configuration, after.configuration))
+  if (context.copy !== undefined || previewed.has(after)) return;
+  previewed.add(after);
+  if (affectsResilience(before.configuration, after.configuration))
     await warnOfLowerResilience(context, { change: diff(before, after) });
 }

@@ -60,11 +60,14 @@ export class FencingCoverage {
     const meant = [...this.#levelsFor(target).flat(), ...(hasWatchdogs ? [watchdogDevice] : [])];
     const [defect] = meant.flatMap((id) => this.defectOf(id, target) ?? []);
     const [existing] = this.devices;
-    const alternative = existing === undefined ? '' : `, or ${addHost(target, existing.id)}`;
+    const missingFix =
+      existing === undefined
+        ? 'configure a fence device or a watchdog for each node'
+        : `configure a fence device for ${target}, or ${addHost(target, existing.id)}`;
     return {
       kind: 'fencing',
       text: `${target} cannot be fenced, which blocks recovery${defect === undefined ? '' : ` (${defect.reason})`}`,
-      fix: defect?.fix ?? `configure a fence device for ${target}${alternative}`,
+      fix: defect?.fix ?? missingFix,
     };
   }
 

@@ -1,0 +1,110 @@
+/** Compares the cluster's resilience before and after a planned operation. */
+import type { ResiliencePreview, ResiliencePreviewRequest } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { withoutEmptyProbes } from '../empty-probes.ts';
+import { readCib } from '../status-report.ts';
+import type { LossFacts } from './loss-facts.ts';
+import { analyzeLosses, type Predict } from './losses.ts';
+import { missingSoftware } from './missing-software.ts';
+import { predictionInput } from './placement.ts';
+import { enableFencing } from './quorum.ts';
+import { risksOf } from './risks.ts';
+import { loweredLosses } from './summary.ts';
+
+/** Up to this many nodes, all of their losses are compared. */
+const fewNodes = 8;
+
+/** The policy engine. Each call resolves to undefined once its time is up. */
+export interface Planner {
+  readonly settle: (cib: Cib) => Promise<Cib | undefined>;
+  readonly predict: (cib: Cib, lostNode: string) => Promise<StrandedServices | undefined>;
+}
+
+export interface PreviewInput {
+  readonly request: ResiliencePreviewRequest;
+  readonly current: LossFacts;
+  /** The facts right after the operation, before the cluster has reacted. */
+  readonly planned: LossFacts;
+  readonly isIdle: boolean;
+}
+
+/** The state after the operation is analyzed first. The current one matters only for the resources that it strands. */
+export async function previewResilience(
+  { request: { change, stoppedNode }, current, planned, isIdle }: PreviewInput,
+  planners: { readonly after: Planner; readonly before: Planner },
+): Promise<ResiliencePreview> {
+  const unchecked = new Set<string>();
+  const predictWith =
+    (planner: Planner, isWanted: (node: string) => boolean): Predict =>
+    async (cib, lost) => {
+      const stranded = isWanted(lost) ? await planner.predict(cib, lost) : noneStranded;
+      if (stranded === undefined) unchecked.add(lost);
+      return stranded ?? noneStranded;
+    };
+
+  // Votes and links do not affect placement.
+  const affectsPlacement = change !== undefined || stoppedNode !== undefined;
+  const after = (affectsPlacement ? await settle(planned, planners.after) : undefined) ?? reread(planned, planned.cib);
+  const first = affectedNodes(current, after, JSON.stringify(change ?? ''));
+  const nodes = after.report.nodes.toSorted((a, b) => Number(first.has(b.name)) - Number(first.has(a.name)));
+  const lossesAfter = await analyzeLosses(
+    { ...after, report: { ...after.report, nodes } },
+    predictWith(planners.after, () => affectsPlacement),
+  );
+
+  const stranded = new Set(lossesAfter.flatMap(({ problems }) => problems.flatMap(({ resources = [] }) => resources)));
+  const before = (isIdle || stranded.size === 0 ? undefined : await settle(current, planners.before)) ?? current;
+  const hosts = hostsOf(before, stranded);
+  const lossesBefore = await analyzeLosses(
+    before,
+    predictWith(planners.before, (node) => hosts.has(node)),
+  );
+
+  // Admission control already warns of a change that disables fencing.
+  const known = [...risksOf(before).map(({ fix }) => fix), ...(change === undefined ? [] : [enableFencing])];
+  const weakPoints = risksOf(after).filter(({ fix }) => !known.includes(fix));
+  return {
+    lowered: loweredLosses(lossesBefore, lossesAfter),
+    ...(weakPoints.length === 0 ? {} : { weakPoints }),
+    ...(unchecked.size === 0 ? {} : { unchecked: [...unchecked] }),
+  };
+}
+
+async function settle(facts: LossFacts, planner: Planner): Promise<LossFacts | undefined> {
+  const cib = await planner.settle(predictionInput(facts, missingSoftware(facts)));
+  return cib && reread(facts, { ...facts.cib, status: cib.status });
+}
+
+function reread(facts: LossFacts, cib: Cib): LossFacts {
+  const { at, timeZone } = facts;
+  const { nodes, resources, failures } = readCib(withoutEmptyProbes(cib), {
+    isQuorate: true,
+    dc: undefined,
+    at,
+    timeZone,
+  });
+  const online = new Set(nodes.filter(({ state }) => state === 'online').map(({ name }) => name));
+  const readiness = new Map([...facts.readiness].filter(([node]) => online.has(node)));
+  return { ...facts, cib, readiness, report: { ...facts.report, nodes, resources, failures } };
+}
+
+/** The nodes that run these resources. One may be stranded by the loss of its own node, or displaced after the loss of another. */
+function hostsOf({ report }: LossFacts, resources: ReadonlySet<string>): ReadonlySet<string> {
+  const rows = report.resources.filter(({ rsc }) => resources.has(rsc.replace(/:\d+$/, '')));
+  const own = rows.flatMap(({ nodes }) => nodes);
+  return new Set([
+    ...own,
+    ...(resources.size > 0 && report.nodes.length <= fewNodes ? report.nodes.map(({ name }) => name) : []),
+  ]);
+}
+
+/** The nodes that run a resource that the change names or moves. They are checked first, in case time runs out. */
+function affectedNodes(before: LossFacts, after: LossFacts, change: string): ReadonlySet<string> {
+  const words = new Set(change.match(/[\w.-]+/g));
+  const places = new Set(before.report.resources.map(({ rsc, nodes }) => `${rsc} ${nodes.join()}`));
+  const rows = after.report.resources.filter(
+    ({ rsc, within = rsc, nodes }) => words.has(rsc) || words.has(within) || !places.has(`${rsc} ${nodes.join()}`),
+  );
+  return new Set(rows.flatMap(({ nodes }) => nodes));
+}
