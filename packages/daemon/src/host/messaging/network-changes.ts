@@ -10,6 +10,7 @@ import { errorText } from '@systole/linux/system/error-text';
 import { isLocalAddress, localAddress } from './link-monitor.ts';
 import { preparedLinks } from './links.ts';
 import { NodeFile } from '../../configuration/node-file.ts';
+import { witnessProblem } from '../quorum-device/check-witness.ts';
 import { quorumSettings } from '../quorum-device/quorum-settings.ts';
 import type { LinkSockets } from './udp.ts';
 
@@ -125,6 +126,10 @@ export class NetworkFile {
   async #check(change: FileEdit): Promise<Outcome> {
     const result = await this.#file.check(change);
     if (!result.ok) return { problem: result.error };
+    const { device } = result.value.quorum;
+    const isAdded = change.type === 'setQuorum' && device !== undefined && this.quorum.device === undefined;
+    const problem = isAdded ? await witnessProblem(device) : undefined;
+    if (problem !== undefined) return { problem };
     if (affectsQuorum(change)) return { quorum: quorumSettings(result.value) };
     const missing = preparedLinks(result.value).sockets.find(
       (sockets) => change.type === 'setLink' && sockets.link === change.link && !isLocalAddress(sockets),

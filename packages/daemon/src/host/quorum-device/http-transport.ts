@@ -69,7 +69,7 @@ export class HttpWitnessTransport extends WitnessTransport<HttpRequest, HttpAnsw
 
 const isOk = (status: number): boolean => status >= 200 && status < 300;
 
-function readAnswer({ status, etag, body }: WitnessResponse): HttpAnswer {
+export function readAnswer({ status, etag, body }: WitnessResponse): HttpAnswer {
   if (status === 404) return { type: 'read', etag: undefined, body: '' };
   if (!isOk(status)) return { type: 'failed', problem: `GET returned status ${status}` };
   // Compare-and-swap needs a strong ETag. Without one, two partitions could both write.
