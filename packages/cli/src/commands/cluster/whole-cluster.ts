@@ -20,7 +20,10 @@ export async function stopAll(context: Context): Promise<void> {
   const absent = members(report)
     .filter(({ state }) => state !== 'online')
     .map(({ name }) => name);
-  if (absent.length > 0) context.remark(`warning: not online, and therefore not stopped: ${absent.join(', ')}`);
+  if (absent.length > 0)
+    context.remark(
+      `warning: not online, and therefore not stopped: ${absent.join(', ')}. Unless they start with the others, they must be fenced before any resource starts`,
+    );
   const what = `all resources, and the daemons on ${online.join(', ')}`;
   if (context.options.isDryRun) return context.answer({ nodes: online }, `would stop ${what}`);
   if (context.terminal.isInteractive && !(await context.confirm(`Stop ${what}?`))) return;
@@ -42,19 +45,19 @@ export async function startAll(context: Context): Promise<void> {
     const report = await context.client.status();
     const missing = members(report)
       .filter(({ state }) => state !== 'online')
-      .map(({ name }) => name)
-      .join(', ');
-    if (missing === '' && report.quorate && report.transition.state === 'idle') {
+      .map(({ name }) => name);
+    if (missing.length === 0 && report.quorate && report.transition.state === 'idle') {
       const nodes = members(report).map(({ name }) => name);
       return context.answer({ nodes }, `all nodes are online: ${nodes.join(', ')}`);
     }
     if (performance.now() > end)
       throw new SystoleError(
         'timedOut',
-        `timed out waiting for ${missing === '' ? 'the cluster to become idle' : missing}`,
+        `timed out waiting for ${missing.length === 0 ? 'the cluster to become idle' : missing.join(', ')}`,
       );
-    if (missing !== reported && missing !== '')
-      context.remark(`waiting for ${missing}: boot them, or run systole cluster start there`);
-    reported = missing;
+    const others = missing.filter((name) => name !== report.node).join(', ');
+    if (others !== reported && others !== '')
+      context.remark(`waiting for ${others}: boot them, or run systole cluster start there`);
+    reported = others;
   }
 }
