@@ -127,7 +127,7 @@ export const root: Level = {
       options: [
         ['--node NAME', 'the node that this machine becomes (default: the short host name)'],
         ['--address ADDRESS', "this machine's address on each link, separated by commas (default: detected)"],
-        ['--peers A,B,…', 'the new addresses of all nodes, if they have changed in a unicast cluster'],
+        ['--peers A,B,…', 'the new addresses of all nodes on a unicast link; repeat it for each such link'],
         ['--dir DIRECTORY', 'directory of the configuration file and key (default: /etc/systole)'],
       ],
       examples: ['systole restore /root/cluster.backup'],

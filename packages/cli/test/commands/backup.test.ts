@@ -52,7 +52,7 @@ describe("another node's settings", () => {
         directory: '/opt/s',
         local: [],
         addresses: [],
-        peers: undefined,
+        peers: [],
         ...target,
       }),
     );
@@ -69,9 +69,17 @@ describe("another node's settings", () => {
     const local = ['10.9.0.3/24', '10.0.1.3/24'];
     expect(() => restored({ local })).toThrow("cannot tell this machine's address on link 0");
     expect(() => restored({ local, addresses: ['10.9.0.3'] })).toThrow("is not one of the nodes' addresses");
-    expect(restored({ local, peers: ['10.9.0.1', '10.9.0.2', '10.9.0.3'] })).toMatchObject({
+    expect(restored({ local, peers: [['10.9.0.1', '10.9.0.2', '10.9.0.3']] })).toMatchObject({
       links: [{ address: '10.9.0.3', peers: ['10.9.0.1', '10.9.0.2'] }, {}],
     });
+  });
+
+  test('need --peers in the order of the nodes, and at most once per unicast link', () => {
+    const local = ['10.9.0.3/24', '10.0.1.3/24'];
+    const all = ['10.9.0.1', '10.9.0.2', '10.9.0.3'];
+    expect(() => restored({ local, peers: [all.toReversed()] })).toThrow('gives n3 the address 10.9.0.1');
+    expect(() => restored({ local, peers: [all.slice(1)] })).toThrow('needs 3 addresses');
+    expect(() => restored({ local, peers: [all, all] })).toThrow('at most one --peers per unicast link (1)');
   });
 });
 

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { type Cib, isEqual, type Json } from '@systole/cib';
+import { type Cib, clusterOption, isEqual, type Json } from '@systole/cib';
 import { renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { parse } from 'yaml';
@@ -19,6 +19,7 @@ import { nodeFilePath } from '../../shell/node-file.ts';
 import { secretsDirectory } from '../../shell/secret-files.ts';
 import { present } from '../../shell/time-zone.ts';
 import { checkNodeFile } from '../cluster/check-node-file.ts';
+import { remainingSteps } from '../cluster/cluster-settings.ts';
 import { configurationAfter } from '../configure/cib-import.ts';
 import { type Backup, unpackBackup } from './archive.ts';
 import { restoredSettings } from './restored-settings.ts';
@@ -26,14 +27,14 @@ import { restoredSettings } from './restored-settings.ts';
 const options = {
   node: { type: 'string' },
   address: { type: 'string' },
-  peers: { type: 'string' },
+  peers: { type: 'string', multiple: true },
   dir: { type: 'string' },
 } as const;
 
 interface MachineOptions {
   readonly node?: string;
   readonly address?: string;
-  readonly peers?: string;
+  readonly peers?: readonly string[];
 }
 
 export async function restore(context: Context, args: readonly string[]): Promise<void> {
@@ -51,6 +52,11 @@ export async function restore(context: Context, args: readonly string[]): Promis
       `${path} already exists, so this machine is a node; to restore the configuration, omit the options`,
     );
   await restoreConfiguration(context, backup, cib, file);
+}
+
+interface WrittenSettings {
+  readonly state?: string;
+  readonly quorum?: { readonly device?: { readonly arbiter?: unknown } };
 }
 
 interface FileToWrite {
@@ -98,9 +104,10 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
     directory,
     local: Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? [])),
     addresses: given.address?.split(',') ?? [],
-    peers: given.peers?.split(','),
+    peers: (given.peers ?? []).map((list) => list.split(',')),
   });
-  const state = resolve(directory, (parse(settings) as { readonly state?: string }).state ?? '/var/lib/systole');
+  const written = parse(settings) as WrittenSettings;
+  const state = resolve(directory, written.state ?? '/var/lib/systole');
   if (existsSync(state) && readdirSync(state).length > 0)
     throw new SystoleError(
       'refused',
@@ -122,14 +129,18 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   });
   const others = nodes.filter((one) => one !== node);
   const steps = [
-    ...(others.length === 0 ? [] : [`run this restore on ${others.join(', ')}, unless you already have`]),
-    'on every node: systole cluster enable && systole cluster start',
-    `when the services' data is in place, on one node: systole restore ${file}`,
+    'Make sure that the old machines are powered off',
+    // A running arbiter takes a known node at a new address for a clone, and ignores it.
+    ...(written.quorum?.device?.arbiter === undefined
+      ? []
+      : ['On the arbiter, run: systemctl restart systole-arbiter']),
+    ...(others.length === 0 ? [] : [`Run this restore on ${others.join(', ')}, unless you already have`]),
+    'On every node, run: systole cluster enable && systole cluster start',
+    `When all nodes are online and the services' data is in place, run this on one node: systole --wait restore ${file}`,
   ];
   context.answer(
-    facts,
-    `This machine is now node ${node} of cluster ${cluster}, from the backup of ${backup.createdAt}.\n` +
-      `Make sure that the old machines are powered off. Then:\n${steps.map((step, at) => `  ${at + 1}. ${step}`).join('\n')}`,
+    { ...facts, nextSteps: steps },
+    `This machine is now node ${node} of cluster ${cluster}, from the backup of ${backup.createdAt}.${remainingSteps(steps)}`,
   );
 }
 
@@ -161,9 +172,14 @@ async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, 
     context.remark('restored missing secrets on this node; run the same command on the other nodes to restore theirs');
   }
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');
-  if (committed !== undefined)
-    context.answer(
-      { version: committed.version },
-      `restored the configuration of ${backup.createdAt} as ${committed.version}`,
-    );
+  if (committed === undefined) return;
+  const isRebuilt = after.live.configuration.resources.length === 0;
+  const steps =
+    isRebuilt && clusterOption(cib.configuration, 'fencing-enabled')
+      ? ['Make sure that the fence devices control these machines and not the old ones: systole stonith verify']
+      : [];
+  context.answer(
+    { version: committed.version, nextSteps: steps },
+    `restored the configuration of ${backup.createdAt} as ${committed.version}${remainingSteps(steps)}`,
+  );
 }

@@ -11,8 +11,8 @@ export interface RestoreTarget {
   readonly local: readonly string[];
   /** From `--address`: one per link. */
   readonly addresses: readonly string[];
-  /** From `--peers`: all nodes' addresses on the first link. */
-  readonly peers: readonly string[] | undefined;
+  /** From `--peers`: all nodes' addresses, for each unicast link in turn. */
+  readonly peers: readonly (readonly string[])[];
 }
 
 const addressOf = (cidr: string): string => cidr.replace(/\/\d+$/, '');
@@ -33,28 +33,39 @@ function guessAddress(known: readonly string[], isUnicast: boolean, local: reado
   return near.length === 1 ? near.map(addressOf)[0] : undefined;
 }
 
-function adaptLink(link: YAMLMap, index: number, target: RestoreTarget): void {
+const usePeers =
+  '  If the addresses have changed, list all of them, in the order of the nodes, with one --peers for each unicast link';
+
+/** @throws UsageError unless the list has one address per node, with this machine's in its node's position. */
+function checkPeers(peers: readonly string[], nodes: readonly string[], { node, local }: RestoreTarget): void {
+  const own = peers[nodes.indexOf(node)] ?? '';
+  const isOwn = isIP(own) === 0 || local.map(addressOf).includes(own);
+  if (nodes.length === 0 || (peers.length === nodes.length && isOwn)) return;
+  throw new UsageError(
+    peers.length === nodes.length
+      ? `--peers gives ${node} the address ${own}, which is not an address of this machine`
+      : `--peers needs ${nodes.length} addresses, found ${peers.length}`,
+    `  List the addresses of ${nodes.join(', ')}, in this order`,
+  );
+}
+
+function adaptLink(link: YAMLMap, index: number, target: RestoreTarget, replaced: readonly string[] | undefined): void {
   const written = link.toJSON() as { readonly address?: string; readonly peers?: readonly string[] };
-  const replaced = index === 0 ? target.peers : undefined;
-  if (replaced !== undefined && written.peers === undefined)
-    throw new UsageError('--peers applies only to unicast, and this cluster uses multicast');
   const all = replaced ?? [...(written.address === undefined ? [] : [written.address]), ...(written.peers ?? [])];
   const given = target.addresses[index];
   if (given === undefined && written.address === undefined && replaced === undefined) return; // bound to an interface
   const address = given ?? guessAddress(all, written.peers !== undefined, target.local);
   const local = target.local.map(addressOf);
-  if (address === undefined || !local.includes(address))
+  const needsPeers = written.peers !== undefined && all.every((one) => isIP(one) !== 0);
+  const useAddress = `  Use --address with one of: ${local.join(', ')}`;
+  if (address === undefined)
     throw new UsageError(
-      address === undefined
-        ? `cannot tell this machine's address on link ${index}; the backup has ${all.join(', ')}`
-        : `${address} is not an address of this machine`,
-      `  Use --address with one of: ${local.join(', ')}`,
+      `cannot tell this machine's address on link ${index}; it has none of ${all.join(', ')}`,
+      needsPeers ? usePeers : useAddress,
     );
-  if (written.peers !== undefined && !all.includes(address) && all.every((one) => isIP(one) !== 0))
-    throw new UsageError(
-      `${address} is not one of the nodes' addresses (${all.join(', ')})`,
-      '  If the addresses have changed, list all of them, in the order of the nodes, with --peers',
-    );
+  if (!local.includes(address)) throw new UsageError(`${address} is not an address of this machine`, useAddress);
+  if (needsPeers && !all.includes(address))
+    throw new UsageError(`${address} is not one of the nodes' addresses (${all.join(', ')})`, usePeers);
   link.delete('interface');
   link.set('address', address);
   if (written.peers !== undefined)
@@ -72,16 +83,23 @@ export function restoredSettings(backup: Backup, target: RestoreTarget): string 
   const list = isSeq(links) ? links.items.filter((one) => isMap(one)) : [];
   if (target.addresses.length > list.length)
     throw new UsageError(`expected one address per link (${list.length}), found ${target.addresses.length}`);
+  const unicast = list.filter((link) => link.has('peers'));
+  if (target.peers.length > unicast.length)
+    throw new UsageError(
+      `expected at most one --peers per unicast link (${unicast.length}), found ${target.peers.length}`,
+    );
+  const { nodes = [] } = document.toJS() as { readonly nodes?: readonly string[] };
+  for (const peers of target.peers) checkPeers(peers, nodes, target);
   for (const [index, link] of list.entries()) {
     // Keep the addresses in the order of the nodes, which `cluster remove` relies on.
     const { address, peers } = link.toJSON() as { readonly address?: string; readonly peers?: readonly string[] };
-    const at = Math.max(0, ((document.toJS() as { nodes?: string[] }).nodes ?? []).indexOf(backup.node));
+    const at = Math.max(0, nodes.indexOf(backup.node));
     if (address !== undefined && peers !== undefined) {
       const [first, ...others] = peers.toSpliced(at, 0, address);
       link.set('address', first);
       link.set('peers', others);
     }
-    adaptLink(link, index, target);
+    adaptLink(link, index, target, target.peers[unicast.indexOf(link)]);
   }
   visit(document, {
     Scalar: (_, scalar) => {
