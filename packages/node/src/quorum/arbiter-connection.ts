@@ -95,10 +95,9 @@ export class ArbiterConnection {
   }
 
   /** Call whenever the engine's view, activity or voter base may have changed. Returns undefined if nothing has. */
-  update(
-    { view, active, memory, storedOn, awaitsNote, isNameTaken = false }: EngineStatus,
-    now: Instant,
-  ): readonly ArbiterConnectionEffect[] | undefined {
+  update(status: EngineStatus, now: Instant): readonly ArbiterConnectionEffect[] | undefined {
+    const { memory, storedOn, awaitsNote, isNameTaken = false } = status;
+    const { view, active } = status.mode === 'left' ? afterLeaving(status) : status;
     this.#hasBeenActive ||= active;
     this.#isSilent = isNameTaken || !this.#hasBeenActive;
     const present = viewKey(view.tag);
@@ -167,4 +166,13 @@ export class ArbiterConnection {
       return [{ ...verdict, leaseUntil: instant(verdict.leaseUntil) }];
     });
   }
+}
+
+/**
+ * A node that has left reports an inactive view of its own. The arbiter can then pass the vote to the remaining nodes
+ * immediately. Otherwise it would wait a second for this node's reports to time out, while its resources run nowhere.
+ */
+function afterLeaving({ node, view }: EngineStatus): Pick<EngineStatus, 'view' | 'active'> {
+  const tag = { number: view.tag.number, hash: ~view.tag.hash >>> 0 };
+  return { view: { ...view, tag, members: view.members.filter((member) => member.node === node) }, active: false };
 }
