@@ -21,7 +21,12 @@ const timeout = 900_000;
 
 /** The shell blocks of a section, with the reader's own names and addresses. */
 function manual(page: string, heading: string, own: Readonly<Record<string, string>> = {}): readonly string[] {
-  const pattern = new RegExp(`\\b(?:${Object.keys(own).map(RegExp.escape).join('|')})\\b`, 'gu');
+  const pattern = new RegExp(
+    `\\b(?:${Object.keys(own)
+      .map((word) => RegExp.escape(word))
+      .join('|')})\\b`,
+    'gu',
+  );
   return blocksIn(`docs/how-to/${page}.md`, heading).map((script) =>
     script.replaceAll(pattern, (word) => own[word] ?? word),
   );

@@ -81,7 +81,14 @@ async function checkDrain(context: Context, node: string, timeoutMs: number): Pr
       'refused',
       `without ${node}, ${stranded.text}; ${stranded.fix}. To drain it anyway, use --force`,
     );
-  return loss.problems.some(({ kind }) => kind === 'quorum') || lacksTieRule(settings, settings.members);
+  const needsVote = loss.problems.some(({ kind }) => kind === 'quorum') || lacksTieRule(settings, settings.members);
+  const offline = settings.members.filter(({ isOnline }) => !isOnline).map(({ name }) => name);
+  if (needsVote && offline.length > 0)
+    throw new SystoleError(
+      'refused',
+      `without ${node}, the cluster would lose quorum; start or remove ${offline.join(', ')} first`,
+    );
+  return needsVote;
 }
 
 async function untilLeft(context: Context, node: string, timeoutMs: number): Promise<void> {

@@ -30,6 +30,13 @@ export async function changeAddress(context: Context, args: readonly string[]): 
   const settings = await clusterSettings(context);
   const member = settings.members.find(({ name }) => name === node);
   if (member === undefined) throw new SystoleError('notFound', `there is no node "${node}"`);
+  // A temporary link could be added without them, but the real one could then not be changed.
+  const offline = settings.members.filter(({ isOnline }) => !isOnline).map(({ name }) => name);
+  if (offline.length > 0)
+    throw new SystoleError(
+      'refused',
+      `changing an address requires all nodes to be online; start or remove ${offline.join(', ')} first`,
+    );
   const links = settings.links.filter(({ id, priority }) => id !== temporaryLink || priority !== temporaryPriority);
   const link = links.find(({ id }) => values.link === undefined || String(id) === values.link)?.id;
   if (link === undefined) throw new SystoleError('notFound', `link ${values.link ?? ''} does not exist`);
@@ -52,6 +59,8 @@ export async function changeAddress(context: Context, args: readonly string[]): 
     if (!isLeftOver) await withAdvice(context.client.changeNetwork(update), leftOver);
     await context.client.changeNetwork(removal);
   }
+  const before = member.addresses[link];
+  const old = before === undefined || before === address ? 'any previous address' : before;
   const steps = [
     `Update DNS, /etc/hosts, firewall rules, and the network configuration that ${node} boots with`,
     ...(isIP(address) === 4
@@ -59,7 +68,7 @@ export async function changeAddress(context: Context, args: readonly string[]): 
           `On ${node}, keep Linux from removing the new address together with the old one: sysctl -w net.ipv4.conf.all.promote_secondaries=1`,
         ]
       : []),
-    `On ${node}, remove the old address with ip address del. Do not restart the interface`,
+    `On ${node}, remove ${old} with ip address del. Do not restart the interface`,
   ];
   context.answer({ node, link, address, nextSteps: steps }, `${node} now uses ${address}${remainingSteps(steps)}`);
 }

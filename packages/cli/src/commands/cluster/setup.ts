@@ -263,7 +263,7 @@ async function setUp(
   const nodes = token.nodes ?? [];
   if (nodes.length > 0 && !nodes.includes(node)) {
     context.remark(
-      `${node} is not in the node list (${nodes.join(', ')}); add it by running this on an existing node: systole cluster add ${node}`,
+      `${node} is not in the token's node list (${nodes.join(', ')}); unless you have added it since, run this on an existing node: systole cluster add ${node}`,
     );
   }
   // Names such as 2024 or true must be quoted, or YAML does not read them as text.
