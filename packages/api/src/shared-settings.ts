@@ -134,3 +134,6 @@ function withLocalDevice(shared: Section | undefined, own: Section | undefined):
 
 const pick = <Value>(record: Readonly<Record<string, Value>>, names: readonly string[]): Record<string, Value> =>
   Object.fromEntries(Object.entries(record).filter(([name]) => names.includes(name)));
+
+/** The content of `systole.yaml.member` on a node that is to join an existing cluster, until it has done so. */
+export const joiningNote = 'systole-joining/1\n';

@@ -21,6 +21,11 @@ export interface FoundRecords {
   readonly membership: Found<StateRecord>;
   /** Whether the note outside the state directory says that this node has been a member. */
   readonly wasMember: boolean;
+  /**
+   * Whether the same note says that this node was set up to join a cluster that already has a configuration. It then
+   * counts as having lost that configuration, so that new nodes cannot form an empty cluster of their own.
+   */
+  readonly isJoining?: boolean;
   /** The newest configuration epoch that this node has seen, according to the same note. */
   readonly seen?: Pick<CibVersion, 'adminEpoch' | 'epoch'>;
   /** Whether the records come from another machine, which may have advanced since they were copied. */
@@ -41,14 +46,14 @@ export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'ha
 }
 
 export function knownAtStart(found: FoundRecords): KnownAtStart {
-  const { cib, membership, wasMember, seen, isFromElsewhere = false } = found;
+  const { cib, membership, wasMember, seen, isFromElsewhere = false, isJoining = false } = found;
   const memory = membership.type === 'present' ? membership.content : undefined;
   const stored = cib.type === 'present' ? cib.content : cib.type === 'damaged' ? cib.previous : undefined;
   const hasBeenQuorate = wasMember || (memory?.quorum.lineage ?? 0) > 0 || (stored?.lineage ?? 0) > 0;
   const isOld = cib.type === 'present' && seen !== undefined && isOlder(cib.content, seen);
   const hasLostCib = isOld || cib.type === 'damaged' || (cib.type === 'missing' && hasBeenQuorate);
   const hasLostMembership = membership.type === 'damaged' || (membership.type === 'missing' && hasBeenQuorate);
-  const hasForgotten = hasLostCib || hasLostMembership || isFromElsewhere;
+  const hasForgotten = hasLostCib || hasLostMembership || isFromElsewhere || (isJoining && !hasBeenQuorate);
   const losses = [
     ...(isOld
       ? [`the configuration on disk is out of date: this node has seen version ${seen.adminEpoch}.${seen.epoch}`]

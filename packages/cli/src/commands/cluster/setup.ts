@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
 import type { parseArgs } from 'node:util';
-import { type FileSettings, type SharedSettings, sharedSettingsOf, withSharedSettings } from '@systole/api';
+import { type FileSettings, joiningNote, type SharedSettings, sharedSettingsOf, withSharedSettings } from '@systole/api';
 import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -86,6 +86,8 @@ export interface Token {
   readonly graceMs?: number;
   /** All links, and the quorum and timing settings. Earlier releases ignore this field. */
   readonly shared?: SharedSettings;
+  /** Whether the cluster has already had quorum. A joining node then waits for a node that has the configuration. */
+  readonly isEstablished?: boolean;
 }
 
 const TOKEN_MARK = 'systole1.';
@@ -114,6 +116,7 @@ export function readToken(text: string): Token {
       ...(isOverCorosync === true ? { isOverCorosync } : {}),
       ...(typeof graceMs === 'number' ? { graceMs } : {}),
       ...(token.shared === undefined ? {} : { shared: token.shared }),
+      ...(token.isEstablished === true ? { isEstablished: true } : {}),
     };
   } catch (error) {
     throw new SystoleError(
@@ -325,6 +328,7 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   writeKey(joinPath(directory, 'key'), token.key);
   // Remove the membership marker of any previous node on this machine: this node is new.
   rmSync(`${file}.member`, { force: true });
+  if (token.isEstablished === true) writeFileSync(`${file}.member`, joiningNote, { mode: 0o644 });
   writeFileSync(file, text, { mode: 0o644, flag: 'wx' });
   const { port, multicast } = token;
   const found = isOverCorosync
@@ -374,6 +378,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
     ...(grace.ok ? { graceMs: grace.value } : {}),
+    ...(existsSync(`${file}.member`) ? { isEstablished: true } : {}),
     shared: sharedSettingsOf(settings, settings.node ?? shortHostName(), (one) => addressOfInterface(one.interface)),
   });
   if (values['single-use'] !== true) return context.answer({ token: result }, result);

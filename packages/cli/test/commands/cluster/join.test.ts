@@ -1,9 +1,10 @@
 /** `cluster init` and `cluster join` write the configuration files of two nodes without a daemon. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { joiningNote } from '@systole/api';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 
@@ -34,6 +35,12 @@ test(
         status: 1,
         stderr: expect.stringContaining('is already a cluster node') as string,
       });
+
+      // Only the token of a cluster that has had quorum makes the new node wait for the configuration.
+      expect(readdirSync(join(directory, 'n2'))).not.toContain('systole.yaml.member');
+      writeFileSync(join(directory, 'n1', 'systole.yaml.member'), 'systole-member/1 harbour n1\n');
+      expect(systole('n3', `cluster join ${systole('n1', 'cluster token').stdout.trim()}`).status).toBe(0);
+      expect(fileOf('n3', 'systole.yaml.member')).toBe(joiningNote);
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }

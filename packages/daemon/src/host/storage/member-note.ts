@@ -5,6 +5,7 @@
  * node still has the configuration.
  */
 import { readFile } from 'node:fs/promises';
+import { joiningNote } from '@systole/api';
 import type { CibVersion } from '@systole/cib';
 import { replaceFile } from '@systole/linux/system/replace-file';
 
@@ -17,6 +18,8 @@ type Epochs = Pick<CibVersion, 'adminEpoch' | 'epoch'>;
 
 export interface Noted {
   readonly wasMember: boolean;
+  /** Set if `cluster join` wrote the note, with the token of a cluster that has already had quorum. */
+  readonly isJoining?: true;
   readonly seen?: Epochs;
   /** Set if another machine wrote the note, which means that the disk was moved or cloned. */
   readonly isFromElsewhere?: true;
@@ -40,7 +43,7 @@ export class MemberNote {
     of: { readonly cluster: string; readonly node: string; readonly machine?: string | undefined },
     failed: (error: Error) => void,
   ) {
-    // `cluster init` and `cluster join` delete the note when they recreate the configuration file, because the node
+    // `cluster init` and `cluster join` discard the note when they recreate the configuration file, because the node
     // starts afresh.
     this.#path = `${nodeFile}.member`;
     this.#of = `${format} ${of.cluster} ${of.node}`;
@@ -51,6 +54,7 @@ export class MemberNote {
   /** Reads the note. A note for another cluster or another node name is ignored. */
   async read(): Promise<Noted> {
     const text = await readFile(this.#path, 'utf8').catch(() => '');
+    if (text === joiningNote) return { wasMember: false, isJoining: true };
     const [of, ...lines] = text.split('\n');
     if (of !== this.#of) return { wasMember: false };
     const [, machine = this.#machine] = /^machine (\w+)$/mu.exec(lines.join('\n')) ?? [];

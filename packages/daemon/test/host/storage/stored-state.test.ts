@@ -2,6 +2,7 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { joiningNote } from '@systole/api';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { firstCibRecord, remoteNodesCibFormat } from '../../../../node/src/index.ts';
 import { readCib, writeCib } from '../../../src/host/storage/cib-text.ts';
@@ -51,6 +52,13 @@ beforeEach(async () => {
 afterEach(() => rm(base, { recursive: true }));
 
 describe('a state directory', () => {
+  test('of a node that is joining counts as amnesic until the node has been a member', async () => {
+    await writeFile(join(base, 'systole.yaml.member'), joiningNote);
+    expect((await start()).known).toMatchObject({ membership: { hasForgotten: true }, losses: [] });
+    await saveAll();
+    expect((await start()).known.membership).not.toHaveProperty('hasForgotten');
+  });
+
   test('that is new has lost nothing, even if the node stops before meeting a peer', async () => {
     const { store, known } = await start();
     expect(known).toEqual({ losses: [], fencing: [] });
