@@ -68,6 +68,8 @@ export class FileChanges {
   #members: readonly string[] | undefined;
   #change: Change | undefined;
   #pending: { readonly requestId: string; readonly id: string; readonly isDryRun: boolean } | undefined;
+  /** The node that the last change in this view removed. It is in `nodes` until it has left the CIB too. */
+  #removed: string | undefined;
   #number = 0;
   #refusal = '';
   #effects: FileChangeEffect[] = [];
@@ -96,6 +98,7 @@ export class FileChanges {
         break;
       case 'viewEnded':
         this.#members = undefined;
+        this.#removed = undefined;
         this.#change = undefined;
         this.#answer(
           'timedOut',
@@ -127,7 +130,7 @@ export class FileChanges {
     const subject = change.type === 'removeNode' || change.type === 'addNode' ? change.name : undefined;
     if (subject !== undefined && this.#members.includes(subject))
       return refuse('refused', `${subject} is currently a member of the cluster; stop its daemon first`);
-    const offline = this.#nodes.filter((node) => !this.#members?.includes(node));
+    const offline = this.#nodes.filter((node) => !this.#members?.includes(node) && node !== this.#removed);
     const risk = riskToOfflineNodes(change);
     if (offline.length > 0 && risk !== undefined) {
       const [is, it] = offline.length === 1 ? ['is', 'it'] : ['are', 'them'];
@@ -201,6 +204,7 @@ export class FileChanges {
       this.#refusal = '';
     } else {
       this.#change = undefined;
+      this.#removed = change.change.type === 'removeNode' ? change.change.name : undefined;
       if (isOurs) this.#answer('done', '');
     }
   }

@@ -66,7 +66,7 @@ interface NetworkStart {
   readonly status: () => EngineStatus;
 }
 
-const retryLater = { type: 'startTimer', timer: 'retry', delayMs: 1000 } as const;
+const retryMs = 1000;
 
 /**
  * A changed link or a new arbiter is checked at this interval, and must work within `trialMs`. A link needs a few
@@ -85,6 +85,7 @@ export class Network {
   #quorum: NodeQuorumSettings;
   #members: readonly string[] = [];
   #heard: readonly string[] = [];
+  #isRetryDue = false;
   /** The changed link, or else the new arbiter, that is being verified. */
   #trial: { readonly id: string; readonly link: number | undefined; readonly until: Instant } | undefined;
 
@@ -143,6 +144,7 @@ export class Network {
       case 'look':
         return this.#checkTrial(now);
       case 'retry':
+        this.#isRetryDue = false;
         return [...this.#fromReplica(this.#replica.retry(), now), ...this.#introduce()];
       case 'viewEnded':
       case 'nodes':
@@ -180,7 +182,7 @@ export class Network {
           return unreachable(effect);
       }
     });
-    return this.#replica.isOutdated ? [...routed, retryLater] : routed;
+    return this.#replica.isOutdated ? [...routed, ...this.#retryLater()] : routed;
   }
 
   #introduce(): readonly NetworkEffect[] {
@@ -189,7 +191,14 @@ export class Network {
     if (outsiders.length === 0 || settings === undefined || !isNewer(revision, firstRevision)) return [];
     const bodies = writeIntroductions(revision, settings.nodes);
     const sent = outsiders.flatMap((to) => bodies.map((body) => ({ type: 'sendUnordered', to, body }) as const));
-    return [...sent, retryLater];
+    return [...sent, ...this.#retryLater()];
+  }
+
+  /** A running timer is not restarted, or frequent requests would postpone the retry forever. */
+  #retryLater(): readonly NetworkEffect[] {
+    if (this.#isRetryDue) return [];
+    this.#isRetryDue = true;
+    return [{ type: 'startTimer', timer: 'retry', delayMs: retryMs }];
   }
 
   #removalProblem(before: SharedSettings, after: SharedSettings): string | undefined {
