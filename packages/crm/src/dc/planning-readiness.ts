@@ -58,6 +58,8 @@ export class PlanningReadiness {
   #expected: readonly string[];
   /** The view in which unknown nodes are being added to the configuration. */
   #registeringIn: number | undefined;
+  /** When this node could first plan, with quorum or because quorum is ignored. */
+  #firstActingAt: Instant | undefined;
 
   constructor(options: Pick<CrmOptions, 'self' | 'expectedNodes' | 'wallClock' | 'initialGraceMs'>) {
     this.#options = options;
@@ -99,7 +101,14 @@ export class PlanningReadiness {
     }
     // Nodes can be added only with quorum. If resources may start without it, those of a member that is missing from
     // the configuration would be started a second time. The next quorum change, view or CIB change repeats this check.
-    if (quorum !== 'held') return isQuorumIgnored(cib) && unknownOf(cib, namesIn(view)).length > 0 ? announced : clear;
+    if (quorum !== 'held') {
+      if (!isQuorumIgnored(cib)) return clear;
+      if (unknownOf(cib, namesIn(view)).length > 0) return announced;
+      // This partition may fence too, so it gives booting nodes as much time as a quorate one would.
+      this.#firstActingAt ??= partition.firstQuorateAt ?? now;
+      const mayFence = clusterOption(cib.configuration, 'fencing-enabled');
+      return (mayFence ? unseenNodesBarrier({ ...partition, firstQuorateAt: this.#firstActingAt }) : undefined) ?? clear;
+    }
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);
     if (allAllowDuplicates(cib.configuration)) return clear;
