@@ -50,8 +50,8 @@ export function explainFailure(
 export const kindOf = ({ law, text }: Violation): string => `${law} ${text.replace(/\d+/g, '#').slice(0, 120)}`;
 
 export function describePlan({ seed, settings, faultsMs, entries }: FaultPlan): string {
-  const { nodes, links, quorum, fencing, watchdog, noQuorumPolicy, resources } = settings;
+  const { nodes, spares, links, quorum, fencing, watchdog, noQuorumPolicy, resources } = settings;
   const how = fencing ? (watchdog === true ? 'by watchdog' : 'on') : 'off';
-  const head = `seed ${seed}: ${nodes} nodes, ${links} links, quorum ${quorum}, fencing ${how}, no-quorum-policy ${noQuorumPolicy}, ${resources.map(({ id }) => id).join(' ')}; faults for ${faultsMs / 1000} s`;
+  const head = `seed ${seed}: ${nodes} nodes${spares === undefined ? '' : ` (${spares} spare)`}, ${links} links, quorum ${quorum}, fencing ${how}, no-quorum-policy ${noQuorumPolicy}, ${resources.map(({ id }) => id).join(' ')}; faults for ${faultsMs / 1000} s`;
   return [head, ...entries.map(({ at, fault }) => `  +${(at / 1000).toFixed(3)}s ${describeFault(fault)}`)].join('\n');
 }

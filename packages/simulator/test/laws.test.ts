@@ -42,6 +42,10 @@ class FakeWorld implements TrueWorld {
   here: readonly Service[] = [];
   running = () => this.here;
   processes = () => [];
+  votersOf(): undefined {
+    return undefined;
+  }
+
   queueUsage = () => [{ queue: 'inbox', count: this.full, max: 10 }];
 }
 

@@ -20,12 +20,67 @@ const fenceDisks = ['--fence-disks'];
 const witnessDisk = ['--witness', 'disk'];
 const reconfigured = ['--reconfigured'];
 
+const members = ['--members'];
 const outdated = ['--outdated'];
 const devices = ['--devices'];
 const alerts = ['--alerts'];
 const locks = ['--locks'];
 
 export const variants: readonly Variant[] = [
+  {
+    name: 'member changes: a new node may form a cluster of its own',
+    file: 'node/src/storage/known-at-start.ts',
+    find: '(isJoining && !hasBeenQuorate)',
+    replace: 'false',
+    seeds: 100,
+    took: 1,
+    with: members,
+  },
+  {
+    name: 'member changes: requests postpone the retry of a failed adoption',
+    file: 'node/src/network/network.ts',
+    find: 'if (this.#isRetryDue) return [];',
+    replace: '',
+    seeds: 100,
+    took: 1,
+    with: members,
+  },
+  {
+    name: 'member changes: the DC still expects a removed node',
+    file: 'node/src/routing/messaging-settings.ts',
+    find: "enqueue({ for: 'crm', input: effect });",
+    replace: '',
+    seeds: 100,
+    took: 1,
+    with: members,
+  },
+  {
+    name: 'member changes: a node that missed a change does not adopt it',
+    file: 'node/src/network/settings-replica.ts',
+    find: 'this.#newest = announcement;',
+    replace: '',
+    seeds: 100,
+    took: 1,
+    with: members,
+  },
+  {
+    name: 'member changes: a node that was just added counts as lost',
+    file: 'crm/src/message-applier.ts',
+    find: 'withNewNodes(this.#cib, before)',
+    replace: 'this.#cib',
+    seeds: 100,
+    took: 1,
+    with: members,
+  },
+  {
+    name: 'member changes: a changed timing is saved but not applied',
+    file: 'node/src/network/network.ts',
+    find: 'this.#settings = messaging ?? this.#settings;',
+    replace: 'this.#settings = { ...this.#settings, links: (messaging ?? this.#settings).links };',
+    seeds: 100,
+    took: 1,
+    with: members,
+  },
   {
     name: 'members leave a stopping cluster before the last resource has stopped',
     file: 'crm/src/dc/final-probe.ts',

@@ -107,7 +107,9 @@ export class PlanningReadiness {
       // This partition may fence too, so it gives booting nodes as much time as a quorate one would.
       this.#firstActingAt ??= partition.firstQuorateAt ?? now;
       const mayFence = clusterOption(cib.configuration, 'fencing-enabled');
-      return (mayFence ? unseenNodesBarrier({ ...partition, firstQuorateAt: this.#firstActingAt }) : undefined) ?? clear;
+      return (
+        (mayFence ? unseenNodesBarrier({ ...partition, firstQuorateAt: this.#firstActingAt }) : undefined) ?? clear
+      );
     }
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);

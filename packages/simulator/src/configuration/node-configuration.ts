@@ -1,16 +1,16 @@
 /** Builds each node's configuration file for a run's settings: keys, links, quorum and agent directories. */
+import { type FileSettings, nodesOf, numberedLinks, peersOf, sharedSettingsOf } from '@systole/api';
 import type { NodeConfiguration } from '@systole/node';
-import { nodeIdOf } from '@systole/kernel';
+import { defined, nodeIdOf } from '@systole/kernel';
 import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles } from '@systole/messaging';
 import type { DeviceOptions } from '@systole/quorum';
 import type { AgentPlaces } from '@systole/ra';
-import { linksOf } from '../world/machines/link-file.ts';
-import { changedQuorumOf } from '../world/machines/quorum-file.ts';
+import { machineName } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import { timingOverCorosync } from '../world/network/corosync.ts';
 import { hostOf } from '../world/network/network.ts';
-import { type ClusterSettings, hasWatchdogs } from '../plan/settings.ts';
+import { type ClusterSettings, foundersOf, hasWatchdogs } from '../plan/settings.ts';
 import { simulatedAgents } from '../plan/operator-command.ts';
 
 export const places: AgentPlaces = {
@@ -48,60 +48,91 @@ export function deviceFor({ quorum, witness, nodes }: ClusterSettings): DeviceOp
   return undefined;
 }
 
-function quorumFor(settings: ClusterSettings): NodeConfiguration['quorum'] {
+function writtenQuorum(settings: ClusterSettings): FileSettings['quorum'] {
   switch (settings.quorum) {
     case 'majority':
-      return {};
+      return undefined;
     case 'twoNode':
-      return { twoNode: settings.nodes === 2 ? true : 'auto' };
+      return { two_node: foundersOf(settings) === 2 ? true : 'auto' };
     case 'waitForAll':
-      return { waitForAll: true };
+      return { wait_for_all: true };
     case 'tieBreaker':
-      return { autoTieBreaker: 'lowest' };
+      return { auto_tie_breaker: 'lowest' };
     case 'lastManStanding':
-      return { lastManStanding: true, autoTieBreaker: 'lowest' };
+      return { last_man_standing: true, auto_tie_breaker: 'lowest' };
     case 'arbiter':
-    case 'arbiterLast': {
-      const device = deviceFor(settings);
-      return device === undefined ? {} : { device };
-    }
+    case 'arbiterLast':
+      return { device: { arbiter: ['arbiter'] } };
   }
 }
 
-const peersOf = (machine: Machine, all: readonly Machine[], link: number): LinkConfiguration['peers'] & object =>
-  all
-    .filter((other) => other !== machine)
-    .map((other) => ({ node: nodeIdOf(other.name), address: hostOf(other.id, link) }));
+/** The configuration file with which one of the cluster's first nodes starts. */
+export function initialFile(settings: ClusterSettings, machine: number): FileSettings {
+  const founders = Array.from({ length: foundersOf(settings) }, (_, index) => index + 1);
+  const common = { cluster: clusterName, nodes: founders.map(machineName), quorum: writtenQuorum(settings) };
+  if (settings.corosync === true) return { ...common, messaging: 'corosync' };
+  // Nodes that are added to a multicast cluster must be found without a list of peers.
+  const hasPeers = !settings.multicast || settings.spares === undefined;
+  const links = Array.from({ length: settings.links }, (_, link) => ({
+    address: hostOf(machine, link).host,
+    priority: settings.links - link,
+    ...(settings.multicast ? { multicast: `239.255.77.${link + 1}` } : {}),
+    ...(hasPeers ? { peers: founders.filter((id) => id !== machine).map((id) => hostOf(id, link).host) } : {}),
+  }));
+  return { ...common, links };
+}
 
-/** The contents of a node's configuration file. */
+/** Any `device` section stands for the only quorum device in the world. */
+function quorumOf(settings: ClusterSettings, { quorum = {} }: FileSettings): NodeConfiguration['quorum'] {
+  return defined({
+    votes: quorum['votes'],
+    twoNode: quorum['two_node'],
+    waitForAll: quorum['wait_for_all'],
+    autoTieBreaker: quorum['auto_tie_breaker'],
+    lastManStanding: quorum['last_man_standing'],
+    device: quorum['device'] === undefined ? undefined : deviceFor(settings),
+  }) as NodeConfiguration['quorum'];
+}
+
+/** A copy of a machine has its own addresses, whatever its file contains. */
+function linksOf({ corosync, multicast }: ClusterSettings, machine: Machine, file: FileSettings): LinkConfiguration[] {
+  const common = { mtu: 1500, family: 4 } as const;
+  if (corosync === true) return [{ id: 0, mode: 'multicast', priority: 1, ...common }];
+  return numberedLinks(file).map((link) => {
+    const own = hostOf(machine.id, link.id);
+    const peers = Object.entries(peersOf(file, machine.name, link));
+    return {
+      id: link.id,
+      mode: multicast ? 'auto' : 'unicast',
+      priority: Number(link['priority'] ?? 1),
+      ...common,
+      host: own.host,
+      peers: peers.map(([name, host]) => ({ node: nodeIdOf(name), address: { ...own, host } })),
+    };
+  });
+}
+
+/** The configuration that a daemon reads from this file. */
 export function nodeConfigurationFor(
   settings: ClusterSettings,
   machine: Machine,
-  all: readonly Machine[],
+  file: FileSettings,
 ): NodeConfiguration {
-  const { links, multicast } = settings;
+  const { suspect = timingProfiles.lan.suspectMs } = file.timing ?? {};
   return {
     self: machine.name,
-    nodes: all.map(({ name }) => name),
+    nodes: nodesOf(file, machine.name),
+    shared: sharedSettingsOf(file, machine.name),
     messaging: {
       clusterName,
       keys: clusterKeys,
-      links: linksOf(machine, links).map((id) => ({
-        id,
-        mode:
-          settings.corosync === true ? ('multicast' as const) : multicast ? ('auto' as const) : ('unicast' as const),
-        priority: Math.max(1, links - id),
-        mtu: 1500,
-        family: 4 as const,
-        ...(settings.corosync === true ? {} : { host: hostOf(machine.id, id).host }),
-        ...(settings.corosync === true ? {} : { peers: peersOf(machine, all, id) }),
-      })),
+      links: linksOf(settings, machine, file),
       linkMode: 'passive',
-      timing: settings.corosync === true ? timingOverCorosync : timingProfiles.lan,
+      timing: settings.corosync === true ? timingOverCorosync : { ...timingProfiles.lan, suspectMs: Number(suspect) },
       messageBytesMax: 1024 * 1024,
       protocol: machine.protocol ?? protocolRange,
     },
-    quorum: changedQuorumOf(machine) ?? quorumFor(settings),
+    quorum: quorumOf(settings, file),
     places,
     probesAtOnce: 2,
     ...(settings.corosync === true ? { outdatedQuorumMs: 2 * timingOverCorosync.suspectMs } : {}),

@@ -25,6 +25,8 @@ import { asStarted } from './s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './s18-remote-nodes.ts';
 import { oneQuorum, quorumToStart } from './s2-quorum-to-start.ts';
 import { quorumSurvivesChanges } from './s36-one-quorum.ts';
+import { removedNodesStayRemoved } from './s37-removed-nodes.ts';
+import { changesAreHarmless } from './s38-online-changes.ts';
 import { clusterStopsCleanly } from './s39-cluster-stop.ts';
 import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
@@ -70,6 +72,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   mistakesAreContained(),
   keepsDeadlines(),
   clusterStopsCleanly(),
+  ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),
   ...(settings.fencing ? [oneMachinePerName()] : []),
   ...(settings.alerts === true ? [alertsSentOnce()] : []),
   ...((settings.remotes ?? 0) + guestMachines(settings).length > 0

@@ -12,10 +12,9 @@ import {
   type NodeState,
   withClusterFacts,
 } from '@systole/cib';
-import { byNumber } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { Digester } from './digest.ts';
-import { linksOf } from '../world/machines/link-file.ts';
+import { wrongSetting } from './l1-settings.ts';
 import { definitionOf } from '../operators/configured-resources.ts';
 import { commandsToEndMaintenance } from '../operators/operator-commands.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
@@ -46,7 +45,9 @@ export class Settlement {
     const machines = world.machines;
     const down = [...machines, ...outside(world)].filter(({ id }) => !world.isRunning(id));
     if (down.length > 0) return `no daemon on ${down.map(({ name }) => name).join(', ')}`;
-    const reports = this.#lastReports.all;
+    const { unfinished } = world.memberChanges;
+    if (unfinished !== undefined) return `the operator has not finished ${JSON.stringify(unfinished)}`;
+    const reports = this.#lastReports.all.filter(({ machine }) => world.memberChanges.has(machine));
     const [first] = reports;
     if (first?.view === undefined) return 'no view';
     const { view } = first;
@@ -74,8 +75,8 @@ export class Settlement {
     const rings = machines.map(({ disk }) => disk.read('keys') as KeyRing | undefined);
     if (rings.some((ring) => ring?.rotation !== undefined)) return 'a cluster key rotation has not finished';
     if (new Set(rings.map(keysOf)).size > 1) return 'the nodes have different cluster keys';
-    const links = machines.map((machine) => linksOf(machine, world.settings.links).toSorted(byNumber).join(' '));
-    if (new Set(links).size > 1) return `the nodes have different links: ${links.join(', ')}`;
+    const setting = wrongSetting(world);
+    if (setting !== undefined) return setting;
     if (this.#calm?.cib !== cib || world.now - this.#calm.at >= RECHECK_MS) {
       const left = leftToDo(asSchedulerInput(cib, first.integrated?.dc, world.settings.watchdog === true));
       if (left.length > 0) return `left to do: ${left.slice(0, 8).join(', ')}`;

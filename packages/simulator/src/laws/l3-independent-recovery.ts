@@ -14,6 +14,8 @@ import type { Law, TrueWorld } from './law.ts';
  */
 const timeoutMs = 4000;
 const checkIntervalMs = 1000;
+/** The record of a promotion or demotion replaces that of the start. */
+const leavesActive: ReadonlySet<string> = new Set(['start', 'promote', 'demote']);
 
 interface Operation {
   readonly operation: string;
@@ -178,7 +180,9 @@ function instancesOf(action: TransitionAction, { status }: Cib, { actions }: Tra
   if (resource?.endsWith('-p') !== true) return [action];
   const active = status.nodes.flatMap(({ name: node, history }) =>
     history
-      .filter(({ id, operations }) => id === resource && operations.some(({ operation }) => operation === 'start'))
+      .filter(
+        ({ id, operations }) => id === resource && operations.some(({ operation }) => leavesActive.has(operation)),
+      )
       .map(() => ({ operation: 'start', resource, node })),
   );
   return [...actions.filter((other) => other.resource === resource), ...active];

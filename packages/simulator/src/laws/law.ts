@@ -38,6 +38,8 @@ export interface TrueWorld {
    * its next step.
    */
   hasSleptThroughItsVote(machine: number): boolean;
+  /** The votes by node name that a machine's daemon counts against; undefined while the daemon is down. */
+  votersOf(machine: number): ReadonlyMap<string, number> | undefined;
   /** The fill levels of the daemon's queues; empty while the daemon is down. */
   queueUsage(machine: number): readonly QueueUsage[];
 }

@@ -1,5 +1,5 @@
 /**
- * S36: after a change of the quorum settings, no two disjoint partitions both hold quorum, unless both know that they are
+ * S36: after a change of the nodes, the timing or the quorum settings, no two disjoint partitions both hold quorum, unless both know that they are
  * in two-node mode. Unlike S3, this does not wait for either to start a resource.
  */
 import { isCopy } from '../world/machines/machine-names.ts';
@@ -9,7 +9,15 @@ import { type LastReport, LastReports } from './last-reports.ts';
 /** The previous holder may keep quorum until its lease expires. The arbiter's lease is 3 s. */
 const OVERLAP_MAX_MS = 3100;
 
-const changes: ReadonlySet<string> = new Set(['votes', 'tieRule', 'quorumDevice']);
+const changes: ReadonlySet<string> = new Set([
+  'votes',
+  'tieRule',
+  'quorumDevice',
+  'addMember',
+  'removeMember',
+  'replaceMember',
+  'timing',
+]);
 
 export function quorumSurvivesChanges(): Law {
   const lastReports = new LastReports();

@@ -24,6 +24,7 @@ export function chain(): Law {
       if (event.type !== 'seen' || event.seen.part !== 'messaging' || event.seen.effect.type !== 'quorum')
         return undefined;
       if (lastReport?.view === undefined || lastReport.quorum !== 'held') return undefined;
+      if (lastReport.exclusiveAt === undefined && world.settings.spares !== undefined) return undefined; // two-node mode
       const { view: tag, members } = lastReport;
       if (known.has(tagText(tag))) return undefined;
       known.add(tagText(tag));

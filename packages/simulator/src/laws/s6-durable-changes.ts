@@ -5,21 +5,23 @@
  * - a change that one node of a `two_node` cluster acknowledged alone, if the other also held quorum alone (split
  *   brain);
  * - a change that has been lost from every disk that had it;
+ * - a change that only a retired node has, once the operator tells the others to continue without that node;
  * - with a quorum device, any change after `quorum proceed`, which lets a node continue without the newest CIB;
  * - with a quorum device, any change after a machine continues on the device's vote although its clone has been quorate
  *   in its place, in views that the device never recorded (`docs/design/decisions/0015-acknowledged-alone.md`).
  */
 import type { Cib } from '@systole/cib';
+import { nodeIdOf } from '@systole/kernel';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
 import { firstCopy, isCopy } from '../world/machines/machine-names.ts';
-import type { Law } from './law.ts';
-import { LastReports } from './last-reports.ts';
+import type { Law, TrueWorld } from './law.ts';
+import { type LastReport, LastReports } from './last-reports.ts';
 
 interface Acknowledged {
   readonly marker: string;
   readonly view: number;
   readonly at: number;
-  /** The view had only one member. */
+  /** The view had only one voter. */
   readonly isAlone: boolean;
 }
 
@@ -32,6 +34,18 @@ const TRACKED_MAX = 20;
 const PUSHED_OUT = 30;
 
 const numberOf = (marker: string): number => Number(marker.slice(1));
+
+/** A node that is added during a split brain in two-node mode gets no vote until the split has ended. */
+function votersIn({ machine, members }: LastReport, world: TrueWorld): readonly number[] {
+  const voters = world.settings.spares === undefined ? undefined : world.votersOf(machine);
+  return voters === undefined
+    ? members
+    : voters
+        .keys()
+        .map(nodeIdOf)
+        .filter((id) => members.includes(id))
+        .toArray();
+}
 
 export function changesAreDurable(settings: ClusterSettings): Law {
   const lastReports = new LastReports();
@@ -67,10 +81,14 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       // A machine's copy that is permanently powered off takes its disk with it.
       mustCheckDisks =
         (event.type === 'fault' && event.fault.kind === 'diskLoss') ||
+        (event.type === 'roster' && event.step === 'abandoned') ||
         (event.type === 'daemonEnded' && isCopy(event.machine));
       if (event.type === 'acknowledged' && event.marker !== undefined) {
         const report = lastReports.all.find(({ machine }) => machine === event.machine);
-        const [view, isAlone] = [report?.view?.number ?? 0, report?.members.length === 1];
+        const [view, isAlone] = [
+          report?.view?.number ?? 0,
+          report !== undefined && votersIn(report, world).length === 1,
+        ];
         acknowledged = [...acknowledged.slice(1 - TRACKED_MAX), { marker: event.marker, view, at: world.now, isAlone }];
         return undefined;
       }
@@ -80,10 +98,15 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       else if (members.length === settings.nodes) replaced.delete(machine);
       isWaived = hasDevice(settings) && replaced.has(machine);
       if (isWaived) return undefined;
-      if (settings.quorum === 'twoNode' && members.length === 1) wereAlone.set(machine, integrated.number);
+      // A cluster that grows or shrinks to two nodes enters two-node mode by itself.
+      const isTwoNode =
+        settings.spares === undefined ? settings.quorum === 'twoNode' : lastReport.exclusiveAt === undefined;
+      const [voter = 0, ...otherVoters] = votersIn(lastReport, world);
+      if (isTwoNode && otherVoters.length === 0)
+        wereAlone.set(settings.spares === undefined ? machine : voter, integrated.number);
       if (wereAlone.size > 1) acknowledged = acknowledged.filter(({ isAlone }) => !isAlone);
       // A node that resumes after a pause still reports the old view of both nodes.
-      if (members.length > 1 && integrated.number > Math.max(...wereAlone.values())) wereAlone.clear();
+      if (otherVoters.length > 0 && integrated.number > Math.max(...wereAlone.values())) wereAlone.clear();
       const cib = cibs.get(daemon);
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);

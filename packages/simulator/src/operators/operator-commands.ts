@@ -1,4 +1,5 @@
 /** Translates the simulated operator's commands into CIB changes and node requests. */
+import type { NetworkChange } from '@systole/api';
 import { allPrimitives, type Cib, type ConfiguredNode } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
 import { attributeSets } from '../configuration/cluster-configuration.ts';
@@ -6,22 +7,32 @@ import { machineName } from '../world/machines/machine-names.ts';
 import { withCommand, withValue } from './configured-resources.ts';
 import { hostOf } from '../world/network/network.ts';
 import type { ClusterSettings } from '../plan/settings.ts';
-import type { OperatorCommand } from '../plan/operator-command.ts';
+import type { LinkCommand, OperatorCommand } from '../plan/operator-command.ts';
+
+/** Sets or deletes a permanent attribute of a node. Undefined if the node is not configured. */
+export function withNodeAttribute(
+  cib: Cib,
+  name: string,
+  attribute: string,
+  value: string | undefined,
+): Cib | undefined {
+  const { configuration } = cib;
+  if (!configuration.nodes.some((node) => node.name === name)) return undefined;
+  const nodes = configuration.nodes.map((node): ConfiguredNode => {
+    if (node.name !== name) return node;
+    const pairs = node.attributes.flatMap((set) => set.pairs).filter((pair) => pair.name !== attribute);
+    const values = Object.fromEntries(pairs.map((pair) => [pair.name ?? '', pair.value ?? ''] as const));
+    const wanted = value === undefined ? values : { ...values, [attribute]: value };
+    return { ...node, attributes: attributeSets(`${node.id}-attributes`, wanted) };
+  });
+  return { ...cib, configuration: { ...configuration, nodes } };
+}
 
 /** The CIB after an operator command; undefined if the command is not a configuration change or has no effect. */
 export function applyCommand(cib: Cib, command: OperatorCommand, settings: ClusterSettings): Cib | undefined {
   const { configuration } = cib;
-  const withNode = (name: string, attribute: string, value: string | undefined): Cib | undefined => {
-    if (!configuration.nodes.some((node) => node.name === name)) return undefined;
-    const nodes = configuration.nodes.map((node): ConfiguredNode => {
-      if (node.name !== name) return node;
-      const pairs = node.attributes.flatMap((set) => set.pairs).filter((pair) => pair.name !== attribute);
-      const values = Object.fromEntries(pairs.map((pair) => [pair.name ?? '', pair.value ?? ''] as const));
-      const wanted = value === undefined ? values : { ...values, [attribute]: value };
-      return { ...node, attributes: attributeSets(`${node.id}-attributes`, wanted) };
-    });
-    return { ...cib, configuration: { ...configuration, nodes } };
-  };
+  const withNode = (name: string, attribute: string, value: string | undefined): Cib | undefined =>
+    withNodeAttribute(cib, name, attribute, value);
   const withOption = (name: string, value: string | undefined): Cib => {
     const options = withValue(configuration.options, 'cluster-options', name, value);
     return { ...cib, configuration: { ...configuration, options } };
@@ -84,6 +95,11 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'quorumDevice':
     case 'quorumProceed':
     case 'stopCluster':
+    case 'addMember':
+    case 'removeMember':
+    case 'replaceMember':
+    case 'startRemoved':
+    case 'timing':
     case 'mistake':
       return undefined;
   }
@@ -114,19 +130,23 @@ export function requestOf(command: OperatorCommand, nodes: number): NodeRequest 
     }
     case 'quorumDevice':
       return setQuorum({ device: command.isOn ? { arbiter: ['arbiter'] } : null });
-    case 'addLink': {
-      const { link } = command;
+    case 'addLink':
+    case 'removeLink': {
       const all = Array.from({ length: nodes }, (_, index) => index + 1);
-      const addresses = Object.fromEntries(all.map((node) => [machineName(node), hostOf(node, link).host] as const));
-      return { type: 'changeNetwork', change: { type: 'setLink', link, isNew: true, addresses, options: {} } };
+      return { type: 'changeNetwork', change: linkChangeOf(command, all) };
     }
-    case 'removeLink':
-      return { type: 'changeNetwork', change: { type: 'removeLink', link: command.link } };
     case 'quorumProceed':
       return { type: 'quorumProceed' };
     default:
       return undefined;
   }
+}
+
+/** The change that adds or removes a link in a cluster of these machines. */
+export function linkChangeOf({ type, link }: LinkCommand, machines: readonly number[]): NetworkChange {
+  if (type === 'removeLink') return { type, link };
+  const addresses = Object.fromEntries(machines.map((node) => [machineName(node), hostOf(node, link).host] as const));
+  return { type: 'setLink', link, isNew: true, addresses, options: {} };
 }
 
 /** The commands that end all maintenance and unmanaged states in a CIB. */
@@ -146,7 +166,7 @@ export function commandsToEndMaintenance({ configuration }: Cib): readonly Opera
   ];
 }
 
-type SetQuorum = Extract<Extract<NodeRequest, { type: 'changeNetwork' }>['change'], { type: 'setQuorum' }>;
+type SetQuorum = Extract<NetworkChange, { type: 'setQuorum' }>;
 
 const setQuorum = (settings: SetQuorum['settings']): NodeRequest => ({
   type: 'changeNetwork',

@@ -5,7 +5,7 @@
 import type { Cib } from '@systole/cib';
 import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
-import type { ClusterKey } from '@systole/messaging';
+import type { KeyRing } from '@systole/messaging';
 import type { EventQueue } from '../determinism/event-queue.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import { configurationFor } from '../configuration/cluster-configuration.ts';
@@ -18,7 +18,10 @@ import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts
 import { mistakeIn } from '../plan/mistakes.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
 import type { FaultPlan } from '../plan/fault-plan.ts';
-import type { OperatorCommand } from '../plan/operator-command.ts';
+import { isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
+import { foundersOf } from '../plan/settings.ts';
+import type { MachineControl } from '../world/machines/machine-control.ts';
+import { MemberChanges } from './member-changes.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -37,19 +40,22 @@ export interface OperatorParts {
   readonly events: EventQueue;
   readonly daemons: Daemons;
   readonly arbiter: Arbiter | undefined;
-  /** The primary cluster key in a machine's key file. */
-  readonly primaryKeyOf: (machine: number) => ClusterKey | undefined;
+  readonly machines: MachineControl;
+  /** Whether any service runs on a machine. */
+  readonly isBusy: (machine: number) => boolean;
   readonly see: (event: WorldEvent) => void;
 }
 
 export class Operator {
   readonly #parts: OperatorParts;
+  readonly members: MemberChanges;
   #isConfigured = false;
   #isStopped = false;
   #isMaintainingArbiterKey = false;
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
+    this.members = new MemberChanges({ ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] });
   }
 
   /** Loads the configuration as soon as a quorate node knows all others. */
@@ -62,7 +68,7 @@ export class Operator {
     if (chosen === undefined) return;
     const [machine, { cib }] = chosen;
     // Nodes add themselves to the CIB; wait until all of them have.
-    if (cib === undefined || cib.configuration.nodes.length < plan.settings.nodes) return;
+    if (cib === undefined || cib.configuration.nodes.length < foundersOf(plan.settings)) return;
     const wanted = { ...cib, configuration: configurationFor(plan.settings, cib.configuration) };
     const request = { type: 'change', change: diff(cib, wanted), user: 'root', command: 'set up' } as const;
     daemons.ask(machine, request, (answer) => {
@@ -79,6 +85,7 @@ export class Operator {
    */
   quiesce(): void {
     this.#isStopped = true;
+    this.members.quiesce();
     const { events, daemons, plan } = this.#parts;
     const nodes = Array.from({ length: plan.settings.nodes }, (_, index) => nodeIdOf(machineName(index + 1)));
     for (const after of CLEANUP_AFTER_MS) {
@@ -94,15 +101,17 @@ export class Operator {
 
   /** All link changes in the plan, in order. Any of them may have been applied on only some nodes. */
   #linkChanges(): readonly OperatorCommand[] {
-    return this.#parts.plan.entries.flatMap(({ fault }) => {
-      const isOne =
-        fault.kind === 'operator' && (fault.command.type === 'addLink' || fault.command.type === 'removeLink');
-      return isOne ? [fault.command] : [];
-    });
+    const { settings, entries } = this.#parts.plan;
+    if (settings.spares !== undefined) return []; // each was repeated until it succeeded
+    return entries.flatMap(({ fault }) =>
+      fault.kind === 'operator' && isLinkCommand(fault.command) ? [fault.command] : [],
+    );
   }
 
   command(command: OperatorCommand): void {
-    const { daemons, events } = this.#parts;
+    const { daemons, events, plan } = this.#parts;
+    if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
+      return this.members.command(command);
     const chosen = this.#someNode('operator', events.now);
     const cib = chosen?.[1].cib;
     if (chosen === undefined || cib === undefined) return;
@@ -162,13 +171,14 @@ export class Operator {
 
   /** Simulates the operator updating the arbiter's key file some time after the cluster key is rotated. */
   #maintainArbiterKey(): void {
-    const { arbiter, events, plan, primaryKeyOf } = this.#parts;
+    const { arbiter, events, plan, machines } = this.#parts;
     if (arbiter === undefined || this.#isMaintainingArbiterKey) return;
     this.#isMaintainingArbiterKey = true;
     const check = (): void => {
       events.after(between(1000, 6000, plan.seed, 'arbiterKey', events.now), check);
       const some = this.#someNode('arbiterKey', events.now);
-      const key = some === undefined ? undefined : primaryKeyOf(some[0]);
+      const ring = some && (machines.get(some[0]).disk.read('keys') as KeyRing | undefined);
+      const key = ring?.keys.find(({ primary }) => primary);
       if (key !== undefined && key.id > (arbiter.keyId ?? 0)) arbiter.putKey(key);
     };
     check();
@@ -220,9 +230,11 @@ export class Operator {
     });
   }
 
-  /** A random running node that has a CIB, preferably one with quorum. */
+  /** A random running member that has a CIB, preferably one with quorum. */
   #someNode(...names: readonly (string | number)[]): readonly [number, Running] | undefined {
-    const able = this.#parts.daemons.all.filter(([, running]) => running.cib !== undefined);
+    const able = this.#parts.daemons.all.filter(
+      ([id, { cib }]) => cib !== undefined && this.members.has(id % firstCopy),
+    );
     const quorate = able.filter(([, running]) => running.quorum === 'held');
     const from = quorate.length > 0 ? quorate : able;
     return from.length === 0 ? undefined : pick(from, this.#parts.plan.seed, 'someNode', ...names);

@@ -19,6 +19,11 @@ const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([
   'parameter',
   'cleanUp',
   'stopCluster',
+  'addMember',
+  'removeMember',
+  'replaceMember',
+  'startRemoved',
+  'timing',
 ]);
 
 export const leavesNodesAbleToStop = (fault: Fault): boolean =>

@@ -7,6 +7,7 @@ export type OperatorCommand =
   | { readonly type: 'move'; readonly resource: string; readonly node: number }
   | { readonly type: 'clear'; readonly resource: string }
   | ResourceCommand
+  | MemberCommand
   /** Maintenance of one node or of the whole cluster. It is ended after the fault phase. */
   | { readonly type: 'maintenance'; readonly node?: number; readonly isOn: boolean }
   /** Clears a resource's whole history, on one node or on all. */
@@ -20,8 +21,7 @@ export type OperatorCommand =
   | { readonly type: 'mistake'; readonly index: number }
   /** Rotates the cluster key. */
   | { readonly type: 'rotateKey' }
-  /** Adds or removes a link on all nodes. Unfinished changes are requested again after the fault phase. */
-  | { readonly type: 'addLink' | 'removeLink'; readonly link: number }
+  | LinkCommand
   /** Sets a node's votes, which adds it to the voters or removes it from them. */
   | { readonly type: 'votes'; readonly node: number; readonly votes: number }
   /** Sets the rule that breaks a tie, without first turning off the previous one. */
@@ -32,6 +32,41 @@ export type OperatorCommand =
   | { readonly type: 'stopCluster'; readonly downMs: number }
   /** Stops waiting for nodes that have not been seen. */
   | { readonly type: 'quorumProceed' };
+
+/** Adds or removes a link on all nodes. Unfinished changes are requested again after the fault phase. */
+export interface LinkCommand {
+  readonly type: 'addLink' | 'removeLink';
+  readonly link: number;
+}
+
+export const isLinkCommand = (command: OperatorCommand): command is LinkCommand =>
+  command.type === 'addLink' || command.type === 'removeLink';
+
+/** A procedure from the manual, of several requests. The operator runs one at a time, and repeats it until it succeeds. */
+export type MemberCommand =
+  /** Adds a spare or removed machine with a blank disk. An old token has the settings that the cluster started with. */
+  | { readonly type: 'addMember'; readonly node: number; readonly isTokenOld?: boolean }
+  /** Removes a node. Its machine keeps its disk. */
+  | { readonly type: 'removeMember'; readonly node: number; readonly exit: MemberExit }
+  /** Replaces a node with a blank machine of the same name. */
+  | { readonly type: 'replaceMember'; readonly node: number; readonly exit: MemberExit; readonly isTokenOld?: boolean }
+  /** Powers on a removed machine with its old disk, by mistake. */
+  | { readonly type: 'startRemoved'; readonly node: number; readonly forMs: number }
+  | { readonly type: 'timing'; readonly suspectMs: number };
+
+/** How a node is taken out of service: by `cluster stop` on it, by `--drain` on another node, or by losing power. */
+export const memberExits = ['stop', 'drain', 'dead'] as const;
+export type MemberExit = (typeof memberExits)[number];
+
+const memberCommands: ReadonlySet<string> = new Set<MemberCommand['type']>([
+  'addMember',
+  'removeMember',
+  'replaceMember',
+  'startRemoved',
+  'timing',
+]);
+
+export const isMemberCommand = (command: OperatorCommand): command is MemberCommand => memberCommands.has(command.type);
 
 export const tieRules = ['none', 'twoNode', 'lowest', 'highest'] as const;
 type TieRule = (typeof tieRules)[number];

@@ -10,7 +10,14 @@ import { Ajv } from 'ajv';
 import { type TObject, type TSchema, Type } from 'typebox';
 import { type FaultPlan } from './fault-plan.ts';
 import { type ClusterSettings, fenceDelays, hintKinds } from './settings.ts';
-import { cloneKinds, type OperatorCommand, parameterNames, simulatedAgents, tieRules } from './operator-command.ts';
+import {
+  cloneKinds,
+  memberExits,
+  type OperatorCommand,
+  parameterNames,
+  simulatedAgents,
+  tieRules,
+} from './operator-command.ts';
 import type { FaultKind } from './fault.ts';
 
 const defaults: ClusterSettings = {
@@ -37,6 +44,7 @@ const disk = Type.Integer({ minimum: 1, maximum: 3 });
 const whole = Type.Integer({ minimum: 0 });
 const id = Type.String({ minLength: 1 });
 const rate = Type.Number({ minimum: 0, maximum: 1 });
+const flag = Type.Optional(Type.Boolean());
 const oneOf = (...words: readonly string[]) => Type.Enum([...words]);
 
 const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
@@ -58,6 +66,11 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   votes: Type.Object({ node, votes: whole }),
   tieRule: Type.Object({ rule: oneOf(...tieRules) }),
   quorumDevice: Type.Object({ isOn: Type.Boolean() }),
+  addMember: Type.Object({ node, isTokenOld: flag }),
+  removeMember: Type.Object({ node, exit: oneOf(...memberExits) }),
+  replaceMember: Type.Object({ node, exit: oneOf(...memberExits), isTokenOld: flag }),
+  startRemoved: Type.Object({ node, forMs: ms }),
+  timing: Type.Object({ suspectMs: ms }),
   stopCluster: Type.Object({ downMs: ms }),
   quorumProceed: Type.Object({}),
   parameter: Type.Object({ resource: id, name: Type.Optional(oneOf(...parameterNames)), value: Type.Number() }),
@@ -146,6 +159,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
 
 const settingsShape = Type.Object({
   nodes: Type.Integer({ minimum: 1, maximum: 32 }),
+  spares: Type.Optional(Type.Integer({ minimum: 0, maximum: 31 })),
   remotes: Type.Optional(Type.Integer({ minimum: 0, maximum: 250 })),
   links: Type.Integer({ minimum: 1, maximum: 8 }),
   multicast: Type.Boolean(),

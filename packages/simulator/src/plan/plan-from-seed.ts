@@ -7,6 +7,7 @@ import { between, draw, pick, share } from '../determinism/random-choices.ts';
 import { withClusterStops } from './cluster-stops.ts';
 import { leavesNodesAbleToStop } from './harmless-faults.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
+import { foundersFor, withMemberChanges, withSpares } from './member-changes.ts';
 import { withGrace } from './grace.ts';
 import { withLongTimeouts } from './long-operations.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
@@ -68,6 +69,8 @@ export interface PlanLimits {
   readonly hasGrace?: boolean;
   /** Every cluster without shared locks is stopped with `cluster stop --all`. */
   readonly isStopped?: boolean;
+  /** In every cluster, operators add, remove and replace nodes, and change the timing. Excludes Corosync and copies. */
+  readonly isResized?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -78,7 +81,11 @@ export const soakLimits: PlanLimits = { faultsMs: 300_000, nodesMax: 16 };
 
 export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPlan {
   if (limits.hasMistakes === true) return mistakenOperatorPlan(seed, settingsFor(seed, limits));
-  const settings = withLongTimeouts(seed, settingsFor(seed, limits));
+  const isResized = limits.isResized === true;
+  const chosen = isResized
+    ? withSpares(settingsFor(seed, { ...limits, hasCorosync: false }, foundersFor(seed)))
+    : settingsFor(seed, limits);
+  const settings = withLongTimeouts(seed, chosen);
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
   const enabled = faultKinds.filter((kind) => share(seed, 'enabled', kind) < 0.45);
   const meanGap = between(800, 6000, seed, 'gap');
@@ -104,7 +111,8 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
   const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
-  const plan = withGrace(withDegradedPrelude({ seed, settings, faultsMs, entries: kept }), limits.hasGrace === true);
+  const plain = { seed, settings, faultsMs, entries: kept };
+  const plan = isResized ? withMemberChanges(plain) : withGrace(withDegradedPrelude(plain), limits.hasGrace === true);
   return limits.isStopped === true ? withClusterStops(plan) : plan;
 }
 
@@ -137,11 +145,14 @@ const faultKinds = [
   'operator',
 ] as const satisfies readonly FaultKind[];
 
-function settingsFor(seed: number, limits: PlanLimits): ClusterSettings {
+function sizeFor(seed: number, { nodesMax }: PlanLimits): number {
   const size = share(seed, 'nodes');
   const wanted =
     size < 0.03 ? 1 : size < 0.18 ? 2 : size < 0.6 ? 3 : size < 0.75 ? 4 : size < 0.97 ? 5 : size < 0.99 ? 7 : 16;
-  const nodes = Math.min(wanted, limits.nodesMax);
+  return Math.min(wanted, nodesMax);
+}
+
+function settingsFor(seed: number, limits: PlanLimits, nodes = sizeFor(seed, limits)): ClusterSettings {
   const remotes = limits.hasRemotes === true ? between(1, 4, seed, 'remotes') : 0;
   const guests = guestsFor(seed, nodes, limits);
   const kinds: readonly ClusterSettings['quorum'][] =

@@ -26,6 +26,11 @@ export interface ResourceSettings {
 
 export interface ClusterSettings {
   readonly nodes: number;
+  /**
+   * Set if operators add, remove and replace nodes. This many of the `nodes`, those with the highest numbers, are spare
+   * machines that do not belong to the cluster at first.
+   */
+  readonly spares?: number;
   /** Number of remote nodes, whose machine numbers start at 31. Default: none. */
   readonly remotes?: number;
   readonly links: number;
@@ -80,6 +85,9 @@ export const hintKinds = ['prompt', 'unreliable'] as const;
 export type HintKind = (typeof hintKinds)[number];
 
 export type WitnessKind = 'disk' | 'http';
+
+/** The number of nodes that the cluster starts with. */
+export const foundersOf = ({ nodes, spares = 0 }: ClusterSettings): number => nodes - spares;
 
 /** Whether each machine has a watchdog that resets it unless it is fed. */
 export const hasWatchdogs = ({ fencing, watchdog, fenceDisks }: ClusterSettings): boolean =>

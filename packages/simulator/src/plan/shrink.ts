@@ -93,7 +93,8 @@ function withNodes(plan: FaultPlan, nodes: number): FaultPlan {
     ...resource,
     ...(prefers !== undefined && isLeft(prefers) ? { prefers } : {}),
   }));
-  return { ...plan, entries, settings: { ...plan.settings, nodes, resources } };
+  const spares = plan.settings.spares === undefined ? {} : { spares: Math.max(0, plan.settings.spares - 1) };
+  return { ...plan, entries, settings: { ...plan.settings, nodes, ...spares, resources } };
 }
 
 function fitted(fault: Fault, isLeft: (node: number) => boolean, nodes: number): Fault | undefined {

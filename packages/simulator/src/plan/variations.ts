@@ -29,6 +29,7 @@ export const variations = [
     limit: 'hasDevices',
     text: 'every cluster has a quorum device whose vote passes between partitions',
   },
+  { flag: 'members', limit: 'isResized', text: 'operators add, remove and replace nodes in every cluster' },
   { flag: 'stop-all', limit: 'isStopped', text: 'every cluster is stopped as a whole, and started again' },
   { flag: 'mistakes', limit: 'hasMistakes', text: 'nothing fails, but an operator makes configuration mistakes' },
   { flag: 'unfenced', limit: 'isUnfenced', text: 'no cluster has fencing, and no fault keeps a node from stopping' },
@@ -40,7 +41,7 @@ const MIXED_SHARE = 0.25;
 
 /** A lower probability for the variations that disable other laws or faults. */
 const RESTRICTING_SHARE = 0.08;
-const restricting: ReadonlySet<string> = new Set(['stop-all', 'mistakes', 'unfenced', 'ignore-quorum']);
+const restricting: ReadonlySet<string> = new Set(['members', 'stop-all', 'mistakes', 'unfenced', 'ignore-quorum']);
 
 /** `limits` plus the variations that this seed chooses. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {

@@ -44,6 +44,10 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `an operator mistypes ${event.text}`;
     case 'mistakeAnswered':
       return `the mistake is ${event.isAccepted ? 'accepted' : 'refused'}`;
+    case 'answered':
+      return `OPERATOR ${event.text}: ${event.problem ?? 'done'}`;
+    case 'roster':
+      return `OPERATOR ${event.step}`;
     case 'changeRefused':
       return `change ${event.marker} refused: ${event.reason}`;
     case 'locks':

@@ -78,6 +78,19 @@ export type WorldEvent =
       readonly isAccepted: boolean;
       readonly isSilentlyIgnored: boolean;
     }
+  /** A request that is part of a member command was answered. `problem` is the reason if it failed. */
+  | { readonly type: 'answered'; readonly machine: number; readonly text: string; readonly problem?: string }
+  /**
+   * A member command has reached a step for this machine. `retiring`: the operator is taking it out of service.
+   * `abandoned`: the operator gives up the changes that only it has. `removed`: its removal from the CIB was acknowledged.
+   * `votesRemoved`: the command has finished. `adding`: the operator is about to add it.
+   * `joined`: it is a voter, and is about to be taken out of standby.
+   */
+  | {
+      readonly type: 'roster';
+      readonly machine: number;
+      readonly step: 'retiring' | 'abandoned' | 'removed' | 'votesRemoved' | 'adding' | 'joined';
+    }
   /** A record on a machine's disk differed from what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }
   | { readonly type: 'threw'; readonly machine: number; readonly daemon: number; readonly error: unknown }

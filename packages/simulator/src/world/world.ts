@@ -12,7 +12,7 @@ import { cryptoSeal, type KeyRing } from '@systole/messaging';
 import { EventQueue } from '../determinism/event-queue.ts';
 import { Agents } from './services/agents.ts';
 import { fenceDisksFor } from '../configuration/cluster-configuration.ts';
-import { deviceFor, nodeConfigurationFor } from '../configuration/node-configuration.ts';
+import { deviceFor, initialFile, nodeConfigurationFor } from '../configuration/node-configuration.ts';
 import { firstCopy, isCopy, isRemoteMachine, machineName } from './machines/machine-names.ts';
 import { type MakeRemote, RemoteExecutors } from './daemons/remote-executors.ts';
 import { Streams } from './network/streams.ts';
@@ -23,7 +23,7 @@ import { fastSeal } from './network/fast-seal.ts';
 import { FenceDevices } from './fencing/fence-devices.ts';
 import { FenceDisks } from './fencing/fence-disks.ts';
 import { Hypervisors } from './services/hypervisors.ts';
-import type { MakeNode } from './daemons/daemon-run.ts';
+import type { MakeNode, SimNode } from './daemons/daemon-run.ts';
 import { MachineControl } from './machines/machine-control.ts';
 import type { Machine } from './machines/machine.ts';
 import { CorosyncNetwork } from './network/corosync.ts';
@@ -33,7 +33,7 @@ import { quorumDevice } from './quorum-device/quorum-device.ts';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import { Guests } from './machines/guests.ts';
 import { type FaultPlan } from '../plan/fault-plan.ts';
-import { guestMachines, hasWatchdogs } from '../plan/settings.ts';
+import { foundersOf, guestMachines, hasWatchdogs } from '../plan/settings.ts';
 import type { Fault } from '../plan/fault.ts';
 import { Hints } from './services/hints.ts';
 import { LockKernels } from './locks/lock-kernels.ts';
@@ -128,8 +128,7 @@ export class World {
       hints: new Hints(seed, settings.hints),
       remotes: () => remotes,
       see,
-      links: settings.links,
-      configurationOf: (machine) => nodeConfigurationFor(settings, machine, machines.all),
+      configurationOf: (machine, file) => nodeConfigurationFor(settings, machine, file),
       fenceDisks,
       locks,
       powerDown: (id, how, why) => (how === 'off' ? machines.powerOff(id, why) : machines.reset(id, why)),
@@ -149,6 +148,7 @@ export class World {
     const machines = new MachineControl({
       seed,
       ids: [...ids, ...remoteIds, ...guestIds],
+      spares: ids.slice(foundersOf(settings)),
       events,
       programs: programsWith({ seed, agents, fence, fenceDisks }),
       services,
@@ -165,13 +165,15 @@ export class World {
       },
       isWatchdogQuiet: (id) => daemons.keepsWatchdogQuiet(id),
     });
+    for (const id of ids.slice(0, foundersOf(settings)))
+      machines.get(id).disk.reinstall({ settings: initialFile(settings, id) });
     const operator = new Operator({
       plan,
       events,
       daemons,
+      machines,
+      isBusy: (id) => services.running(id).length > 0,
       arbiter: device?.arbiter,
-      primaryKeyOf: (id) =>
-        (machines.get(id).disk.read('keys') as KeyRing | undefined)?.keys.find(({ primary }) => primary),
       see,
     });
     this.services = services;
@@ -204,8 +206,20 @@ export class World {
     return this.#plan.settings;
   }
 
+  /** The machines that belong to the cluster, without spare and retired ones. */
   get machines(): readonly Machine[] {
-    return this.#parts.machines.all;
+    const { machines, operator } = this.#parts;
+    return machines.all.filter(({ id }) => operator.members.has(id));
+  }
+
+  /** The operator's member commands, and the settings that they have resulted in. */
+  get memberChanges(): Operator['members'] {
+    return this.#parts.operator.members;
+  }
+
+  /** The names of the voters that a machine's daemon counts against; undefined while the daemon is down. */
+  votersOf(machine: number): ReadonlyMap<string, number> | undefined {
+    return this.#parts.operator.members.votersOf(machine);
   }
 
   get remoteMachines(): readonly number[] {
@@ -236,7 +250,7 @@ export class World {
   }
 
   machineOf(name: string): number | undefined {
-    return [...this.machines, ...this.remotes].find((machine) => machine.name === name)?.id;
+    return [...this.#parts.machines.all, ...this.remotes].find((machine) => machine.name === name)?.id;
   }
 
   isOnDisk(text: string): boolean {
@@ -254,6 +268,11 @@ export class World {
   /** The CIB that a machine's daemon last reported; undefined while the daemon is down. */
   cibOf(machine: number): Cib | undefined {
     return this.#parts.daemons.of(machine)?.cib;
+  }
+
+  /** The link and timing settings that a machine's daemon uses; undefined while it is down. */
+  networkOf(machine: number): SimNode['network'] {
+    return this.#parts.daemons.of(machine)?.daemon.network;
   }
 
   hasSleptThroughItsVote(id: number): boolean {
@@ -297,8 +316,7 @@ export class World {
 
   /** Shuts down all nodes gracefully and permanently. */
   shutDown(): void {
-    const { machines, daemons } = this.#parts;
-    for (const machine of machines.all) daemons.leave(machine, Infinity);
+    for (const machine of this.machines) this.#parts.daemons.leave(machine, Infinity);
   }
 
   #inject(fault: Fault): void {

@@ -4,7 +4,13 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
 import type { parseArgs } from 'node:util';
-import { type FileSettings, joiningNote, type SharedSettings, sharedSettingsOf, withSharedSettings } from '@systole/api';
+import {
+  type FileSettings,
+  joiningNote,
+  type SharedSettings,
+  sharedSettingsOf,
+  withSharedSettings,
+} from '@systole/api';
 import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';

@@ -5,7 +5,7 @@
  */
 import type { NodeEffect, NodeInput, NodeObservation, NodeStart } from '@systole/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
-import type { ClusterKey, EngineStatus } from '@systole/messaging';
+import type { ClusterKey, Configuration, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';
 
 /** The interface that the simulator needs from a node. The production node in `@systole/node` implements it. */
@@ -18,6 +18,8 @@ export interface SimNode {
   messagingStatus?(now: Instant): EngineStatus;
   /** The fill levels of the node's queues. */
   queueUsage?(now: Instant): readonly QueueUsage[];
+  /** The link and timing settings in effect. If absent, only the configuration files are compared. */
+  readonly network?: Pick<Configuration, 'links' | 'timing'>;
   /** Default for these three: true. */
   readonly mayFeedWatchdog?: boolean;
   readonly isWatchdogReliedOn?: boolean;
@@ -143,6 +145,15 @@ export class DaemonRun {
    */
   get deviceLeaseMs(): number | undefined {
     return this.#node.messagingStatus?.(instant(this.#host.now())).deviceLeaseMs;
+  }
+
+  /** The voters that this node counts against, and any pending change to them. */
+  get quorumMemory(): EngineStatus['memory'] | undefined {
+    return this.#node.messagingStatus?.(instant(this.#host.now())).memory;
+  }
+
+  get network(): SimNode['network'] {
+    return this.#node.network;
   }
 
   get queueUsage(): readonly QueueUsage[] {

@@ -2,6 +2,7 @@
  * Manages the daemons on all machines: starts them from their disks, wakes them, delivers their inputs, and executes
  * their effects in the simulated world.
  */
+import { type FileSettings, joiningNote } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ScheduleOutcome } from '@systole/crm';
 import {
@@ -34,8 +35,7 @@ import { type DaemonHost, DaemonRun, type MakeNode } from './daemon-run.ts';
 import type { RemoteExecutors } from './remote-executors.ts';
 import { MembershipSaves } from './membership-saves.ts';
 import { frozen } from './frozen.ts';
-import { LinkFile } from '../machines/link-file.ts';
-import { QuorumFile } from '../machines/quorum-file.ts';
+import { ConfigurationFile, fileOf, revisionOf } from '../machines/configuration-file.ts';
 import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
 import { arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
@@ -47,8 +47,7 @@ import { type ResetMode, SelfFencing } from '../fencing/self-fencing.ts';
 export interface Running {
   readonly number: number;
   readonly daemon: DaemonRun;
-  readonly linkFile: LinkFile;
-  readonly quorumFile: QuorumFile;
+  readonly file: ConfigurationFile;
   /** Connects or disconnects the quorum device, as these settings require. */
   readonly followQuorum: (quorum: NodeConfiguration['quorum']) => void;
   readonly selfFencing: SelfFencing;
@@ -71,9 +70,7 @@ export interface DaemonsParts {
   readonly network: Network;
   readonly makeNode: MakeNode;
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
-  readonly configurationOf: (machine: Machine) => NodeConfiguration;
-  /** The initial number of links in the machines' configuration files. */
-  readonly links: number;
+  readonly configurationOf: (machine: Machine, file: FileSettings) => NodeConfiguration;
   /** Set if the cluster has a quorum device. */
   readonly device: QuorumDevice | undefined;
   readonly hints: Hints;
@@ -158,7 +155,7 @@ export class Daemons {
   }
 
   #start(machine: Machine, selfFencing: SelfFencing): void {
-    const { makeNode, see, links } = this.#parts;
+    const { makeNode, see, configurationOf } = this.#parts;
     const number = (this.#started += 1);
     see({ type: 'daemonStarted', machine: machine.id, daemon: number });
     let early: (() => void)[] | undefined = [];
@@ -207,8 +204,7 @@ export class Daemons {
     this.#running.set(machine.id, {
       number,
       daemon,
-      linkFile: new LinkFile(machine, links),
-      quorumFile: new QuorumFile(machine, start.configuration.quorum, device?.options),
+      file: new ConfigurationFile(machine, (file) => configurationOf(machine, file), isRunning),
       followQuorum,
       selfFencing,
       ...fresh,
@@ -305,13 +301,17 @@ export class Daemons {
     const known = knownAtStart({
       membership: this.#load(machine, 'membership') as Found<StateRecord>,
       cib: this.#load(machine, 'cib') as Found<CibRecord>,
-      wasMember: notedBy !== undefined,
-      isFromElsewhere: notedBy !== undefined && notedBy !== machine.id,
+      wasMember: typeof notedBy === 'number',
+      isJoining: notedBy === joiningNote,
+      isFromElsewhere: typeof notedBy === 'number' && notedBy !== machine.id,
     });
     const { membership, cib, hasLostCib = false, isFromElsewhere = false } = known;
     if (cib === undefined && !hasLostCib) machine.disk.replace('cib', firstCibRecord, () => undefined);
     return {
-      configuration: withSavedKeys(configurationOf(machine), machine.disk.read('keys') as KeyRing | undefined),
+      configuration: withSavedKeys(
+        configurationOf(machine, fileOf(machine)),
+        machine.disk.read('keys') as KeyRing | undefined,
+      ),
       ports: {
         random: seededRandom(draw(seed, 'node', machine.id, number)),
         seal,
@@ -327,6 +327,7 @@ export class Daemons {
         resources: copied([...(this.#runFiles.get(machine.id)?.values() ?? [])]),
         survivors: machine.processes.filter((id) => id.startsWith('lrm/') || targetOf(id) !== undefined),
         hasRebooted,
+        settingsRevision: revisionOf(machine),
         ...(this.#parts.locks === undefined ? {} : { locks: this.#parts.locks.saved(machine) }),
       },
     };
@@ -423,7 +424,7 @@ export class Daemons {
         );
         break;
       case 'changeFile':
-        this.#changeFile(machine, running, effect);
+        this.#changeFile(running, effect);
         break;
       case 'saveResource': {
         const files = this.#runFiles.get(machine.id) ?? new Map<string, SavedResource>();
@@ -501,19 +502,11 @@ export class Daemons {
     }
   }
 
-  #changeFile(machine: Machine, running: Running, effect: Extract<NodeEffect, { type: 'changeFile' }>): void {
-    const { daemon, linkFile, quorumFile, followQuorum } = running;
-    const { id, step, change } = effect;
-    if (change.type === 'setQuorum') {
-      return quorumFile.change(step, change.settings, (outcome) => {
-        if (step !== 'check' && outcome.quorum !== undefined) followQuorum(outcome.quorum);
-        daemon.give({ type: 'fileChanged', id, step, ...outcome });
-      });
-    }
-    linkFile.change(effect, (problem, isChanged) => {
-      const { links, linkMode, timing } = this.#parts.configurationOf(machine).messaging;
-      const news = isChanged ? { messaging: { links, linkMode, timing } } : {};
-      daemon.give({ type: 'fileChanged', id, step, ...news, ...(problem === undefined ? {} : { problem }) });
+  #changeFile({ daemon, file, followQuorum }: Running, effect: Extract<NodeEffect, { type: 'changeFile' }>): void {
+    const { id, step } = effect;
+    file.change(effect, (outcome) => {
+      if (step !== 'check' && outcome.quorum !== undefined) followQuorum(outcome.quorum);
+      daemon.give({ type: 'fileChanged', id, step, ...outcome });
     });
   }
 

@@ -92,6 +92,12 @@ export class Disk {
     for (const pending of this.#pending) this.#finishAt((this.#freeAt += 1), pending);
   }
 
+  /** Replaces the disk of a machine that is powered off with one that has only these files. */
+  reinstall(files: Readonly<Record<string, unknown>>): void {
+    for (const all of [this.#files, this.#previous, this.#damaged, this.#logs]) all.clear();
+    for (const [name, content] of Object.entries(files)) this.#files.set(name, content);
+  }
+
   read(name: string): unknown {
     return this.#files.get(name);
   }

@@ -21,6 +21,8 @@ const RETURN_MS = 10_000;
 export interface MachineControlParts {
   readonly seed: number;
   readonly ids: readonly number[];
+  /** The machines that stay off until `switchOn`. */
+  readonly spares: readonly number[];
   readonly events: EventQueue;
   readonly programs: Programs;
   readonly services: Services;
@@ -47,17 +49,21 @@ export class MachineControl {
   readonly #copies = new Map<number, Machine>();
   /** Machines that the fault plan keeps powered off, and until when. */
   readonly #downUntil = new Map<number, number>();
+  /** Spare and retired machines. Nothing but `switchOn` powers them on. */
+  readonly #unplugged: Set<number>;
   #isHealed = false;
 
   constructor(parts: MachineControlParts) {
     this.#parts = parts;
-    const { seed, ids, events, programs } = parts;
+    const { seed, ids, spares, events, programs } = parts;
+    this.#unplugged = new Set(spares);
     for (const id of ids) {
       const disk = new Disk(seed, id, events);
       const machine = new Machine({ id, name: machineName(id), events, disk, programs });
       machine.nextPpm = between(-200, 200, seed, 'ppm', id);
       (isRemoteMachine(id) ? this.#remotes : this.#machines).set(id, machine);
-      if (!isGuestMachine(id)) events.at(between(0, 400, seed, 'firstBoot', id), () => this.#boot(machine));
+      if (!isGuestMachine(id) && !spares.includes(id))
+        events.at(between(0, 400, seed, 'firstBoot', id), () => this.#boot(machine));
     }
   }
 
@@ -118,13 +124,24 @@ export class MachineControl {
   powerOn(id: number): void {
     const machine = this.get(id);
     const { events, seed } = this.#parts;
-    if (machine.power !== 'off' || (this.#downUntil.get(id) ?? 0) > events.now) return;
+    if (machine.power !== 'off' || this.#unplugged.has(id) || (this.#downUntil.get(id) ?? 0) > events.now) return;
     machine.power = 'booting';
     const [least, most] = isGuestMachine(id) ? [500, 4000] : [3000, 10_000];
     events.after(between(least, most, seed, 'boot', id, machine.boots), () => {
       // A copy that was about to reboot may have been replaced by a newer copy; only the current one may boot.
       if (machine.power === 'booting' && this.get(id) === machine) this.#boot(machine);
     });
+  }
+
+  /** Powers the machine off until `switchOn`. */
+  unplug(id: number): void {
+    this.#unplugged.add(id);
+    this.powerOff(id, 'taken out of service');
+  }
+
+  /** Starts the daemon on a spare or retired machine, without the delay of a boot. */
+  switchOn(id: number): void {
+    if (this.#unplugged.delete(id)) this.#boot(this.get(id));
   }
 
   /** Power-cycles the machine. */

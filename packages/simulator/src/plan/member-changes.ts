@@ -1,0 +1,121 @@
+/**
+ * Plans in which operators add, remove and replace nodes, and change the timing. Half of them begin with changes without
+ * faults, where law S38 applies. The other changes happen among the plan's faults, and most get a fault of their own:
+ * an interruption, or a node that is offline.
+ */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import type { Fault } from './fault.ts';
+import { type FaultPlan, type PlanEntry, withEntries, withPrelude } from './fault-plan.ts';
+import { type MemberCommand, memberExits } from './operator-command.ts';
+import { type ClusterSettings, foundersOf, hasDevice, startupMs } from './settings.ts';
+
+const PRELUDE_SHARE = 0.5;
+const PRELUDE_CHANGES = 3;
+/** Enough time for a change without faults. */
+const CHANGE_MS = 6000;
+/** The manual asks for this pause before a node is stopped, because it may hold a witness's lease. */
+const WITNESS_PAUSE_MS = 20_000;
+
+export const foundersFor = (seed: number): number => pick([1, 1, 2, 2, 2, 3, 3, 3, 4], seed, 'founders');
+
+/** All resources are sticky, so that none moves merely to balance the load. */
+export function withSpares(settings: ClusterSettings): ClusterSettings {
+  const nodes = Math.max(3, settings.nodes + 1);
+  const resources = settings.resources.map((one) => ({ ...one, stickiness: 100 }));
+  return { ...settings, nodes, spares: nodes - settings.nodes, resources };
+}
+
+/** A node is not removed if the quorum device would be left with only one. */
+export const membersMin = (settings: ClusterSettings): number => (hasDevice(settings) ? 2 : 1);
+
+export function withMemberChanges(plan: FaultPlan): FaultPlan {
+  const { seed, settings, faultsMs } = plan;
+  const next = commandSequence(seed, settings);
+  const calmCount = share(seed, 'membersPrelude') < PRELUDE_SHARE ? PRELUDE_CHANGES : 0;
+  const pauseMs = settings.witness === undefined ? 0 : WITNESS_PAUSE_MS;
+  const calmAt = (index: number): number => Math.max(startupMs(settings), pauseMs) + index * (CHANGE_MS + pauseMs);
+  const calm = Array.from({ length: calmCount }, (_, index) => ({
+    at: calmAt(index),
+    fault: operator(next(false)),
+  }));
+  const troubled = Array.from({ length: Math.floor(faultsMs / CHANGE_MS) + 1 }, (_, index) => {
+    const at = Math.min(faultsMs - 1, index * CHANGE_MS + between(500, 3000, seed, 'memberAt', index));
+    return [...troubleFor(seed, settings, index, at), { at, fault: operator(next(true)) }];
+  });
+  const entries = plan.entries.filter(({ fault }) => isCompatible(fault));
+  const changed = withEntries({ ...plan, entries }, troubled.flat());
+  return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount) - pauseMs);
+}
+
+/**
+ * A copy of a machine could not be told apart from its replacement. A loss of records is planned so that some machine
+ * keeps them, but that machine might be a spare or a retired one.
+ */
+const isCompatible = (fault: Fault): boolean =>
+  fault.kind !== 'copy' && fault.kind !== 'diskLoss' && !(fault.kind === 'rot' && fault.isTotal === true);
+
+const operator = (command: MemberCommand): Fault => ({ kind: 'operator', command });
+
+/** Returns a function that draws the next command, assuming that all earlier ones have succeeded. */
+function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boolean) => MemberCommand {
+  const all = Array.from({ length: settings.nodes }, (_, index) => index + 1);
+  const members = new Set(all.slice(0, foundersOf(settings)));
+  const removed = new Set<number>();
+  let index = 0;
+  return (mayFail) => {
+    index += 1;
+    const when = (isPossible: boolean, ...types: readonly MemberCommand['type'][]) => (isPossible ? types : []);
+    const types = [
+      ...when(members.size < all.length, 'addMember', 'addMember', 'addMember'),
+      ...when(members.size > membersMin(settings), 'removeMember', 'removeMember', 'removeMember'),
+      ...when(members.size > 1, 'replaceMember'),
+      // With `ignore`, a machine that knows only itself runs every resource by design.
+      ...when(removed.size > 0 && settings.noQuorumPolicy !== 'ignore', 'startRemoved', 'startRemoved'),
+      'timing' as const,
+    ];
+    const type = pick(types, seed, 'memberCommand', index);
+    const among = (nodes: Iterable<number>): number => pick([...nodes], seed, 'memberNode', index);
+    const exit = pick(
+      memberExits.filter((one) => mayFail || one !== 'dead'),
+      seed,
+      'memberExit',
+      index,
+    );
+    const isTokenOld = share(seed, 'memberToken', index) < 0.4;
+    switch (type) {
+      case 'addMember': {
+        const node = among(all.filter((each) => !members.has(each)));
+        members.add(node);
+        removed.delete(node);
+        return { type, node, isTokenOld };
+      }
+      case 'removeMember': {
+        const node = among(members);
+        members.delete(node);
+        removed.add(node);
+        return { type, node, exit };
+      }
+      case 'replaceMember':
+        return { type, node: among(members), exit, isTokenOld };
+      case 'startRemoved':
+        return { type, node: among(removed), forMs: pick([5000, 30_000], seed, 'memberReturn', index) };
+      case 'timing':
+        return { type, suspectMs: pick([200, 500, 900], seed, 'memberTiming', index) };
+    }
+  };
+}
+
+function troubleFor(seed: number, { nodes }: ClusterSettings, index: number, at: number): readonly PlanEntry[] {
+  const node = between(1, nodes, seed, 'memberVictim', index);
+  const forMs = pick([500, 3000, 9000], seed, 'memberTroubleFor', index);
+  const kinds = ['none', 'leave', 'diskFull', 'crash', 'power', 'pause', 'partition'] as const;
+  const kind = pick(kinds, seed, 'memberTrouble', index);
+  if (kind === 'none') return [];
+  if (kind === 'leave' || kind === 'diskFull') return [{ at: at - 400, fault: { kind, node, forMs } }];
+  // Files are written within milliseconds, or 300 ms each on the slow disk. The votes follow within two seconds.
+  const afterMs = between(0, pick([20, 700, 2000], seed, 'memberPhase', index), seed, 'memberAfter', index);
+  return [
+    { at: at - 1, fault: { kind: 'diskSlow', node, flushMs: 150, forMs: 1500 } },
+    { at: at + afterMs, fault: kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs } },
+  ];
+}

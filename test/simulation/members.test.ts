@@ -1,0 +1,43 @@
+/** Nodes are added, removed and replaced. `npm run sim -- --members` runs random plans of this kind under faults. */
+import { type Fault, planFor, quickLimits, run, shipped } from '@systole/simulator';
+import { expect, test } from 'vitest';
+import { plan } from './plan.ts';
+
+type Command = Extract<Fault, { kind: 'operator' }>['command'];
+
+const operator = (command: Command): Fault => ({ kind: 'operator', command });
+
+const resources = [{ id: 'web0', kind: 'primitive', members: [], stickiness: 100, migrationThreshold: 0 } as const];
+
+/** Runs the commands five seconds apart, and returns the transcript. */
+function linesOf(spares: number, ...commands: readonly Command[]): readonly string[] {
+  const faults = commands.map((command, index) => [3 + 5 * index, operator(command)] as const);
+  const given = plan(faults, { spares, resources, noQuorumPolicy: 'stop' });
+  const { violation, transcript } = run({ ...given, faultsMs: 3000 + 5000 * commands.length }, shipped);
+  expect(violation).toBeUndefined();
+  return transcript.lines();
+}
+
+test('a cluster grows from one node to three and back, and its service keeps running', () => {
+  const lines = linesOf(
+    2,
+    { type: 'addMember', node: 2 },
+    { type: 'addMember', node: 3, isTokenOld: true },
+    { type: 'replaceMember', node: 2, exit: 'drain' },
+    { type: 'removeMember', node: 3, exit: 'stop' },
+    { type: 'startRemoved', node: 3, forMs: 30_000 },
+    { type: 'removeMember', node: 2, exit: 'drain' },
+  );
+  const totals = lines.flatMap((line) => /n1 +quorum held: \d of (\d) votes/u.exec(line)?.[1] ?? []);
+  expect(totals.filter((total, index) => total !== totals[index - 1])).toEqual(['1', '2', '3', '2', '1']);
+  expect(lines.filter((line) => line.includes('agent start of web0'))).toHaveLength(1);
+});
+
+test('removing one of three nodes enables two-node mode', () => {
+  const lines = linesOf(0, { type: 'removeMember', node: 3, exit: 'stop' });
+  expect(lines).toContainEqual(expect.stringContaining('2 of 2 votes: one is enough with two_node'));
+});
+
+test.for([1, 2, 3, 4])('seed %i with member changes keeps every law', (seed) => {
+  expect(run(planFor(seed, { ...quickLimits, isResized: true }), shipped).violation).toBeUndefined();
+});
