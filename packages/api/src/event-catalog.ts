@@ -53,7 +53,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'disk.works': 'The state disk has recovered.',
   'dns.failed': 'A host name cannot be resolved.',
   'dns.works': 'All host names resolve again.',
-  'fencing.failed': 'Fencing failed or was canceled.',
+  'fencing.failed': 'Fencing failed.',
   'fencing.ok': 'Fencing succeeded.',
   'fencing.pending': 'Fencing is in progress.',
   'fencing.refused': 'Fencing was canceled, or was not attempted.',

@@ -104,7 +104,8 @@ function countEvents(registry: Registry, { listen, isLeading }: Sources): void {
       lostAt = undefined;
     }
     if (event === 'node.fenced' && isLeading()) fencing.inc({ outcome: 'ok' });
-    if (event === 'fencing.failed') fencing.inc({ outcome: 'failed' });
+    // The requester's controller logs the fencer's failure a second time.
+    if (event === 'fencing.failed' && row.subsystem === 'stonith') fencing.inc({ outcome: 'failed' });
   });
 }
 

@@ -46,8 +46,8 @@ function cluster(isLeading = true) {
     isLeading: () => state.isLeading,
     listen: (listener) => void listeners.push(listener),
   });
-  const happen = (event: string, at: number, fields: EventRow['fields'] = {}): void =>
-    listeners.forEach((listen) => listen({ number: 1, at, level: 'info', subsystem: 'crm', event, text: '', fields }));
+  const happen = (event: string, at: number, fields: EventRow['fields'] = {}, subsystem = 'crm'): void =>
+    listeners.forEach((listen) => listen({ number: 1, at, level: 'info', subsystem, event, text: '', fields }));
   const value = async (series: string): Promise<number | undefined> => {
     const line = (await metrics()).split('\n').find((one) => one.startsWith(`systole_${series} `));
     return line === undefined ? undefined : Number(line.split(' ').at(-1));
@@ -97,6 +97,7 @@ test('the DC counts fencing operations, starting from zero', async () => {
   state.isLeading = false;
   happen('node.fenced', 2);
   expect(await value(fenced)).toBe(1);
+  happen('fencing.failed', 3, {}, 'stonith');
   happen('fencing.failed', 3);
   expect(await value('fencing_total{outcome="failed",cluster="shop"}')).toBe(1);
 });

@@ -148,7 +148,7 @@ export class FencerRouter {
         const before = setbacks.length === 0 ? '' : `; failed attempts before: ${setbacks.join('; ')}`;
         const end = isCancelled ? event.reason : event.state;
         const text = `fencing of ${event.target} (${event.action}) requested by ${event.client} on ${event.originator}: ${end}${before}`;
-        report('stonith', level, `fencing.${event.state}`, text, { ...event });
+        report('stonith', level, isCancelled ? 'fencing.refused' : `fencing.${event.state}`, text, { ...event });
         break;
       }
       case 'deviceAnswered':
