@@ -499,20 +499,25 @@ describe.skipIf(isSkipped || !existsSync('/lib/systemd/systemd'))('on machines w
       systemctl daemon-reload`;
 
       expect(await sh('n1', 'systole cluster start')).toContain('run systole cluster init');
-      await sh('n1', 'systemctl start systemd-journald'); // the lab's machines boot without it
+      await sh('n1', 'systemctl stop systoled; systemctl start systemd-journald'); // the lab's machines boot without it
       const printed = await sh('n1', 'systole cluster init --name demo --address 10.77.0.1 --nodes n1,n2 --two-node');
       await sh('n2', `systole cluster join ${/systole1\.\S+/.exec(printed)?.[0]} --address 10.77.0.2`);
       await sh('n1', 'cp /etc/systole/systole.yaml /run/good.yaml; echo "timing: fast" >>/etc/systole/systole.yaml');
       expect(await sh('n1', 'systole cluster start')).toMatch(/failed to start:\n.*timing/);
-      await sh('n1', 'for attempt in $(seq 10); do systemctl start systoled || true; done');
+      await expect
+        .poll(() => sh('n1', 'systemctl show --value -p ActiveState systoled'), { timeout: 20_000 })
+        .toBe('failed\n');
       await sh('n1', 'cp /run/good.yaml /etc/systole/systole.yaml');
+      expect(await sh('n1', 'systemctl start systoled')).toContain('failed'); // the start limit
       for (const node of ['n1', 'n2'])
-        expect(await machines.sh(node, `${installUnit}; systole cluster start`)).toMatchObject({ code: 0 });
+        expect(
+          await machines.sh(node, `ln -s /usr/bin/true /usr/sbin/fence_true; ${installUnit}; systole cluster start`),
+        ).toMatchObject({ code: 0 });
       await sh(
         'n1',
         `systole cluster enable; systole cluster wait_for_startup
       printf '%s\\n' 'primitive app systemd:app' 'location home app 50: n1' \\
-        'primitive power stonith:fence_netns params socket=${machines.lab.power.socketPath} pcmk_host_list=n1,n2 pcmk_delay_base=n1:15s' |
+        'primitive power stonith:fence_true params pcmk_host_list=n1,n2 pcmk_delay_base=n1:15s' |
         systole --wait --force configure load update -`,
       );
 

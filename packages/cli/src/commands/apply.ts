@@ -11,6 +11,7 @@ import { admitLocally, overrideOf, printWarnings } from '../shell/admission.ts';
 import { commit, liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus } from '../shell/failure.ts';
+import { warnOfRiskyChange } from '../shell/resilience.ts';
 import { present } from '../shell/time-zone.ts';
 
 interface Comparison {
@@ -47,6 +48,7 @@ async function preview(context: Context, comparison: Comparison): Promise<void> 
   if (after !== before) {
     printWarnings(context, await admitLocally(before, after, overrideOf(context)));
     await printNewFindings(context, before.configuration, after.configuration);
+    await warnOfRiskyChange(context, before, after);
   }
   context.answer(factsOf(comparison), () => textOf(comparison));
 }
@@ -72,6 +74,7 @@ export async function apply(context: Context, [file = '']: readonly string[]): P
   await printNewFindings(context, before.configuration, after.configuration);
   if (facts.changed && context.terminal.isInteractive && !isForced) {
     context.terminal.error(textOf(comparison));
+    await warnOfRiskyChange(context, before, after);
     if (!(await context.confirm('Apply these changes?'))) return;
   }
   const committed = await commit(context, `apply ${file}`, before, after);

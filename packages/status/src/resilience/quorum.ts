@@ -131,7 +131,8 @@ export function splitBrainWeakPoints(facts: LossFacts): readonly WeakPoint[] {
   if (alone.length < 2) return [];
   if (!clusterOption(configuration, 'fencing-enabled'))
     return [{ text: `in a split brain, ${listed(alone)} would each run all resources`, fix: enableFencing }];
-  return splitBrainFindings(configuration).map(({ text, advice }) => ({ text, fix: advice }));
+  const nodes = configuration.nodes.filter(({ name }) => alone.includes(name));
+  return splitBrainFindings({ ...configuration, nodes }).map(({ text, advice }) => ({ text, fix: advice }));
 }
 
 export const enableFencing =

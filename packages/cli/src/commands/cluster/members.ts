@@ -9,6 +9,7 @@ import { changeConfiguration } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import {
   changeOnAllNodes,
   type ClusterSettings,
@@ -68,6 +69,7 @@ export async function replace(context: Context, args: readonly string[]): Promis
   if (node.state === 'online') {
     if (!mayDrain) throw stillOnline(name, `replace ${words.join(' ')}`);
     additionOf(name, addresses, await clusterSettings(context)); // rejects a wrong address before anything moves
+    await warnOfLowerResilience(context, { stoppedNode: name });
     if (!(await drain(context, name, 'prepare for its replacement'))) return;
   }
   await prepareJoin(context, name, addresses, 'replaced');
@@ -149,6 +151,7 @@ export async function remove(context: Context, args: readonly string[]): Promise
   const isLiveMember = context.copy === undefined && node?.kind === 'member';
   if (node?.state === 'online') {
     if (!mayDrain || !isLiveMember) throw stillOnline(target, `remove ${target}`);
+    await warnOfRemoval(context, target);
     if (!(await drain(context, target, 'remove it'))) return;
   }
   refuseUnclean(node, 'removed');
@@ -181,11 +184,24 @@ async function adjustQuorum(
   removed: string,
 ): Promise<MemberChange['pair']> {
   const remaining = settings.members.filter(({ name }) => name !== removed);
-  const canEnable =
+  const canEnable = await canEnableTwoNodeMode(context, settings, removed);
+  return pairOf(settings, remaining, canEnable && (context.options.isDryRun || (await tryTwoNodeMode(context))));
+}
+
+async function canEnableTwoNodeMode(context: Context, settings: ClusterSettings, removed: string): Promise<boolean> {
+  const remaining = settings.members.filter(({ name }) => name !== removed);
+  return (
     lacksTieRule(settings, remaining) &&
     remaining.every(({ isOnline }) => isOnline) &&
-    (await isFencingEnabled(context));
-  return pairOf(settings, remaining, canEnable && (context.options.isDryRun || (await tryTwoNodeMode(context))));
+    (await isFencingEnabled(context))
+  );
+}
+
+/** Previews the cluster as it will be without the node and its vote. */
+async function warnOfRemoval(context: Context, node: string): Promise<void> {
+  const isTwoNode = await canEnableTwoNodeMode(context, await clusterSettings(context), node);
+  const quorum = { votes: { [node]: 0 }, ...(isTwoNode ? twoNodeMode.settings : {}) };
+  await warnOfLowerResilience(context, { stoppedNode: node, quorum });
 }
 
 /** A refusal, for example during a rolling upgrade, must not prevent the removal. */
