@@ -31,7 +31,7 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
     const before = await readFile(fileOf('n2'), 'utf8');
     expect(await lab.systole('n1', '--dry-run', 'cluster', 'add', 'n3')).toContain('would add n3');
     expect(await readFile(fileOf('n2'), 'utf8')).toBe(before);
-    expect(await lab.systole('n1', 'cluster', 'add', 'n3')).toContain('fence device for n3');
+    expect(await lab.systole('n1', 'cluster', 'add', 'n3')).toContain('power can fence n3');
     await untilQuorum(lab, '2 of 2 votes: one is enough with two_node');
 
     await lab.addMachine('n3');
@@ -60,9 +60,10 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
     const { links } = JSON.parse(await readFile(fileOf('n2'), 'utf8')) as { readonly links: unknown };
     expect(links).toMatchObject([{ id: 0, address: '10.77.0.12' }]);
 
-    await lab.systole('n3', '--wait=30', 'cluster', 'stop');
-    await lab.settled(['n1', 'n2']);
-    await lab.systole('n2', 'cluster', 'remove', 'n3');
+    // As in a cluster that began with three nodes, the removal has to enable two-node mode.
+    await lab.systole('n2', 'quorum', 'set', 'two_node', 'off');
+    await lab.systole('n2', 'cluster', 'remove', 'n3', '--drain');
+    expect((await lab.daemon('n3').ended).code).toBe(0);
     await untilQuorum(lab, '2 of 2 votes: one is enough with two_node');
 
     await lab.systole('n2', '--wait=30', 'cluster', 'stop');

@@ -76,6 +76,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   fails('cluster remove n3', 1, /first run systole cluster stop/),
   of('--dry-run cluster remove n3 --drain', { says: /stop its daemon, and remove it/ }),
   fails('cluster replace n3', 1, /systole cluster replace n3 --drain/),
+  of('--dry-run cluster replace n3 --drain', { says: /stop its daemon, and prepare for its replacement/ }),
   fails('cluster add n3', 1, /already a member/),
   of('--dry-run cluster add n4', { says: /would add n4 in standby/ }),
   fails('cluster address n2 10.77.0.99', 1, /10.77.0.99 is not an address of this machine/),

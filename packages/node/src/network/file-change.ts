@@ -128,7 +128,8 @@ export class FileChanges {
     if (this.#members === undefined || !isQuorate)
       return refuse('noQuorum', 'changing the configuration files of all nodes requires quorum');
     const subject = change.type === 'removeNode' || change.type === 'addNode' ? change.name : undefined;
-    if (subject !== undefined && this.#members.includes(subject))
+    // A dry run checks the replacement of a member before its daemon is stopped.
+    if (subject !== undefined && this.#members.includes(subject) && !(isDryRun && change.type === 'addNode'))
       return refuse('refused', `${subject} is currently a member of the cluster; stop its daemon first`);
     const offline = this.#nodes.filter((node) => !this.#members?.includes(node) && node !== this.#removed);
     const risk = riskToOfflineNodes(change);

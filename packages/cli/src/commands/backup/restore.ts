@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { type Cib, clusterOption, isEqual, type Json } from '@systole/cib';
+import { allPrimitives, type Cib, isEqual, type Json } from '@systole/cib';
 import { renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { parse } from 'yaml';
@@ -145,7 +145,9 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
 }
 
 async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, file: string): Promise<void> {
-  const { cluster } = await context.client.status();
+  const { cluster, quorate } = await context.client.status();
+  if (!quorate)
+    throw new SystoleError('noQuorum', 'restoring the configuration requires quorum; start the other nodes first');
   const { isForced, isDryRun } = context.options;
   if (cluster !== backup.cluster && !isForced)
     throw new SystoleError(
@@ -175,7 +177,7 @@ async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, 
   if (committed === undefined) return;
   const isRebuilt = after.live.configuration.resources.length === 0;
   const steps =
-    isRebuilt && clusterOption(cib.configuration, 'fencing-enabled')
+    isRebuilt && allPrimitives(cib.configuration.resources).some(({ agent }) => agent?.class === 'stonith')
       ? ['Make sure that the fence devices control these machines and not the old ones: systole stonith verify']
       : [];
   context.answer(

@@ -1,7 +1,8 @@
 /** What the operator still has to do after `cluster add`, `replace` and `remove`. */
-import { clusterOption, type Configuration, isFenceHost } from '@systole/cib';
+import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@systole/cib';
 import { fenceDevices, split } from '@systole/diagnostics/lint/split';
 import { fromConfiguration } from '@systole/language/items';
+import { secretMark } from '../../shell/secret-files.ts';
 import type { ClusterSettings } from './cluster-settings.ts';
 
 export interface MemberChange {
@@ -11,6 +12,9 @@ export interface MemberChange {
   /** Set if two nodes without a quorum device result: whether one of them alone has quorum. */
   readonly pair: 'twoNodeMode' | 'bothNeeded' | undefined;
 }
+
+export const bothNeededStep =
+  'With two nodes, quorum needs both, so losing either node stops all resources. Add an arbiter (systole quorum device add), or set up fencing and enable two-node mode: systole quorum set two_node auto';
 
 const retire = 'run systole cluster disable, and delete /etc/systole and /var/lib/systole';
 
@@ -22,7 +26,9 @@ export function stepsToJoin(change: MemberChange, addresses: readonly string[], 
   const hasNoVote = members.some(({ name, votes }) => name === node && votes === 0);
   return [
     ...(isReplacement ? [`Power off the old ${node} permanently. If you keep the machine, ${retire} there`] : []),
-    ...(isOverCorosync ? [`Add ${node} to corosync.conf on all nodes, and start Corosync on it`] : []),
+    ...(isOverCorosync
+      ? [`List ${node} with its address in corosync.conf on all nodes, and start Corosync on it`]
+      : []),
     ...(quorum.device === 'disk' && !isReplacement
       ? ['Give it a slot on the witness disk: systoled --config /etc/systole/systole.yaml --make-witness']
       : []),
@@ -33,10 +39,22 @@ export function stepsToJoin(change: MemberChange, addresses: readonly string[], 
       ? [`On ${node}, set up the watchdog as on the other nodes: systole sbd configure watchdog-device=DEVICE`]
       : []),
     `On ${node}, run: systole cluster enable && systole cluster start`,
+    ...secretSteps(change),
     ...(hasNoVote ? [`Give ${node} a vote: systole quorum votes ${node}=1`] : []),
     ...pairSteps(change),
     `Check systole status, then let ${node} run resources: systole node online ${node}`,
   ];
+}
+
+/** Secrets are files on each node, and are not replicated. */
+function secretSteps({ node, configuration }: MemberChange): readonly string[] {
+  const commands = allPrimitives(configuration.resources).flatMap(({ id, parameters }) =>
+    parameters
+      .flatMap(({ pairs }) => pairs)
+      .filter(({ value }) => value === secretMark)
+      .map(({ name = '' }) => `systole resource secret ${id} set ${name}`),
+  );
+  return commands.length === 0 ? [] : [`On ${node}, store the secrets: ${commands.join('; ')}`];
 }
 
 const devicesIn = (configuration: Configuration): ReturnType<typeof fenceDevices> =>
@@ -82,10 +100,7 @@ export function stepsAfterRemoval(change: MemberChange): string[] {
 
 function pairSteps({ pair, configuration }: MemberChange): readonly string[] {
   if (pair === undefined) return [];
-  if (pair === 'bothNeeded')
-    return [
-      'With two nodes, quorum needs both, so losing either node stops all resources. Add an arbiter (systole quorum device add), or set up fencing and enable two-node mode: systole quorum set two_node auto',
-    ];
+  if (pair === 'bothNeeded') return [bothNeededStep];
   if (usesWatchdog(configuration) && devicesIn(configuration).length === 0)
     return [
       'In two-node mode, a watchdog does not fence a node, so a failed node blocks recovery. Add an arbiter (systole quorum device add) or fence devices',

@@ -19,7 +19,7 @@ import {
   untilVotesSettle,
 } from './cluster-settings.ts';
 import { drain } from './drain.ts';
-import { type MemberChange, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
+import { bothNeededStep, type MemberChange, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
 import { noNode } from './node.ts';
 import { isFencingEnabled } from './quorum-settings.ts';
 
@@ -68,7 +68,8 @@ export async function replace(context: Context, args: readonly string[]): Promis
   refuseUnclean(node, 'replaced');
   if (node.state === 'online') {
     if (!mayDrain) throw stillOnline(name, `replace ${words.join(' ')}`);
-    additionOf(name, addresses, await clusterSettings(context)); // rejects a wrong address before anything moves
+    // Have the members check the change before anything moves.
+    await context.client.changeNetwork(additionOf(name, addresses, await clusterSettings(context)), true);
     await warnOfLowerResilience(context, { stoppedNode: name });
     if (!(await drain(context, name, 'prepare for its replacement'))) return;
   }
@@ -157,27 +158,32 @@ export async function remove(context: Context, args: readonly string[]): Promise
   refuseUnclean(node, 'removed');
   const { isDryRun } = context.options;
   // A daemon of an earlier release does not report its quorum settings.
-  const hasSettings = isLiveMember && (await context.client.network()).quorum !== undefined;
+  const hasSettings = context.copy === undefined && (await context.client.network()).quorum !== undefined;
   const settings = hasSettings ? await clusterSettings(context) : undefined;
   // Remove the node from the configuration files too. Otherwise it would be added back and its vote would still count.
   if (node !== undefined && !isDryRun) await context.client.changeNetwork({ type: 'removeNode', name: target });
-  const pair = settings && (await adjustQuorum(context, settings, target));
-  // This is the last change, because the command can be repeated only while the node is in the CIB.
+  // An interrupted run may have removed the node without enabling two-node mode.
+  if (node === undefined && settings !== undefined && lacksTieRule(settings, settings.members))
+    context.remark(`note: ${bothNeededStep}`);
   const committed = await changeConfiguration(context, `node delete ${target}`, (draft) => {
     if (!draft.nodeNames.includes(target)) throw noNode(target, draft.nodeNames);
     draft.removeNode(target);
   });
-  if (isDryRun && pair !== undefined && !context.isJson)
-    context.remark(pair === 'twoNodeMode' ? 'two-node mode would apply' : 'quorum would need both remaining nodes');
-  if (settings === undefined || committed === undefined) return;
-  await untilVotesSettle(context);
+  if (settings === undefined || !isLiveMember) return;
+  if (committed !== undefined) await untilVotesSettle(context);
+  else if (!isDryRun) return; // the user declined
+  const pair = await adjustQuorum(context, settings, target);
+  if (committed === undefined) {
+    if (pair !== undefined) context.remark(pair === 'twoNodeMode' ? 'two-node mode would apply' : bothNeededStep);
+    return;
+  }
   const steps = stepsAfterRemoval({ node: target, settings, configuration: committed.cib.configuration, pair });
   const mode = pair === 'twoNodeMode' ? ' Two nodes remain, so two-node mode is enabled.' : '';
   const facts = { done: true, version: committed.version, node: target, nextSteps: steps };
   context.answer(facts, `Removed ${target}.${mode}${remainingSteps(steps)}`);
 }
 
-/** Enables two-node mode if a pair remains and fencing can resolve a split brain. It applies once the vote is gone. */
+/** Enables two-node mode if a pair remains and fencing can resolve a split brain. */
 async function adjustQuorum(
   context: Context,
   settings: ClusterSettings,
@@ -204,7 +210,7 @@ async function warnOfRemoval(context: Context, node: string): Promise<void> {
   await warnOfLowerResilience(context, { stoppedNode: node, quorum });
 }
 
-/** A refusal, for example during a rolling upgrade, must not prevent the removal. */
+/** The node is removed by now, so a refusal, for example during a rolling upgrade, must not fail the command. */
 async function tryTwoNodeMode(context: Context): Promise<boolean> {
   try {
     await context.client.changeNetwork(twoNodeMode);

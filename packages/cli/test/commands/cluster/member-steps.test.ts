@@ -40,6 +40,11 @@ test('a replacement needs its fence device updated, and its vote back', () => {
   expect(steps).toContain('systole quorum votes n3=1');
 });
 
+test('a new node needs its own copy of each secret', () => {
+  const steps = stepsToJoin(changeOf(device('power1', 'password="lrm://"')), [], false);
+  expect(steps).toContain('On n3, store the secrets: systole resource secret power1 set password');
+});
+
 test('a cluster that fences by watchdog needs one on the new node, and an arbiter for a pair', () => {
   const change = changeOf('property fencing-watchdog-timeout=15s', { pair: 'twoNodeMode' });
   const steps = stepsToJoin(change, [], false).join('\n');
