@@ -239,6 +239,12 @@ describe.skipIf(isSkipped)("the README's cluster", () => {
       );
     });
     await cutPower(administrator);
+
+    // A device that still controls a retired machine is noticed.
+    await administrator.run('n1', 'systole --wait quorum device remove');
+    await administrator.lab.powerOff('n3');
+    const verify = 'systole --wait resource param power2 set ip 10.0.1.3\nsystole stonith verify';
+    expect(await administrator.run('n1', verify)).toContain('power2 reports n2 as off');
     process.stdout.write(`\narbiter\n${administrator.figures.join('\n')}\n`);
   });
 });

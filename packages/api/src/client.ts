@@ -176,9 +176,12 @@ export class Client {
     return answer.recipients;
   }
 
-  device(
-    request: DeviceRequest,
-  ): Promise<{ readonly isOk: boolean; readonly reason: string; readonly targets?: readonly string[] }> {
+  device(request: DeviceRequest): Promise<{
+    readonly isOk: boolean;
+    readonly reason: string;
+    readonly targets?: readonly string[];
+    readonly isOn?: boolean;
+  }> {
     return this.#post(routes.device, request, 180_000);
   }
 

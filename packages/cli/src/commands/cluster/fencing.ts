@@ -124,11 +124,32 @@ export async function showLevels(context: Context): Promise<void> {
 
 type DeviceAnswer = Awaited<ReturnType<Context['client']['device']>>;
 
+/** A device that reports an online node as off controls another machine, and would confirm a fencing that did not happen. */
+async function warnOfWrongMachines(context: Context, device: string, targets: readonly string[]): Promise<void> {
+  for (const target of targets) {
+    const { isOk, isOn } = await context.client.device({ device, action: 'status', target });
+    if (!isOk) {
+      // Not every agent has a status action. A monitor marks the device as working again.
+      await context.client.device({ device, action: 'monitor' });
+      return;
+    }
+    if (isOn === false)
+      context.remark(
+        `warning: ${device} reports ${target} as off, but it is online; check that ${device} controls the right machine`,
+      );
+  }
+}
+
 /**
  * Runs the monitor action of every device, and checks that every node has a device or a watchdog. @returns 1 if either check fails.
  */
 export async function verifyDevices(context: Context): Promise<number> {
-  const [{ configuration }, byNode] = await Promise.all([context.client.cib(), fencingOfAll(context)]);
+  const [{ configuration }, { nodes }, byNode] = await Promise.all([
+    context.client.cib(),
+    context.client.status(),
+    fencingOfAll(context),
+  ]);
+  const online = byNode.filter(({ node }) => nodes.some(({ name, state }) => name === node && state === 'online'));
   const items = fromConfiguration(configuration);
   const devices = items.flatMap((item) =>
     item.kind === 'primitive' && isDevice(item.value, items) ? [item.value.id] : [],
@@ -136,7 +157,10 @@ export async function verifyDevices(context: Context): Promise<number> {
   const answers: (DeviceAnswer & { readonly device: string })[] = [];
   for (const device of devices) {
     context.terminal.progress(`checking ${device}`);
-    answers.push({ device, ...(await context.client.device({ device, action: 'monitor' })) });
+    const answer = await context.client.device({ device, action: 'monitor' });
+    answers.push({ device, ...answer });
+    const targets = online.filter((row) => row.devices.includes(device)).map(({ node }) => node);
+    if (answer.isOk) await warnOfWrongMachines(context, device, targets);
   }
   context.terminal.progress();
   const open = byNode.filter((row) => (row.devices.length === 0 && !row.hasWatchdog) || row.problem !== undefined);
