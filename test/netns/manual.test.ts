@@ -39,11 +39,15 @@ describe.skipIf(
 
         await machines.sh('n1', 'systole resource move web n2');
         await lab.powerOff('n2');
-        // Fencing reboots n2, whose daemon starts at boot.
+        // Fencing reboots n2, whose daemon starts at boot. Unlike a real machine, it could be back before the fence agent
+        // has exited, which would cancel the failover.
+        await lab.network.block('n2', 'n1');
+        await lab.network.block('n1', 'n2');
         await eventually(async () => {
           expect(await outputOf('n1', 'systemctl is-active nginx')).toBe('active\n');
           expect(lab.machine('n2').isOn).toBe(true);
         });
+        await lab.network.unblock();
         await lab.settled(['n1', 'n2']);
         expect(await outputOf('client', 'curl -so /dev/null -w %{http_code} http://10.77.0.100/')).toBe('200');
         expect(await outputOf('n1', 'systemctl is-active nginx')).toBe('active\n');
