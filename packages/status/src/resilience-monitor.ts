@@ -10,13 +10,14 @@ import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-q
 import { epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
+import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
+import { type Planner, previewResilience } from './resilience-preview.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
-import { type Planner, previewResilience } from './resilience/preview.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { risksOf } from './resilience/risks.ts';
 import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
@@ -103,7 +104,7 @@ export class ResilienceMonitor {
   async preview(request: ResiliencePreviewRequest): Promise<ResiliencePreview> {
     const report = await this.#parts.report();
     if (!report.quorate || report.nodes.some(({ unclean }) => unclean === true)) return { lowered: [] };
-    const current = this.#factsOf(this.#parts.sources.node.cib, report);
+    const current = this.#factsOf(withoutEmptyProbes(this.#parts.sources.node.cib), report);
     const planned = this.#planned(current, request);
     const planner = (limitMs: number): Planner =>
       isSmall(current) && isSmall(planned) ? this.#plannerHere : this.#plannerWithin(limitMs);
@@ -155,7 +156,7 @@ export class ResilienceMonitor {
       if (isOutdated) throw new SystoleError('unavailable', 'the cluster changed during the analysis');
       return await (isSmall(facts) ? this.#predictHere(cib, lost) : this.#predictInBackground(cib, lost));
     };
-    const result = analyzeLosses(facts, predict)
+    const result = analyzeLosses({ ...facts, cib: withoutEmptyProbes(facts.cib) }, predict)
       .then((losses) => summarizeLosses(losses, risksOf(facts)))
       .catch((error: unknown) => {
         analysis.validUntil = now() + retryMs;

@@ -8,17 +8,16 @@ import {
   withBans,
 } from '@systole/diagnostics/decision/stranded-services';
 import { sh } from '@systole/kernel';
-import { withoutEmptyProbes } from '../empty-probes.ts';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 
-/** Bans resources from the nodes that lack their software. Without probes, a large cluster is predicted several times faster. */
+/** Bans resources from the nodes that lack their software. Probes are disabled, because the caller may have removed their results. */
 export function predictionInput({ cib, report }: LossFacts, missing: readonly Missing[]): Cib {
   const running = new Set(report.resources.flatMap(({ rsc, nodes }) => nodes.map((node) => `${node} ${rsc}`)));
   const bans = missing.filter(
     ({ resource, node, isProbed = false }) => !isProbed && !running.has(`${node} ${resource}`),
   );
-  const { configuration, ...rest } = withBans(withoutEmptyProbes(cib), bans);
+  const { configuration, ...rest } = withBans(cib, bans);
   const name = 'enable-startup-probes';
   const options = [
     ...configuration.options.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),

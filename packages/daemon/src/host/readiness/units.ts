@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { systemctlOutput } from '../takeover/systemctl.ts';
 
-export interface UnitState {
+interface UnitState {
   /** False if the unit does not exist, is masked or cannot be parsed. */
   readonly isLoaded: boolean;
   /** `enabled`, `disabled`, `static`, … */

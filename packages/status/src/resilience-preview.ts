@@ -2,15 +2,14 @@
 import type { ResiliencePreview, ResiliencePreviewRequest } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
-import { withoutEmptyProbes } from '../empty-probes.ts';
-import { readCib } from '../status-report.ts';
-import type { LossFacts } from './loss-facts.ts';
-import { analyzeLosses, type Predict } from './losses.ts';
-import { missingSoftware } from './missing-software.ts';
-import { predictionInput } from './placement.ts';
-import { enableFencing } from './quorum.ts';
-import { risksOf } from './risks.ts';
-import { loweredLosses } from './summary.ts';
+import { readCib } from './status-report.ts';
+import type { LossFacts } from './resilience/loss-facts.ts';
+import { analyzeLosses, type Predict } from './resilience/losses.ts';
+import { missingSoftware } from './resilience/missing-software.ts';
+import { predictionInput } from './resilience/placement.ts';
+import { enableFencing } from './resilience/quorum.ts';
+import { risksOf } from './resilience/risks.ts';
+import { loweredLosses } from './resilience/summary.ts';
 
 /** Up to this many nodes, all of their losses are compared. */
 const fewNodes = 8;
@@ -78,7 +77,7 @@ async function settle(facts: LossFacts, planner: Planner): Promise<LossFacts | u
 
 function reread(facts: LossFacts, cib: Cib): LossFacts {
   const { at, timeZone } = facts;
-  const { nodes, resources, failures } = readCib(withoutEmptyProbes(cib), {
+  const { nodes, resources, failures } = readCib(cib, {
     isQuorate: true,
     dc: undefined,
     at,
