@@ -68,8 +68,6 @@ export class FileChanges {
   #members: readonly string[] | undefined;
   #change: Change | undefined;
   #pending: { readonly requestId: string; readonly id: string; readonly isDryRun: boolean } | undefined;
-  /** The node that the last change in this view removed. It is in `nodes` until it has left the CIB too. */
-  #removed: string | undefined;
   #number = 0;
   #refusal = '';
   #effects: FileChangeEffect[] = [];
@@ -98,7 +96,6 @@ export class FileChanges {
         break;
       case 'viewEnded':
         this.#members = undefined;
-        this.#removed = undefined;
         this.#change = undefined;
         this.#answer(
           'timedOut',
@@ -131,7 +128,7 @@ export class FileChanges {
     // A dry run checks the replacement of a member before its daemon is stopped.
     if (subject !== undefined && this.#members.includes(subject) && !(isDryRun && change.type === 'addNode'))
       return refuse('refused', `${subject} is currently a member of the cluster; stop its daemon first`);
-    const offline = this.#nodes.filter((node) => !this.#members?.includes(node) && node !== this.#removed);
+    const offline = this.#nodes.filter((node) => !this.#members?.includes(node));
     const risk = riskToOfflineNodes(change);
     if (offline.length > 0 && risk !== undefined) {
       const [is, it] = offline.length === 1 ? ['is', 'it'] : ['are', 'them'];
@@ -205,7 +202,6 @@ export class FileChanges {
       this.#refusal = '';
     } else {
       this.#change = undefined;
-      this.#removed = change.change.type === 'removeNode' ? change.change.name : undefined;
       if (isOurs) this.#answer('done', '');
     }
   }

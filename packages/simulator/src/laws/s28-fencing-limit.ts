@@ -12,6 +12,8 @@ interface FencingRequest {
   readonly incarnation: number | undefined;
   /** The daemons that had seen the failure at that time. */
   readonly witnesses: ReadonlySet<number>;
+  /** The target has lost power since. Until then, a request that was cancelled may be repeated. */
+  isExecuted: boolean;
 }
 
 export function fencesOneAtMost(): Law {
@@ -31,6 +33,8 @@ export function fencesOneAtMost(): Law {
         if (end <= world.now) first.delete(resource);
         faultEnds.set(resource, Math.max(end, world.now + event.fault.forMs));
       }
+      if (event.type === 'power' && !event.isOn)
+        for (const request of first.values()) request.isExecuted ||= request.target === world.nameOf(event.machine);
       if (event.type !== 'seen') return undefined;
       const { daemon, seen } = event;
       if (seen.part !== 'crm') return undefined;
@@ -54,8 +58,14 @@ export function fencesOneAtMost(): Law {
       const earlier = first.get(resource);
       const isRemembered = earlier?.witnesses.has(daemon) === true;
       if (!isRemembered)
-        first.set(resource, { target, incarnation, witnesses: new Set(witnesses.get(`${resource} ${target}`)) });
-      if (!isRemembered || (earlier.target === target && earlier.incarnation === incarnation)) return undefined;
+        first.set(resource, {
+          target,
+          incarnation,
+          isExecuted: false,
+          witnesses: new Set(witnesses.get(`${resource} ${target}`)),
+        });
+      if (!isRemembered) return undefined;
+      if (earlier.target === target && (earlier.incarnation === incarnation || !earlier.isExecuted)) return undefined;
       return `${target} is fenced for the misconfigured ${resource}, for which ${earlier.target} was fenced already`;
     },
   };

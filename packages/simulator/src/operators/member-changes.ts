@@ -5,7 +5,6 @@
 import { joiningNote, type SharedSettings } from '@systole/api';
 import type { KeyRing } from '@systole/messaging';
 import { between, share } from '../determinism/random-choices.ts';
-import type { FaultPlan } from '../plan/fault-plan.ts';
 import { membersMin } from '../plan/member-changes.ts';
 import type { LinkCommand, MemberCommand, MemberExit } from '../plan/operator-command.ts';
 import { foundersOf } from '../plan/settings.ts';
@@ -16,7 +15,6 @@ import { type Procedure, runProcedure, sleep } from './procedure.ts';
 import { Shell, type ShellParts } from './shell.ts';
 
 export interface MemberChangesParts extends ShellParts {
-  readonly plan: FaultPlan;
   /** A member's machine on which to run the next command, if any has a running daemon. */
   readonly someMachine: () => number | undefined;
   /** Whether any service runs on a machine. */
@@ -153,9 +151,10 @@ export class MemberChanges {
     yield* this.#retire(node, exit);
     yield* this.#repeatWithout(node, (shell) => shell.remove(name));
     see({ type: 'roster', machine: node, step: 'removed' });
-    yield* this.#repeatWithout(node, (shell) => holds(shell.hasAgreedOn(name)));
+    const last = yield* this.#repeatWithout(node, (shell) => holds(shell.hasAgreedOn(name)));
     see({ type: 'roster', machine: node, step: 'votesRemoved' });
     this.#removed.add(node);
+    yield* new Shell(this.#parts, last).adjustQuorum();
   }
 
   /** Takes a node out of service, and returns its votes: none if the other node would have lost quorum without it. */

@@ -8,20 +8,26 @@ import { nodeState } from '@systole/crm';
 import { nodeIdOf } from '@systole/kernel';
 import type { NodeRequest } from '@systole/node';
 import type { EventQueue } from '../determinism/event-queue.ts';
+import { between } from '../determinism/random-choices.ts';
+import type { FaultPlan } from '../plan/fault-plan.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { Daemons } from '../world/daemons/daemons.ts';
 import { fileOf, sharedOf } from '../world/machines/configuration-file.ts';
 import type { MachineControl } from '../world/machines/machine-control.ts';
 import { hostOf } from '../world/network/network.ts';
 import { withNodeAttribute } from './operator-commands.ts';
-import { ask, type Procedure } from './procedure.ts';
+import { ask, type Procedure, sleep } from './procedure.ts';
 
 export interface ShellParts {
+  readonly plan: FaultPlan;
   readonly events: EventQueue;
   readonly daemons: Daemons;
   readonly machines: MachineControl;
   readonly see: (event: WorldEvent) => void;
 }
+
+/** The shell reads the status and the CIB between two changes, and the cluster may act meanwhile. */
+const PAUSE_MAX_MS = 300;
 
 const twoNodeMode = { type: 'setQuorum', settings: { two_node: 'auto' } } as const;
 
@@ -78,12 +84,10 @@ export class Shell {
         ({ id, name: node }) => [node, Object.fromEntries(links.map((link) => [link, hostOf(id, link).host]))] as const,
       );
     const change = { type: 'addNode', name, addresses: Object.fromEntries(addresses) } as const;
-    if (state === 'unknown' && this.#mayEnableTwoNodeMode(names.size)) {
-      const isPossible = yield* this.request(`check adding ${name}`, { type: 'changeNetwork', change, isDryRun: true });
-      if (!isPossible || !(yield* this.changeSettings(twoNodeMode))) return false;
-    }
-    if (!(yield* this.changeSettings(change))) return false;
-    return yield* this.#configure(`cluster add ${name}`, (cib) => {
+    const enablesTwoNode = state === 'unknown' && this.#mayEnableTwoNodeMode(names.size);
+    if (!(yield* this.request(`check adding ${name}`, { type: 'changeNetwork', change, isDryRun: true }))) return false;
+    if (enablesTwoNode && !(yield* this.changeSettings(twoNodeMode))) return false;
+    const isListed = yield* this.#configure(`cluster add ${name}`, (cib) => {
       const { nodes } = cib.configuration;
       const added = nodes.some((node) => node.name === name)
         ? []
@@ -91,6 +95,7 @@ export class Shell {
       const listed = { ...cib, configuration: { ...cib.configuration, nodes: [...nodes, ...added] } };
       return withNodeAttribute(listed, name, 'standby', 'on');
     });
+    return isListed && (yield* this.changeSettings(change));
   }
 
   /** `node online`. */
@@ -103,14 +108,17 @@ export class Shell {
     const state = this.stateOf(name);
     if (state === 'online' || state === 'unclean') return false;
     if (!(yield* this.changeSettings({ type: 'removeNode', name }))) return false;
-    const remaining = this.#members.filter((member) => member !== name);
-    // A failure is only a warning.
-    if (this.#mayEnableTwoNodeMode(remaining.length) && remaining.every((member) => this.stateOf(member) === 'online'))
-      yield* this.changeSettings(twoNodeMode);
     return yield* this.#configure(`node delete ${name}`, (cib) => {
       const nodes = cib.configuration.nodes.filter((node) => node.name !== name);
       return { ...cib, configuration: { ...cib.configuration, nodes } };
     });
+  }
+
+  /** The end of `cluster remove`. A failure is only a warning. */
+  *adjustQuorum(): Procedure {
+    const members = this.#members;
+    if (this.#mayEnableTwoNodeMode(members.length) && members.every((name) => this.stateOf(name) === 'online'))
+      yield* this.changeSettings(twoNodeMode);
   }
 
   /** The first step of `--drain`. */
@@ -130,9 +138,10 @@ export class Shell {
   }
 
   *request(text: string, request: NodeRequest): Procedure<boolean> {
-    const { events, daemons, see } = this.#parts;
+    const { events, daemons, plan, see } = this.#parts;
     const answer = yield* ask(events, daemons, this.machine, request);
     see({ type: 'answered', machine: this.machine, text, ...(answer.ok ? {} : { problem: answer.message }) });
+    yield* sleep(events, between(1, PAUSE_MAX_MS, plan.seed, 'shellPause', events.now));
     return answer.ok;
   }
 

@@ -96,16 +96,16 @@ async function prepareJoin(
     kind === 'replaced'
       ? `put ${name} in standby and prepare for its replacement`
       : `add ${name} in standby${enablesTwoNode ? ' and enable two-node mode' : ''}`;
-  if (enablesTwoNode && !context.options.isDryRun) {
-    await context.client.changeNetwork(change, true);
-    await context.client.changeNetwork(twoNodeMode);
-  }
-  if (!(await changeOnAllNodes(context, change, action))) return;
+  if (context.options.isDryRun) return void (await changeOnAllNodes(context, change, action));
+  await context.client.changeNetwork(change, true);
+  if (enablesTwoNode) await context.client.changeNetwork(twoNodeMode);
+  // The CIB comes first. A node that the DC finds only in the configuration file may be running, and would be fenced.
   const known = (await context.client.status()).nodes.find((node) => node.name === name);
   if (known?.standby !== true)
     await changeConfiguration(context, `cluster ${kind === 'replaced' ? 'replace' : 'add'} ${name}`, (draft) =>
       setNodeAttribute(draft, [name], 'standby', 'on'),
     );
+  await context.client.changeNetwork(change);
 
   const { configuration } = await context.client.cib();
   const pair = pairOf(settings, members, enablesTwoNode);
