@@ -10,7 +10,7 @@ import { longestOutage } from '../lab/outage.ts';
 import type { Answer } from '../lab/probe.ts';
 import { root } from '../support/repository.ts';
 import { address } from './cluster.ts';
-import { eventually, follow, withLabAddresses } from './manual-steps.ts';
+import { follow, withLabAddresses } from './manual-steps.ts';
 
 /** Makes nginx serve the node's name, and append it to the file `starts` whenever it starts. */
 const prepare = (shared: string): string => `
@@ -102,10 +102,7 @@ export class Administrator implements AsyncDisposable {
     await work();
     await lab.settled(this.nodes, 120_000);
     await this.server();
-    await eventually(async () => {
-      const status = await this.run(this.nodes[0] ?? '', 'systole stonith cleanup && systole status');
-      expect(status, name).toContain('Cluster is healthy.\nSurvives the loss of any one node.');
-    });
+    await this.#untilHealthy(name);
 
     const switched = lab.power.log.slice(powerBefore).filter(({ command }) => command !== 'status');
     expect([...new Set(switched.map(({ node }) => node))], `${name}: fenced`).toEqual(
@@ -121,6 +118,19 @@ export class Administrator implements AsyncDisposable {
       ).toEqual([]);
     const gapMs = longestOutage(this.#answers, since)?.durationMs ?? 0;
     this.figures.push(`${name.padEnd(52)} ${String(gapMs).padStart(6)} ms ${String(failed.length).padStart(5)} failed`);
+  }
+
+  /** A command that fails or hangs is not repeated. */
+  async #untilHealthy(step: string): Promise<void> {
+    const script = 'timeout -v 50 systole stonith cleanup\ntimeout -v 50 systole status';
+    let status = '';
+    const isHealthy = async (): Promise<boolean> => {
+      status = await this.run(this.nodes[0] ?? '', script);
+      return status.includes('Cluster is healthy.\nSurvives the loss of any one node.');
+    };
+    await this.lab.until('the cluster is healthy', isHealthy, 60_000, 500).catch((error: unknown) => {
+      throw new Error(`after "${step}":\n${status}`, { cause: error });
+    });
   }
 
   async #starts(): Promise<number> {
