@@ -102,7 +102,11 @@ export class ClusterNode {
   readonly #context: NodeContext = {
     now: () => this.#lastStep,
     enqueue: (work) => void this.#work.push(work),
-    emit: (effect) => void this.#effects.push(effect.type === 'answer' ? this.#gate.withWarnings(effect) : effect),
+    emit: (effect) => {
+      if (effect.type !== 'answer') this.#effects.push(effect);
+      else if (!this.#requests.barrierEnded(effect.requestId, effect.answer))
+        this.#effects.push(this.#gate.withWarnings(effect));
+    },
     submit: (submission, view) => this.#messagingRouter.submit(submission, view),
     startTimer: (id, delayMs, expired) => this.#timers.start(id, later(this.#lastStep, delayMs), expired),
     stopTimer: (id) => this.#timers.stop(id),

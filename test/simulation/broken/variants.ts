@@ -28,22 +28,31 @@ const locks = ['--locks'];
 
 export const variants: readonly Variant[] = [
   {
+    name: 'member changes: the quorum device is not told of a change of the settings',
+    file: 'node/src/routing/request-router.ts',
+    find: 'deviceVotes > 0 &&',
+    replace: 'false &&',
+    scenario: 'L1-settings-changed-with-the-arbiter.json',
+    seeds: 1,
+    took: 1,
+  },
+  {
     name: 'member changes: a new node may form a cluster of its own',
     file: 'node/src/storage/known-at-start.ts',
     find: '(isJoining && !hasBeenQuorate)',
     replace: 'false',
-    seeds: 100,
+    scenario: 'S4-new-node-alone.json',
+    seeds: 1,
     took: 1,
-    with: members,
   },
   {
     name: 'member changes: requests postpone the retry of a failed adoption',
     file: 'node/src/network/network.ts',
     find: 'if (this.#isRetryDue) return [];',
     replace: '',
-    seeds: 100,
+    scenario: 'L1-adoption-retried.json',
+    seeds: 1,
     took: 1,
-    with: members,
   },
   {
     name: 'member changes: the DC still expects a removed node',
@@ -60,7 +69,7 @@ export const variants: readonly Variant[] = [
     find: 'this.#newest = announcement;',
     replace: '',
     seeds: 100,
-    took: 1,
+    took: 5,
     with: members,
   },
   {
@@ -69,7 +78,7 @@ export const variants: readonly Variant[] = [
     find: 'withNewNodes(this.#cib, before)',
     replace: 'this.#cib',
     seeds: 100,
-    took: 1,
+    took: 10,
     with: members,
   },
   {
@@ -78,7 +87,7 @@ export const variants: readonly Variant[] = [
     find: 'this.#settings = messaging ?? this.#settings;',
     replace: 'this.#settings = { ...this.#settings, links: (messaging ?? this.#settings).links };',
     seeds: 100,
-    took: 1,
+    took: 5,
     with: members,
   },
   {

@@ -1,6 +1,9 @@
 /** Routes each client request to the part that handles it, or handles it here. */
+import type { Cib } from '@systole/cib';
+import type { Answer } from '@systole/crm';
 import { unreachable } from '@systole/kernel';
 import type { NodeInput, NodeRequest } from '../context/contract.ts';
+import type { NetworkInput } from '../network/network.ts';
 import type { ChangeGate } from './change-gate.ts';
 import type { FencerRouter } from './fencer-router.ts';
 import { ClusterQueries, clusterQueryTimeoutMs, type QueryStep } from './cluster-query.ts';
@@ -12,7 +15,7 @@ import type { QuorumGracePeriod } from './quorum-grace-period.ts';
 interface RequestRouterParts {
   readonly self: string;
   readonly engine: MessagingPort;
-  readonly crm: { readonly changesQuorumOnline: boolean };
+  readonly crm: { readonly changesQuorumOnline: boolean; readonly cib: Cib };
   readonly gate: ChangeGate;
   readonly fencerRouter: FencerRouter;
   readonly quorumGrace: QuorumGracePeriod;
@@ -21,10 +24,14 @@ interface RequestRouterParts {
   readonly nameOf: (id: number) => string;
 }
 
+type SettingsRequest = Extract<NetworkInput, { type: 'request' }>;
+
 export class RequestRouter {
   readonly #parts: RequestRouterParts;
   readonly #context: NodeContext;
   readonly #clusterQueries: ClusterQueries;
+  /** Changes of the settings that wait for a barrier, by the barrier's request id. */
+  readonly #barriers = new Map<string, SettingsRequest>();
 
   constructor(parts: RequestRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -72,7 +79,7 @@ export class RequestRouter {
         if (needsSupport && isQuorate && !this.#parts.crm.changesQuorumOnline) {
           const message = 'not all members are known to support this change; upgrade all nodes, then try again';
           this.#context.emit({ type: 'answer', requestId, answer: { ok: false, code: 'refused', message } });
-        } else enqueue({ for: 'network', input: { type: 'request', requestId, change, isQuorate, isDryRun } });
+        } else this.#changeSettings({ type: 'request', requestId, change, isQuorate, isDryRun });
         break;
       }
       case 'rotateKey': {
@@ -96,6 +103,33 @@ export class RequestRouter {
       default:
         unreachable(request);
     }
+  }
+
+  /**
+   * A quorum device may give its vote to the absent nodes next, unless it has noted that only the members have the newest
+   * state. It notes that for a change to the CIB, so an empty one goes first.
+   */
+  #changeSettings(input: SettingsRequest): void {
+    const { engine, crm, members } = this.#parts;
+    const { enqueue, now } = this.#context;
+    const { deviceVotes, voters } = engine.status(now()).memory.base;
+    const mayBeOutvoted = deviceVotes > 0 && voters.some(({ node }) => !members().includes(node));
+    if (!mayBeOutvoted || !input.isQuorate || input.isDryRun === true) return enqueue({ for: 'network', input });
+    const requestId = `barrier/${input.requestId}`;
+    this.#barriers.set(requestId, input);
+    const request = { type: 'change', change: { base: crm.cib.version, edits: [] }, user: 'root' } as const;
+    enqueue({ for: 'crm', input: { type: 'request', requestId, request } });
+  }
+
+  /** Continues the change that waited for this answer. Returns false if the answer is for a client instead. */
+  barrierEnded(requestId: string, answer: Answer): boolean {
+    const waiting = this.#barriers.get(requestId);
+    if (waiting === undefined) return false;
+    this.#barriers.delete(requestId);
+    const { isQuorate } = this.#parts.quorumGrace;
+    if (answer.ok) this.#context.enqueue({ for: 'network', input: { ...waiting, isQuorate } });
+    else this.#context.emit({ type: 'answer', requestId: waiting.requestId, answer });
+    return true;
   }
 
   /** Handles a member's cluster query or reply. */

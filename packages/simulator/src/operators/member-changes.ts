@@ -23,7 +23,7 @@ export interface MemberChangesParts extends ShellParts {
 
 const RETRY_MAX_MS = 600;
 /** A node that has not stopped gracefully by then is powered off. */
-const STOP_MAX_MS = 15_000;
+const STOP_MAX_MS = 40_000;
 /** How long the remaining nodes may lack quorum after the faults, before the operator tells them to proceed, and forces it. */
 const PROCEED_AFTER_MS = 20_000;
 const FORCE_AFTER_MS = 30_000;
@@ -161,6 +161,10 @@ export class MemberChanges {
   *#retire(node: number, exit: MemberExit): Procedure<number> {
     const { events, daemons, machines, see } = this.#parts;
     const machine = machines.get(node);
+    // A node that has missed an addition can return only through a member that it knows.
+    const knowsAll = (id: number): boolean =>
+      [...this.#members].every((other) => sharedOf(machines.get(id)).nodes.includes(machineName(other)));
+    while (![...this.#members].every(knowsAll)) yield* sleep(events, RETRY_MAX_MS);
     see({ type: 'roster', machine: node, step: 'retiring' });
     const { quorum = {} } = fileOf(machine);
     const isNeeded = this.#members.size === 2 && quorum['two_node'] === undefined && quorum['device'] === undefined;

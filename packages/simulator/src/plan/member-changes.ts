@@ -61,6 +61,8 @@ function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boo
   const all = Array.from({ length: settings.nodes }, (_, index) => index + 1);
   const members = new Set(all.slice(0, foundersOf(settings)));
   const removed = new Set<number>();
+  // The simulated file system is not a resource, so standby would not unmount it.
+  const mayDrain = settings.locks !== true;
   let index = 0;
   return (mayFail) => {
     index += 1;
@@ -76,7 +78,7 @@ function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boo
     const type = pick(types, seed, 'memberCommand', index);
     const among = (nodes: Iterable<number>): number => pick([...nodes], seed, 'memberNode', index);
     const exit = pick(
-      memberExits.filter((one) => mayFail || one !== 'dead'),
+      memberExits.filter((one) => (one === 'dead' ? mayFail : one === 'stop' || mayDrain)),
       seed,
       'memberExit',
       index,
