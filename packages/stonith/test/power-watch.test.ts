@@ -94,6 +94,17 @@ describe('the power state of a lost node', () => {
   });
 });
 
+test('a background question that hangs gives way to fencing', () => {
+  const fencers = cluster({ fence_a: undefined });
+  fencers.devices(device('ipmi', 'fence_a', hosts));
+  const question = { type: 'askDevice', device: 'ipmi', action: 'status', target: 'beta', timeoutMs: 20_000 } as const;
+  for (const node of ['alpha', 'beta']) fencers.give(node, { ...question, requestId: node, isBackground: true });
+  fencers.runFor(1000);
+  fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });
+  fencers.runFor(200);
+  expect(fencers.answer('x')).toMatchObject({ outcome: 'ok', devices: ['ipmi'] });
+});
+
 describe('silence during the grace period', () => {
   const nodes = ['alpha', 'beta', 'gamma'].map((name) => ({ name, id: name, attributes: {} }));
   const members = (fencers: VirtualFencers, isQuorate: boolean): void =>

@@ -87,6 +87,7 @@ export type NodeRequest =
       readonly action: 'monitor' | 'list' | 'status';
       readonly target?: string;
       readonly timeoutMs: number;
+      readonly isBackground?: true;
     }
   /** Lists the devices that can fence a node from here. */
   | { readonly type: 'findDevices'; readonly target: string }

@@ -170,6 +170,8 @@ export interface AskDevice {
   readonly action: 'monitor' | 'list' | 'status';
   readonly target?: string;
   readonly timeoutMs: number;
+  /** The question is cancelled as soon as anything else needs the device. */
+  readonly isBackground?: true;
 }
 
 /** Clears completed operations from the fencing history on every node, for one target or for all. */
@@ -273,6 +275,8 @@ export interface DeviceAnswered {
    */
   readonly isOn?: boolean;
   readonly targets?: readonly string[];
+  /** A background question was cancelled, so this says nothing about the device. */
+  readonly isInterrupted?: true;
   readonly reason: string;
 }
 

@@ -115,7 +115,7 @@ export class Provider {
     const rest = `${from}/${operation}/${step}`;
     const job = action === 'on' ? `on/${rest}` : fencingJob(target, rest);
     this.#performing.set(job, { from, message });
-    this.power.yieldDevice(id);
+    this.#freeDevice(id);
     this.#jobs.start(
       {
         id: job,
@@ -211,8 +211,8 @@ export class Provider {
       return;
     }
     const job = `ask/${requestId}`;
+    if (input.isBackground !== true) this.#freeDevice(id);
     this.#asked.set(job, input);
-    this.power.yieldDevice(id);
     this.#jobs.start(
       {
         id: job,
@@ -227,6 +227,19 @@ export class Provider {
       },
       this.#context.now,
     );
+  }
+
+  /** Cancels the queries that fencing or a monitor must not queue behind, because they might hang. */
+  #freeDevice(device: string): void {
+    for (const [job, asked] of [...this.#asked].toReversed()) {
+      if (asked.device !== device || asked.isBackground !== true) continue;
+      this.#asked.delete(job);
+      this.#jobs.abandon(job, this.#context.now);
+      const { requestId } = asked;
+      const reason = 'the device was needed for something else';
+      this.#context.emit({ type: 'deviceAnswered', requestId, device, isOk: false, isInterrupted: true, reason });
+    }
+    this.power.yieldDevice(device);
   }
 
   processEnded(input: ProcessEnded): void {

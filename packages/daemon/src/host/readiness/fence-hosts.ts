@@ -4,7 +4,7 @@
  */
 import { isFenceHost, readHostList, readHostMap } from '@systole/cib';
 import type { Readiness } from '@systole/status/resilience/readiness';
-import type { FenceDevice } from '@systole/stonith';
+import type { DeviceAnswered, FenceDevice } from '@systole/stonith';
 import type { Backend } from '../../http/request/backend.ts';
 
 /** Some devices allow only one session at a time, so they are asked rarely. */
@@ -40,8 +40,9 @@ export class FenceHostWatch {
     try {
       const pairs: { readonly device: string; readonly node: string }[] = [];
       for (const node of nodes) {
-        if (!this.#isIdle()) return false; // real fencing must not queue behind these questions
-        pairs.push(...(await this.#devicesWithout(node, devices)).map((device) => ({ device, node })));
+        const without = this.#isIdle() ? await this.#devicesWithout(node, devices) : undefined;
+        if (without === undefined) return false;
+        pairs.push(...without.map((device) => ({ device, node })));
       }
       this.#unknown = [...Map.groupBy(pairs, ({ device }) => device)].map(([device, rows]) => ({
         device,
@@ -55,7 +56,8 @@ export class FenceHostWatch {
     }
   }
 
-  async #devicesWithout(target: string, devices: readonly FenceDevice[]): Promise<readonly string[]> {
+  /** Undefined if a question gave way to fencing or a monitor. */
+  async #devicesWithout(target: string, devices: readonly FenceDevice[]): Promise<readonly string[] | undefined> {
     const meant = devices.filter(({ parameters }) => isFenceHost(parameters, target));
     const dynamic = meant.filter(isDynamic);
     const unknown: string[] = [];
@@ -71,8 +73,11 @@ export class FenceHostWatch {
         action: 'status',
         target,
         timeoutMs: statusTimeoutMs,
+        isBackground: true,
       });
-      if (answer.ok && !(answer.value as { readonly isOk: boolean }).isOk) unknown.push(id);
+      const reply = answer.ok ? (answer.value as Pick<DeviceAnswered, 'isOk' | 'isInterrupted'>) : undefined;
+      if (reply?.isInterrupted === true) return undefined;
+      if (reply?.isOk === false) unknown.push(id);
     }
     return unknown;
   }

@@ -3,10 +3,10 @@
  * otherwise find out during a failover. No agent is run: the programs that one needs are guessed from its script and its
  * parameters, and a guess counts only if the program was there when the resource was probed.
  */
-import { accessSync, constants, existsSync } from 'node:fs';
-import { access, readFile } from 'node:fs/promises';
+import { access, constants, readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import type { ResourceHistory } from '@systole/cib';
-import { type AgentPlaces, locateAgent, unitName } from '@systole/ra';
+import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent, unitName } from '@systole/ra';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
 import { type ConfiguredService, lastAction } from './configured-services.ts';
 import type { UnitStates } from './units.ts';
@@ -42,7 +42,7 @@ export class SoftwareWatch {
     const isLocal = (path: string): boolean => !volumes.some((volume) => path.startsWith(volume.replace(/\/*$/, '/')));
     const results = new Map<string, Promise<boolean>>();
     const exists = (path: string): Promise<boolean> => {
-      const result = results.get(path) ?? isExecutable(path);
+      const result = results.get(path) ?? isAccessible(path, constants.X_OK);
       results.set(path, result);
       return result;
     };
@@ -52,7 +52,7 @@ export class SoftwareWatch {
     for (const [agentName, users] of Map.groupBy(services, (service) => service.agentName)) {
       const agent = users[0]?.agent;
       if (agent === undefined || !isLocal(agent.type)) continue;
-      const located = locateAgent(agent, this.#places, (paths) => paths.find(isExecutableNow));
+      const located = await this.#locate(agent);
       const unit = located?.kind === 'systemd' ? units.get(unitName(agent.type)) : undefined;
       let what: string | undefined;
       if (located === undefined) what = agentName;
@@ -78,6 +78,21 @@ export class SoftwareWatch {
     }
     this.#baselines = baselines;
     return [...missing.values()];
+  }
+
+  /** Tests the possible paths asynchronously, because hung storage must not block the main thread. */
+  async #locate(agent: AgentName): Promise<LocatedAgent | undefined> {
+    const candidates: string[] = [];
+    locateAgent(agent, this.#places, (paths) => void candidates.push(...paths));
+    // The unit file of a `service` resource need not be executable.
+    const present = await where(candidates, (path) =>
+      isAccessible(path, this.#isUnitFile(path) ? constants.F_OK : constants.X_OK),
+    );
+    return locateAgent(agent, this.#places, (paths) => paths.find((path) => present.includes(path)));
+  }
+
+  #isUnitFile(path: string): boolean {
+    return this.#places.systemdUnits.includes(dirname(path));
   }
 
   /** A later probe or start knows better than the guess, so it sets a new baseline. */
@@ -131,18 +146,8 @@ async function where(paths: readonly string[], test: (path: string) => Promise<b
   return passed;
 }
 
-const isExecutable = (path: string): Promise<boolean> =>
-  access(path, constants.X_OK).then(
+const isAccessible = (path: string, mode: number): Promise<boolean> =>
+  access(path, mode).then(
     () => true,
     () => false,
   );
-
-function isExecutableNow(path: string): boolean {
-  if (!existsSync(path)) return false;
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
