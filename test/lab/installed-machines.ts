@@ -81,8 +81,9 @@ export async function openInstalledMachines(
   }
   return {
     lab,
+    // Bash reads the host's ~/.bashrc when its standard input is a socket, as Node's pipes are.
     sh: (node, script) =>
-      (node === 'client' ? lab.client : lab.machine(node)).tryRun(['bash', '-ec', `exec 2>&1\n${script}`], {
+      (node === 'client' ? lab.client : lab.machine(node)).tryRun(['bash', '--norc', '-ec', `exec 2>&1\n${script}`], {
         environment: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' },
         timeoutMs: commandTimeoutMs,
       }),

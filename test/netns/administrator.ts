@@ -120,9 +120,8 @@ export class Administrator implements AsyncDisposable {
     this.figures.push(`${name.padEnd(52)} ${String(gapMs).padStart(6)} ms ${String(failed.length).padStart(5)} failed`);
   }
 
-  /** A command that fails or hangs is not repeated. */
   async #untilHealthy(step: string): Promise<void> {
-    const script = 'timeout -v 50 systole stonith cleanup\ntimeout -v 50 systole status';
+    const script = 'systole stonith cleanup\nsystole status';
     let status = '';
     const isHealthy = async (): Promise<boolean> => {
       status = await this.run(this.nodes[0] ?? '', script);
