@@ -6,7 +6,7 @@ export interface Resilience {
   readonly format: 'systole-resilience/1';
   /**
    * `resilient`: every service survives the loss of any one node. `degraded`: the loss of some node causes an outage.
-   * `unknown`: the cluster is busy or has no quorum, or the analysis is still running.
+   * `unknown`: the cluster is busy, has no quorum or has an unclean node, or the analysis is still running.
    */
   readonly state: 'resilient' | 'degraded' | 'unknown';
   /** One sentence: "Survives the loss of any one node", or the weakest point. */

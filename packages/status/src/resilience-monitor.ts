@@ -72,6 +72,8 @@ export class ResilienceMonitor {
     const report = await this.#parts.report();
     if (!report.quorate) return unknownResilience('the cluster has no quorum');
     if (report.transition.state !== 'idle') return unknownResilience('the cluster is busy');
+    const unclean = report.nodes.find((row) => row.unclean === true);
+    if (unclean !== undefined) return unknownResilience(`recovery is blocked until ${unclean.name} is fenced`);
     const facts = this.#factsOf(node.cib, report);
     const key = JSON.stringify([node.cib.version.epoch, facts.report, facts.links, facts.votes, [...facts.readiness]]);
     const known = this.#analysis;

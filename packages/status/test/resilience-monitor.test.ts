@@ -3,6 +3,7 @@ import { type Cib, diff } from '@systole/cib';
 import { answerQuestion } from '@systole/diagnostics/questions/answer-question';
 import { instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
+import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { ResilienceMonitor } from '../src/resilience-monitor.ts';
 import type { StatusSources } from '../src/status-sources.ts';
@@ -105,5 +106,14 @@ describe('a large cluster', () => {
     const { monitor, asked } = monitorOf(cib, { questionMs: 1500 });
     expect((await monitor.preview(bans)).unchecked).toEqual(expect.arrayContaining(['n2', 'n3']));
     expect(asked).toEqual(['settle', 'nodeLoss']);
+  });
+});
+
+test('no prediction is made while an unclean node blocks recovery', async () => {
+  const failed = inject(cluster([fence, ...web]), { nodesFailed: ['n3'] }, present.now);
+  if (!failed.ok) throw new Error(failed.error.join());
+  expect(await monitorOf(failed.value).monitor.current('wait')).toMatchObject({
+    state: 'unknown',
+    summary: 'Resilience is unknown: recovery is blocked until n3 is fenced',
   });
 });

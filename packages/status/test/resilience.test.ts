@@ -260,3 +260,18 @@ describe('in a pair', () => {
 test('a node with nothing to report publishes nothing', () => {
   expect(formatReadiness({ missing: [], downLinks: [] })).toBeNull();
 });
+
+test('an offline node that cannot be fenced is named before it blocks a restart of the cluster', async () => {
+  const offlineNotes = async (...statements: readonly string[]): Promise<readonly string[]> => {
+    const stopped = inject(cluster([...statements, ...web]), { nodesDown: ['n3'] }, present.now);
+    if (!stopped.ok) throw new Error(stopped.error.join());
+    const found = await weakPoints(factsOf(stopped.value, { isQuorum: () => true }));
+    return found.filter((line) => line.includes('n3 is offline'));
+  };
+  const withoutN3 = `${fence} params pcmk_host_list="n1 n2"`;
+  expect(await offlineNotes(withoutN3)).toEqual([
+    expect.stringMatching(/cannot be fenced, so no resource would start .* \| configure a fence device for n3/u),
+  ]);
+  expect(await offlineNotes(fence)).toEqual([]);
+  expect(await offlineNotes(withoutN3, 'property startup-fencing=false')).toEqual([]);
+});

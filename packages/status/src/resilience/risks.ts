@@ -1,7 +1,8 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
-import { clusterOption } from '@systole/cib';
+import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
 import { sh } from '@systole/kernel';
+import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints } from './quorum.ts';
 
@@ -9,6 +10,7 @@ import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints }
 export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...fencingDisabled(facts),
   ...splitBrainWeakPoints(facts),
+  ...unfenceableOfflineNodes(facts),
   ...enabledServices(facts),
   ...deviceWeakPoints(facts),
   ...linkWeakPoints(facts),
@@ -20,6 +22,26 @@ function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   const text =
     'fencing is disabled, so a node that hangs or is cut off may run a second copy of its resources (split brain)';
   return [{ text, fix: enableFencing }];
+}
+
+/** After a restart of the whole cluster, a node that has not been seen is fenced before anything starts. */
+function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
+  const { configuration } = facts.cib;
+  const absent = membersIn(facts, 'absent');
+  // Nothing is known about the watchdog of an offline node.
+  if (
+    absent.length === 0 ||
+    !clusterOption(configuration, 'startup-fencing') ||
+    watchdogTimeoutMs(configuration, 1) > 0
+  )
+    return [];
+  const coverage = new FencingCoverage(facts, []);
+  return absent
+    .filter((node) => coverage.isEnabled && !coverage.canFence(node))
+    .map((node) => ({
+      text: `${node} is offline and cannot be fenced, so no resource would start after a restart of the whole cluster`,
+      fix: coverage.problemOf(node).fix,
+    }));
 }
 
 function enabledServices({ readiness }: LossFacts): readonly WeakPoint[] {
