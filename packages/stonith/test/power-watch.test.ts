@@ -94,7 +94,7 @@ describe('the power state of a lost node', () => {
   });
 });
 
-test('a background question that hangs gives way to fencing', () => {
+test('a background question that hangs does not delay fencing', () => {
   const fencers = cluster({ fence_a: undefined });
   fencers.devices(device('ipmi', 'fence_a', hosts));
   const question = { type: 'askDevice', device: 'ipmi', action: 'status', target: 'beta', timeoutMs: 20_000 } as const;

@@ -56,7 +56,7 @@ export class FenceHostWatch {
     }
   }
 
-  /** Undefined if a question gave way to fencing or a monitor. */
+  /** Undefined if a question was cancelled because fencing or a monitor needed the device. */
   async #devicesWithout(target: string, devices: readonly FenceDevice[]): Promise<readonly string[] | undefined> {
     const meant = devices.filter(({ parameters }) => isFenceHost(parameters, target));
     const dynamic = meant.filter(isDynamic);
