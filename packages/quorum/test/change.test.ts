@@ -89,28 +89,13 @@ describe('allow_downscale', () => {
 
 describe('growth and configuration', () => {
   test('a configured node joins the base when it joins a quorate view', () => {
-    const options = optionsOf([1, 2, 3, 4], { founders: [1, 2, 3] });
-    const base = initialBase(options.founders);
+    const options = optionsOf([1, 2, 3, 4]);
+    const base = initialBase(optionsOf([1, 2, 3]).voters);
 
     expect(desiredBase({ base, options, members: [1, 2, 3], left: [], windowPassed: false })).toBeUndefined();
     expect(nodesOf(desiredBase({ base, options, members: [1, 2, 3, 4], left: [], windowPassed: false })?.base)).toEqual(
       [1, 2, 3, 4],
     );
-  });
-
-  test('nodes that are added together cannot form their own cluster', () => {
-    const policy = quorumPolicy(optionsOf(range(1, 7), { founders: [1, 2, 3] }));
-    const memory = policy.start(undefined);
-    const members = range(4, 7).map((node) => ({ node }));
-    const decision = policy.decide({
-      view: { tag: { number: 1 }, members },
-      self: 4,
-      reports: members.map(({ node }) => ({ node, memory })),
-      memory,
-      deviceGranted: false,
-    });
-
-    expect(decision.ok).toBe(false);
   });
 
   test('a node removed from the configuration leaves the base', () => {

@@ -30,7 +30,6 @@ describe('rejected with a reason', () => {
     { given: settings(4, { autoTieBreaker: [9] }), message: 'names node 9' },
     { given: settings(4, { autoTieBreaker: [] }), message: 'list is empty' },
     { given: settings(4, { device: { kind: 'disk', votes: 0 } }), message: 'the device has 0 votes' },
-    { given: settings(4, { founders: [] }), message: 'no founding node' },
     { given: { voters: [{ node: 1, votes: 0 }] }, message: 'no node has a vote' },
     { given: { voters: [{ node: 1, votes: 1.5 }] }, message: 'has 1.5 votes' },
     {

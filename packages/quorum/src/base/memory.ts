@@ -8,7 +8,7 @@ import { deviceVotesFor, type QuorumOptions } from './options.ts';
  */
 export function memoryAtStart(options: QuorumOptions, saved: QuorumMemory | undefined): QuorumMemory {
   if (saved !== undefined) return { ...saved, waiting: options.waitForAll };
-  const base = initialBase(options.founders, deviceVotesFor(options.founders, options));
+  const base = initialBase(options.voters, deviceVotesFor(options.voters, options));
   return { base, lineage: 0, lastQuorateMembers: votersWithVotes(base), waiting: options.waitForAll, forced: false };
 }
 

@@ -36,12 +36,6 @@ export interface QuorumSettings {
   readonly allowDownscale?: boolean;
   readonly device?: DeviceSettings;
   readonly dynamicDevice?: boolean;
-  /**
-   * The nodes that form the initial base of a new cluster; by default all. A node added to a running cluster is not a
-   * founder. It votes only after the members have agreed to that, so several nodes added at once cannot form a cluster
-   * of their own.
-   */
-  readonly founders?: readonly NodeId[];
   /** Maps a node id to the name used in reasons and warnings. Defaults to the id itself. */
   readonly nameOf?: (node: NodeId) => string;
 }
@@ -67,7 +61,6 @@ export interface QuorumOptions {
   readonly allowDownscale: boolean;
   readonly device: DeviceOptions | undefined;
   readonly dynamicDevice: boolean;
-  readonly founders: readonly Voter[];
   readonly nameOf: (node: NodeId) => string;
 }
 
@@ -119,7 +112,6 @@ function withDefaults(settings: QuorumSettings): QuorumOptions {
     allowDownscale: settings.allowDownscale ?? false,
     device,
     dynamicDevice: settings.dynamicDevice ?? (lastManStanding && device !== undefined),
-    founders: voters.filter(({ node }) => settings.founders?.includes(node) ?? true),
     nameOf: settings.nameOf ?? String,
   };
 }
@@ -143,7 +135,6 @@ function invalidValues(settings: QuorumSettings, options: QuorumOptions): readon
       `expected_votes is ${options.expectedVotes}, but the listed nodes have only ${sum} votes in total; list every node`,
     );
   }
-  if (sum > 0 && options.founders.every(({ votes }) => votes === 0)) problems.push('no founding node has a vote');
   for (const list of [settings.autoTieBreaker, settings.device?.tieBreaker]) {
     if (typeof list !== 'object') continue;
     const unknown = list.find((node) => !nodes.includes(node));
