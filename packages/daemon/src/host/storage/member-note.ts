@@ -6,7 +6,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { joiningNote } from '@systole/api';
-import type { CibVersion } from '@systole/cib';
+import { type CibVersion, compareVersions } from '@systole/cib';
 import { replaceFile } from '@systole/linux/system/replace-file';
 
 const format = 'systole-member/1';
@@ -84,12 +84,16 @@ export class MemberNote {
   /** Notes the version of a configuration that the members have. Nothing waits for the write. */
   saw({ adminEpoch, epoch }: Epochs): void {
     if (this.#seen?.adminEpoch === adminEpoch && this.#seen.epoch === epoch) return;
+    const before = this.#seen;
     this.#seen = { adminEpoch, epoch };
     clearTimeout(this.#noting);
-    this.#noting = setTimeout(() => {
+    const rewrite = (): void => {
       if (this.#last !== undefined) this.#last = this.#last.then(() => this.#write());
-    }, noteAfterMs);
-    this.#noting.unref();
+    };
+    // While the note names a change that was rolled back, a restart would take the disk for an outdated one.
+    if (before !== undefined && compareVersions({ ...this.#seen, updates: 0 }, { ...before, updates: 0 }) < 0)
+      rewrite();
+    else this.#noting = setTimeout(rewrite, noteAfterMs).unref();
   }
 
   async #write(): Promise<void> {

@@ -117,6 +117,15 @@ describe('a state directory', () => {
     expect(known.losses).toEqual(['the configuration on disk is out of date: this node has seen version 0.5']);
   });
 
+  test('is not taken for an outdated one right after a change was rolled back', async () => {
+    const note = noteOf();
+    note.saw({ adminEpoch: 0, epoch: 5 });
+    await note.write();
+    note.saw({ adminEpoch: 0, epoch: 4 });
+    await note.write();
+    expect(await noteOf().read()).toMatchObject({ seen: { epoch: 4 } });
+  });
+
   test.for([
     ['the CIB', ['cib', 'cib.copy', 'cib.previous'], true],
     ['the membership record', ['membership.0', 'membership.1'], false],
