@@ -36,6 +36,7 @@ import { networkEvents } from '@systole/linux/native/network-events';
 import { nativeUdp } from '@systole/linux/native/udp';
 import { becomeRealtime } from '@systole/linux/native/realtime';
 import { writeLastRecording, writeRecording } from './recordings.ts';
+import { stateDirectoryError } from '../storage/record-store.ts';
 import { SlotRecord } from '../storage/slot-record.ts';
 import { useAddresses } from '../names/known-addresses.ts';
 import { MembershipWriter } from './membership-writer.ts';
@@ -414,7 +415,9 @@ async function openLinks(monitor: LinkMonitor, links: readonly LinkSockets[]): P
 
 async function start(data: MessagingThreadData): Promise<void> {
   const { setup, links, corosync, directory, saved, isRealtime, shared, device } = data;
-  const { record } = await SlotRecord.open(directory, 'membership');
+  const { record } = await SlotRecord.open(directory, 'membership').catch((error: unknown) => {
+    throw error instanceof SystoleError ? error : stateDirectoryError(directory, error as Error);
+  });
   const { seal, problem } = await quickestSeal();
   const ports = { random: strongRandom, seal, wallClock: systemClock.wall };
   const engine = new FlightRecorder(setup, ports, saved, systemClock.now());
