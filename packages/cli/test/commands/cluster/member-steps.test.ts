@@ -66,7 +66,7 @@ test('after a removal, only what no other node uses is to be deleted', () => {
   ]);
 });
 
-test('a pair is told to set a fencing delay only if it has none', () => {
+test('the next steps for a pair include a fencing delay only if it has none', () => {
   const stepsWith = (delay: string): string => {
     const devices = device('power1', `pcmk_host_list=n1 ${delay}`) + device('power2', 'pcmk_host_list=n2');
     return stepsAfterRemoval(changeOf(devices, { pair: 'twoNodeMode' })).join('\n');
