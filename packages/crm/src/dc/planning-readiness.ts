@@ -185,4 +185,4 @@ function exclusivityBarrier({ cib, exclusiveAt, now }: PartitionState): Planning
 }
 
 const describeStopping = ({ node, resource }: StoppingTime): string =>
-  `${node} may still be stopping ${resource}; if you are sure that it is off, run: systole node clearstate ${node}`;
+  `${node} may still be stopping ${resource}; to skip the wait, power it off and then run: systole node clearstate ${node}`;

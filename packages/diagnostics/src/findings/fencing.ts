@@ -46,7 +46,7 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
           : 'it may only be paused; no-quorum-policy applies when the grace period expires',
         ...(since === undefined ? {} : { since }),
         about,
-        cures: report.quorate ? [fenceNow(name), certainlyOff(name)] : [],
+        cures: report.quorate ? [fenceNow(name)] : [],
       },
     ];
   }
@@ -55,7 +55,6 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
       state === 'online'
         ? 'it must be fenced'
         : (node.uncleanReason ?? 'it was lost without shutting down, and its resources may still be running');
-    const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
     return [
       {
         code: 'node.unclean',
@@ -64,12 +63,10 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
         cause: pending === undefined ? whyNotFenced(report) : describeFencing(pending),
         ...(since === undefined ? {} : { since }),
         about,
-        cures:
-          pending === undefined
-            ? [...(report.quorate && facts.devicesFor(name).length > 0 ? [fenceAgain(name)] : []), certainlyOff(name)]
-            : hasFailed // fencing has failed before and is being retried
-              ? [certainlyOff(name)]
-              : [],
+        ...uncleanRemedies(node, report, {
+          isPending: pending !== undefined,
+          hasDevice: facts.devicesFor(name).length > 0,
+        }),
       },
     ];
   }
@@ -93,6 +90,31 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
   const advice = `fix the unstable connection, then run: ${sh`systole node readmit ${name}`}`;
   return [{ code: 'node.keptOut', level: 'warning', text, advice, about, cures: [] }];
 }
+
+/**
+ * Manual confirmation is the last resort, because it causes a split brain if the node is still running. It is offered
+ * only if fencing has failed or is impossible, and never for a node that is known to be running. A partition without
+ * quorum cannot tell dead nodes from a healthy majority, so it offers nothing.
+ */
+function uncleanRemedies(
+  node: NodeRow,
+  report: StatusReport,
+  { isPending, hasDevice }: { readonly isPending: boolean; readonly hasDevice: boolean },
+): Pick<StatusFinding, 'advice' | 'cures'> {
+  const { name } = node;
+  if (!report.quorate && !isPending) return { cures: [] };
+  const retry = hasDevice && !isPending ? [fenceAgain(name)] : [];
+  const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
+  if (isRunning(node) || !(hasFailed || (!hasDevice && !isPending))) return { cures: retry };
+  return {
+    advice: `if ${name} cannot be fenced, power it off manually before you confirm it; otherwise its resources will run twice`,
+    cures: [...retry, certainlyOff(name)],
+  };
+}
+
+/** Whether the node is a member, or still sends heartbeats although it is not admitted. */
+const isRunning = ({ state, keptOutMs, release }: NodeRow): boolean =>
+  state !== 'offline' || keptOutMs !== undefined || release !== undefined;
 
 function whyNotFenced({ quorate, modes = [] }: StatusReport): string {
   if (!quorate) return 'it cannot be fenced without quorum';
@@ -131,7 +153,6 @@ export function fencingFindings(report: StatusReport, now: number): readonly Sta
       const tests = devices.slice(0, 1).map(testDevice);
       if (state !== 'ok') {
         if (isBack(target)) return [];
-        const isUnclean = report.nodes.some(({ name, unclean }) => name === target && unclean === true);
         return [
           {
             ...rest,
@@ -139,7 +160,7 @@ export function fencingFindings(report: StatusReport, now: number): readonly Sta
             level: 'error',
             text: `fencing of ${target} failed (${action}): ${reason}`,
             advice: 'check the fence device and the network path to it: systole stonith verify',
-            cures: tests.length === 0 || isUnclean ? tests : [...tests, certainlyOff(target)],
+            cures: tests,
           },
         ];
       }

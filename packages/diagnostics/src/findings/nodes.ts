@@ -12,6 +12,8 @@ export function nodeFindings(node: NodeRow, report: StatusReport, facts: Finding
   const about = { node: name };
   // This node's view of that node is stale. The quorum finding explains the situation.
   if (node.keepsOut === true) return [];
+  // The reporting node is running, whatever the CIB says about it before it has joined.
+  if (state === 'offline' && name === report.node) return [joining(name)];
   const absence = absenceFindings(node, report, facts);
   if (absence.length > 0) return absence;
   // A bundle replica is reported as a resource instead.
@@ -22,8 +24,7 @@ export function nodeFindings(node: NodeRow, report: StatusReport, facts: Finding
   // An offline remote node is reported through its connection resource, and a guest node through its virtual machine.
   if (state === 'offline' && node.kind !== 'member') return [];
   if (state === 'offline') return [offline(node, facts)];
-  if (state === 'pending')
-    return [{ code: 'node.joining', level: 'warning', text: `node ${name} is joining`, about, cures: [] }];
+  if (state === 'pending') return [joining(name)];
   if (node.maintenance === true)
     return [
       {
@@ -42,6 +43,14 @@ export function nodeFindings(node: NodeRow, report: StatusReport, facts: Finding
   const advice = `see its health attributes: ${sh`systole node show ${name}`}`;
   return [{ code: 'node.health', level: 'warning', text, advice, about, cures: [] }];
 }
+
+const joining = (name: string): StatusFinding => ({
+  code: 'node.joining',
+  level: 'warning',
+  text: `node ${name} is joining`,
+  about: { node: name },
+  cures: [],
+});
 
 /** Reports failed connections to a guest node. The connection is implicit, so no resource row shows its failures. */
 function guestFindings({ name, machine = name, state }: NodeRow, { failures }: StatusReport): readonly StatusFinding[] {
