@@ -45,7 +45,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'import/keepalived import/ldirectord',
     'editing import',
     'shell',
-    'render',
+    'options render',
   ],
   compat: ['.', 'attributes simulate corosync', 'resource', 'cib', 'monitor', 'call'],
   crm: ['.', 'dc', 'replication', 'member', 'status', 'contract'],

@@ -4,12 +4,12 @@ import {
   isLevel,
   isOffered,
   type Level,
-  type OptionHelp,
   usageOf,
 } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { optionHelp } from '../../packages/cli/src/shell/options.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
 import { blocks, code, codeBlock, plain, type Sections, sentence, table } from './markdown.ts';
+import type { Option } from '../../packages/cli/src/shell/command-options.ts';
 
 export function commandSections(): Sections {
   const entries = root.children.filter(isOffered);
@@ -44,7 +44,7 @@ function describe(entry: Command | Level, path: readonly string[]): string {
   );
 }
 
-const optionTable = (options: readonly OptionHelp[]): string =>
+const optionTable = (options: readonly Option[]): string =>
   options.length === 0
     ? ''
     : table(

@@ -11,13 +11,11 @@ import { liveCib } from '../shell/change.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
+import { ruleOptions } from '../options/root.ts';
 
 /** Evaluates all rules, or those with or within the given ID, on each node at the given time. */
 export async function checkRules(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readCommandOptions(args, {
-    options: { at: { type: 'string' } },
-    allowPositionals: true,
-  });
+  const { values, positionals } = readCommandOptions(args, ruleOptions, { allowPositionals: true });
   const words = positionals[0] === 'check' ? positionals.slice(1) : positionals;
   const [wanted] = words;
   const at = values.at === undefined ? Date.now() : Date.parse(values.at);

@@ -4,7 +4,6 @@
  */
 import process from 'node:process';
 import { createInterface } from 'node:readline';
-import { parseArgs } from 'node:util';
 import { type Cib, exportCib, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import {
@@ -23,37 +22,13 @@ import type { Context } from '../shell/context.ts';
 import { optimizeLate } from '../shell/optimizing.ts';
 import { type StoredDecision, readStoredDecision } from '../shell/stored-decision.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
+import { simulateOptions } from '../options/root.ts';
+import { type OptionValues, readCommandOptions } from '../shell/command-options.ts';
 
 /** Exit status: 0 success, 1 invalid input, 2 usage error. */
 type ExitStatus = 0 | 1 | 2;
 
-const options = {
-  xml: { type: 'string' },
-  live: { type: 'boolean' },
-  transition: { type: 'string' },
-  batch: { type: 'boolean' },
-  at: { type: 'string' },
-  format: { type: 'string' },
-  scores: { type: 'boolean' },
-  utilization: { type: 'boolean' },
-  'node-up': { type: 'string', multiple: true },
-  'node-down': { type: 'string', multiple: true },
-  'node-fail': { type: 'string', multiple: true },
-  'op-inject': { type: 'string', multiple: true },
-  'op-fail': { type: 'string', multiple: true },
-  quorum: { type: 'string' },
-  watchdog: { type: 'string' },
-  'ticket-grant': { type: 'string', multiple: true },
-  'ticket-revoke': { type: 'string', multiple: true },
-  'ticket-standby': { type: 'string', multiple: true },
-  'ticket-activate': { type: 'string', multiple: true },
-  'set-utilization': { type: 'string', multiple: true },
-  'save-graph': { type: 'string' },
-  'save-input': { type: 'string' },
-  'save-output': { type: 'string' },
-} as const;
-
-type Values = ReturnType<typeof parseArgs<{ options: typeof options }>>['values'];
+type Values = OptionValues<typeof simulateOptions>;
 
 /** An error in the arguments or input. It is reported without a stack trace. */
 class Wrong extends Error {
@@ -79,7 +54,7 @@ export async function simulate(context: Context, args: readonly string[]): Promi
 
 function readArguments(args: readonly string[]): Values {
   try {
-    return parseArgs({ args: [...args], options }).values;
+    return readCommandOptions(args, simulateOptions).values;
   } catch (error) {
     throw new Wrong(error instanceof Error ? error.message : String(error), 2);
   }

@@ -11,6 +11,8 @@ import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { knownResilience } from '../shell/resilience.ts';
 import { wantsColours } from '../shell/settings.ts';
+import { statusOptions } from '../options/root.ts';
+import { extractOptions } from '../shell/command-options.ts';
 
 const views = [
   'full',
@@ -39,12 +41,12 @@ export async function status(context: Context, args: readonly string[]): Promise
     return await waitUntilIdle(context, rest[0] === undefined ? 3_600_000 : readDuration(rest[0]));
   }
   if (first === 'query') return await query(context, rest);
-  const words = args.filter((arg) => arg !== '--watch');
+  const { values, positionals: words } = extractOptions(args, statusOptions);
   for (const word of words) {
     if (!views.includes(word))
       throw new UsageError(`status: unknown view "${word}"${didYouMean(word, views)}`, `  views: ${views.join(', ')}`);
   }
-  if (args.includes('--watch')) return await watch(context, words);
+  if (values.watch === true) return await watch(context, words);
   const report = await context.client.status();
   const resilience = ['simple', 'xml'].some((view) => words.includes(view))
     ? undefined

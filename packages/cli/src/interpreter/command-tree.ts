@@ -3,6 +3,7 @@
  * parameter; the shell's tree is in `tree/root.ts`.
  */
 import type { Context } from '../shell/context.ts';
+import type { Option } from '../shell/command-options.ts';
 
 /** The type of value that an argument takes, for completion. An array lists the allowed keywords. */
 export type Kind =
@@ -33,9 +34,6 @@ export interface Argument {
   readonly isRepeated?: true;
 }
 
-/** An option's syntax, such as `--port N`, and its description. */
-export type OptionHelp = readonly [syntax: string, description: string];
-
 export interface Command {
   readonly word: string;
   readonly aliases?: readonly string[];
@@ -45,8 +43,8 @@ export interface Command {
   readonly usage?: readonly string[];
   /** Full sentences. Paragraphs are separated by a blank line; indented lines are preformatted. */
   readonly details?: string;
-  /** The command's own options, for help and completion. Global options are in `shell/options.ts`. */
-  readonly options?: readonly OptionHelp[];
+  /** The command's own options: the table in `options/` that its implementation parses. Global options are in `shell/options.ts`. */
+  readonly options?: readonly Option[];
   readonly examples?: readonly string[];
   readonly arguments: readonly Argument[];
   /** The command is a configuration statement, whose arguments are parsed by the language package. */
@@ -81,7 +79,7 @@ export interface Level {
   readonly summary: string;
   readonly isHidden?: true;
   /** Options of `alone`. */
-  readonly options?: readonly OptionHelp[];
+  readonly options?: readonly Option[];
   readonly children: readonly (Command | Level)[];
   /** The default action when a one-shot command names only this level. If absent, help is shown. */
   readonly alone?: Command['run'];

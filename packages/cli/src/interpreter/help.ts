@@ -1,10 +1,11 @@
 /** Generates help text from the command tree. */
 import process from 'node:process';
 import { wrap } from '../render/wrap.ts';
-import { type Command, isLevel, isOffered, type Level, type OptionHelp, topOf, usageText } from './command-tree.ts';
+import { type Command, isLevel, isOffered, type Level, topOf, usageText } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
 import { optionHelp } from '../shell/options.ts';
 import { find } from './find.ts';
+import type { Option } from '../shell/command-options.ts';
 
 /** Help is wrapped at this width in pipes and on wide terminals. */
 const COLUMNS_MAX = 120;
@@ -51,7 +52,7 @@ function levelSections(level: Level, path: readonly string[], columns: number | 
 }
 
 /** A titled two-column list, or an empty string if there are no rows. */
-function definitionList(title: string, rows: readonly OptionHelp[], columns: number | undefined): string {
+function definitionList(title: string, rows: readonly Option[], columns: number | undefined): string {
   if (rows.length === 0) return '';
   const width = Math.min(28, Math.max(...rows.map(([term]) => term.length)));
   return [title, ...rows.map(([term, text]) => wrap(`  ${term.padEnd(width)}  ${text}`, columns, width + 4))].join(

@@ -1,15 +1,70 @@
-/** Parses the options of an individual command. Global options are in `options.ts`. */
-import { parseArgs, type ParseArgsConfig } from 'node:util';
+/** Parses the options of an individual command from its table in `options/`. Global options are in `options.ts`. */
+import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
 import { UsageError } from './failure.ts';
 
-/** @throws UsageError for an unknown or malformed option. */
-export function readCommandOptions<Config extends ParseArgsConfig>(
+/**
+ * The only declaration of an option: help, completion, the reference and the parser all read it. The syntax is
+ * `--flag`, `--flag, -f` or `--name VALUE`.
+ */
+export type Option = readonly [syntax: string, description: string, use?: 'repeatable'];
+
+type NameOf<Syntax> = Syntax extends `--${infer Name}, -${string}`
+  ? Name
+  : Syntax extends `--${infer Name} ${string}`
+    ? Name
+    : Syntax extends `--${infer Name}`
+      ? Name
+      : never;
+
+type ValueOf<Each extends Option> = Each[2] extends 'repeatable'
+  ? readonly string[]
+  : Each[0] extends `--${NameOf<Each[0]>} ${string}`
+    ? string
+    : boolean;
+
+/** The parsed values of a table that is declared `as const`. */
+export type OptionValues<Table extends readonly Option[]> = {
+  readonly [Each in Table[number] as NameOf<Each[0]>]?: ValueOf<Each>;
+};
+
+interface Parsed<Table extends readonly Option[]> {
+  readonly values: OptionValues<Table>;
+  readonly positionals: readonly string[];
+}
+
+function parserOptions(table: readonly Option[]): ParseArgsOptionsConfig {
+  return Object.fromEntries(
+    table.map(([syntax, , use]) => {
+      const [, name = '', short, value] = /^--([a-z-]+)(?:, -(\w))?( .+)?$/.exec(syntax) ?? [];
+      const type = value === undefined ? 'boolean' : 'string';
+      return [name, { type, multiple: use === 'repeatable', ...(short === undefined ? {} : { short }) }];
+    }),
+  );
+}
+
+/** @throws UsageError for an unknown or malformed option, or for an argument that is not allowed. */
+export function readCommandOptions<Table extends readonly Option[]>(
   args: readonly string[],
-  config: Config,
-): ReturnType<typeof parseArgs<Config & { args: string[] }>> {
+  table: Table,
+  { allowPositionals = false } = {},
+): Parsed<Table> {
   try {
-    return parseArgs({ ...config, args: [...args] });
+    return parseArgs({ args: [...args], options: parserOptions(table), allowPositionals }) as Parsed<Table>;
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
+}
+
+/** For commands whose arguments may begin with a hyphen, such as `-inf:`. Anything but an option is a positional. */
+export function extractOptions<Table extends readonly Option[]>(args: readonly string[], table: Table): Parsed<Table> {
+  const options = parserOptions(table);
+  const given: string[] = [];
+  const positionals: string[] = [];
+  for (let at = 0; at < args.length; at += 1) {
+    const arg = args[at] ?? '';
+    const name = arg.slice(2);
+    if (!arg.startsWith('--') || !Object.hasOwn(options, name)) positionals.push(arg);
+    else given.push(options[name]?.type === 'string' && at + 1 < args.length ? `${arg}=${args[++at]}` : arg);
+  }
+  return { values: readCommandOptions(given, table).values, positionals };
 }

@@ -1,5 +1,6 @@
 /** The `cib` level: XML import and export, and shadow copies. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
+import { importOptions } from '../options/configure.ts';
 
 const cibCommands = () => import('../commands/configure/cib.ts');
 
@@ -22,14 +23,7 @@ export const cib: Level = {
         'unchanged.\n\n' +
         'With TRANSITION (a number, -1, last, a transition ID or a saved input file), creates a shadow copy of ' +
         'the policy engine input of that transition.',
-      options: [
-        [
-          '--adopt',
-          'take over services that another cluster manager left running: enable maintenance mode, also import ' +
-            'promotion scores, fail counts, other node attributes and tickets, and report which resources are found ' +
-            'running',
-        ],
-      ],
+      options: importOptions,
       arguments: [optional('[--adopt] FILE|TRANSITION', 'file'), optional('NAME', 'text')],
       run: async (context, args) => (await import('../commands/configure/cib-import.ts')).importCopy(context, args),
     },

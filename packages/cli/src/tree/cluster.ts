@@ -1,7 +1,15 @@
 /** The `cluster`, `quorum`, `net` and `key` levels. */
-import { any, type Level, many, one, optional, type OptionHelp } from '../interpreter/command-tree.ts';
+import { any, type Level, many, one, optional } from '../interpreter/command-tree.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import { memberCommands, quorumSettingCommands } from './members.ts';
+import {
+  initOptions,
+  joinOptions,
+  rotateKeyOptions,
+  startOptions,
+  stopOptions,
+  tokenOptions,
+} from '../options/cluster.ts';
 
 const setupCommands = () => import('../commands/cluster/setup.ts');
 const wholeCluster = () => import('../commands/cluster/whole-cluster.ts');
@@ -10,22 +18,6 @@ const keyCommands = () => import('../commands/cluster/key.ts');
 const clusterCommands = () => import('../commands/cluster/cluster.ts');
 const quorumCommands = () => import('../commands/cluster/quorum.ts');
 const nameCommands = () => import('../commands/cluster/rename-and-compare.ts');
-
-const isForAll = (args: readonly string[]): boolean =>
-  readCommandOptions(args, { options: { all: { type: 'boolean' } } }).values.all === true;
-
-const directoryOption: OptionHelp = [
-  '--dir DIRECTORY',
-  'directory of the configuration file and key (default: /etc/systole)',
-];
-
-/** Options shared by `cluster init` and `cluster join`. */
-const nodeOptions: readonly OptionHelp[] = [
-  ['--address ADDRESS', 'IP address of this machine to use for cluster traffic'],
-  ['--interface NAME', 'network interface to use instead of a fixed IP address'],
-  ['--node NAME', 'name of this node (default: the short host name)'],
-  directoryOption,
-];
 
 export const cluster: Level = {
   word: 'cluster',
@@ -39,21 +31,7 @@ export const cluster: Level = {
       details:
         'Writes the configuration file and a new cluster key, and prints the join token for the other nodes. ' +
         'Afterwards, start the daemon with "systole cluster start".',
-      options: [
-        ['--name CLUSTER', 'name of the cluster (required)'],
-        ...nodeOptions,
-        ['--nodes A,B,…', 'names of all nodes, so that their votes count toward quorum from the first start'],
-        ['--two-node', 'allow one of two nodes to keep quorum; requires --nodes with two names, and fencing'],
-        ['--multicast GROUP', 'multicast group for cluster traffic (default: 239.255.77.1)'],
-        ['--peers A,B,…', 'use unicast instead of multicast; list the IP addresses of all nodes'],
-        ['--port N', 'UDP port for cluster traffic (default: 5405)'],
-        ['--corosync', 'send cluster traffic through Corosync, using the addresses in corosync.conf'],
-        [
-          '--fencing-grace DURATION',
-          'how long a lost node has to return before it is fenced (default: chosen for the platform on virtual ' +
-            'machines, otherwise none)',
-        ],
-      ],
+      options: initOptions,
       examples: ['systole cluster init --name shop --address 10.0.0.1 --nodes n1,n2,n3'],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
@@ -67,13 +45,7 @@ export const cluster: Level = {
         'Writes the configuration file and the cluster key. To get TOKEN, run "systole cluster token" on an ' +
         'existing node. --address or --interface is required unless the cluster uses Corosync. If the cluster has ' +
         'several links, give one address per link, separated by commas.',
-      options: [
-        [
-          '--token-file FILE',
-          'read the token from a file, which keeps it out of the process list; - as FILE or TOKEN is standard input',
-        ],
-        ...nodeOptions,
-      ],
+      options: joinOptions,
       arguments: [any('TOKEN', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).join(context, args),
@@ -85,12 +57,7 @@ export const cluster: Level = {
       details:
         'The plain token contains the cluster key, and is valid until the key is rotated. A single-use token does not: ' +
         'the new machine exchanges it for the key over TLS, on a TCP port that this node opens until then.',
-      options: [
-        ['--single-use', 'print a token that works once, and expires'],
-        ['--expires DURATION', 'lifetime of a single-use token (default: 15m; at most 24h)'],
-        ['--port N', 'TCP port for a single-use token (default: 5405)'],
-        directoryOption,
-      ],
+      options: tokenOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).token(context, args),
@@ -108,21 +75,25 @@ export const cluster: Level = {
       changesMachine: true,
       summary: 'start the daemon on this node',
       details: 'With --wait, returns when the cluster has quorum and a designated controller (DC).',
-      options: [['--all', 'also wait until all other nodes are online; they must be started on their own machines']],
+      options: startOptions,
       arguments: [optional('--all', ['--all'])],
       isRaw: true,
       run: async (context, args) =>
-        isForAll(args) ? (await wholeCluster()).startAll(context) : (await clusterCommands()).service(context, 'start'),
+        readCommandOptions(args, startOptions).values.all === true
+          ? (await wholeCluster()).startAll(context)
+          : (await clusterCommands()).service(context, 'start'),
     },
     {
       word: 'stop',
       summary: 'shut down this node gracefully: move its resources away and stop the daemon',
       details: 'With --wait, returns when the daemon has exited.',
-      options: [['--all', 'stop all resources and the daemons on all nodes, without moving anything']],
+      options: stopOptions,
       arguments: [optional('--all', ['--all'])],
       isRaw: true,
       run: async (context, args) =>
-        isForAll(args) ? (await wholeCluster()).stopAll(context) : (await clusterCommands()).stop(context),
+        readCommandOptions(args, stopOptions).values.all === true
+          ? (await wholeCluster()).stopAll(context)
+          : (await clusterCommands()).stop(context),
     },
     {
       word: 'restart',
@@ -349,7 +320,7 @@ export const key: Level = {
       details:
         'All members first accept the new key, then switch to it, and then discard the old key. An offline node ' +
         'blocks the rotation unless you exclude it.',
-      options: [['--without NODE,…', 'exclude offline nodes; copy the key file to them manually before starting them']],
+      options: rotateKeyOptions,
       arguments: [any('--without NODE', 'node')],
       isRaw: true,
       run: async (context, args) => (await keyCommands()).rotateKey(context, args),

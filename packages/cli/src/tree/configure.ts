@@ -1,6 +1,7 @@
 /** The `configure` level: configuration statements, and commands that act on pending edits. */
 import { any, type Command, type Level, many, one, optional } from '../interpreter/command-tree.ts';
 import { examples } from './examples.ts';
+import { configureOptions, getPropertyOptions, showOptions } from '../options/configure.ts';
 
 const configureCommands = () => import('../commands/configure/edit.ts');
 const commitCommands = () => import('../editing/commit.ts');
@@ -26,11 +27,7 @@ export const configure: Level = {
   word: 'configure',
   aliases: ['config'],
   summary: 'show and change the cluster configuration',
-  options: [
-    ['--file FILE', 'run the configuration statements in FILE'],
-    ['--to-xml', 'print the resulting CIB as XML instead of changing the cluster; needs no daemon'],
-    ['--base FILE', 'with --to-xml, start from the CIB in FILE'],
-  ],
+  options: configureOptions,
   alone: async (context, args, root) => (await configureCommands()).configure(context, args, root),
   children: [
     {
@@ -40,7 +37,7 @@ export const configure: Level = {
       details:
         'On a terminal, the values of parameters that look like secrets (such as passw*) or match obscure:PATTERN ' +
         'are masked.',
-      options: [['--from-xml FILE', 'show the configuration in a CIB file instead of the live configuration']],
+      options: showOptions,
       arguments: [any('ID', 'selection')],
       isRaw: true,
       run: async (context, args) => (await showCommands()).show(context, args),
@@ -207,7 +204,7 @@ export const configure: Level = {
       word: 'get-property',
       aliases: ['get_property'],
       summary: 'print the value of a cluster property, or its default',
-      options: [['--true, -t', 'print the value as true or false']],
+      options: getPropertyOptions,
       arguments: [any('NAME', 'option')],
       run: async (context, args) => (await showCommands()).getProperty(context, args),
     },

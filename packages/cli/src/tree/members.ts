@@ -1,13 +1,12 @@
 /** The commands of the `cluster` and `quorum` levels that change the nodes and votes of a running cluster. */
-import { any, type Command, type Level, many, one, type OptionHelp } from '../interpreter/command-tree.ts';
+import { any, type Command, type Level, many, one } from '../interpreter/command-tree.ts';
+import { addDeviceOptions, addressOptions, drainOptions } from '../options/members.ts';
 
 const members = () => import('../commands/cluster/members.ts');
 const quorumSettings = () => import('../commands/cluster/quorum-settings.ts');
 
 const online =
   'All nodes must be online. No service is interrupted. If the command is interrupted, repeat it on the same node.';
-
-const drainOption: OptionHelp = ['--drain', 'if the node is online, move its resources away and stop its daemon first'];
 
 export const memberCommands: readonly Command[] = [
   {
@@ -31,7 +30,7 @@ export const memberCommands: readonly Command[] = [
     details:
       'Run this on another node, and then "cluster join" on the new machine. The node must be offline, unless you use ' +
       '--drain. It stays in standby until "node online". With unicast, give the new addresses if they change, one per link.',
-    options: [drainOption],
+    options: drainOptions,
     examples: ['systole cluster replace n2 10.0.0.12 --drain'],
     arguments: [one('NODE', 'node'), any('ADDRESS', 'text')],
     isRaw: true,
@@ -44,7 +43,7 @@ export const memberCommands: readonly Command[] = [
     details:
       'Run this on another node. The node must be offline, unless you use --drain. If two nodes remain without a ' +
       'quorum device, and fencing is enabled, two-node mode is enabled.',
-    options: [drainOption],
+    options: drainOptions,
     examples: ['systole cluster remove n3 --drain'],
     arguments: [one('NODE', 'node'), any('OPTION', 'text')],
     isRaw: true,
@@ -58,10 +57,7 @@ export const memberCommands: readonly Command[] = [
     details:
       'First add the new address to the machine, and keep the old one until the command has finished. If the ' +
       `cluster has only one link, a temporary second link carries its traffic during the change.\n\n${online}`,
-    options: [
-      ['--link N', 'link to change; required if there are several'],
-      ['--port N', 'UDP port of the temporary link, which the firewall must allow (default: 5406)'],
-    ],
+    options: addressOptions,
     examples: ['systole cluster address n2 10.0.0.12'],
     arguments: [any('NODE ADDRESS', 'node')],
     isRaw: true,
@@ -125,18 +121,7 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
         details:
           'An arbiter must already be running; the change is rolled back unless it votes within five seconds. ' +
           `Two-node mode does not apply while there is a device. To replace a device, remove it first.\n\n${online}`,
-        options: [
-          ['--token-file FILE', 'file, on every node, that contains the bearer token for an HTTP witness'],
-          [
-            '--algorithm NAME',
-            'ffsplit (default) votes for one half of an even split; last_man_standing for one partition of any size',
-          ],
-          ['--votes N', 'votes of the device; default: 1, or with last_man_standing one less than all nodes together'],
-          [
-            '--tie-breaker NODE,…',
-            'the node whose partition is preferred if nothing else decides; also lowest (default) or highest',
-          ],
-        ],
+        options: addDeviceOptions,
         examples: ['systole quorum device add arbiter 10.0.0.9'],
         arguments: [one('arbiter|disk|http', ['arbiter', 'disk', 'http']), many('LOCATION', 'text')],
         isRaw: true,

@@ -1,5 +1,11 @@
 /** The `console` and `metrics` levels, which control this node's HTTPS endpoints. */
 import { any, type Level } from '../interpreter/command-tree.ts';
+import {
+  consoleLinkOptions,
+  enableConsoleOptions,
+  enableMetricsOptions,
+  revokeSessionsOptions,
+} from '../options/network.ts';
 
 const metricsCommands = () => import('../commands/cluster/metrics.ts');
 
@@ -14,10 +20,7 @@ export const metrics: Level = {
       details:
         'Run this on each node. All nodes use the same bearer token. Run it again to print the token and ' +
         'configuration again.',
-      options: [
-        ['--listen [ADDRESS:]PORT', 'address and port to listen on (default: port 5418 on all addresses)'],
-        ['--open here,health', 'endpoints to serve without the token: /here/RESOURCE, /health or both'],
-      ],
+      options: enableMetricsOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await metricsCommands()).enableMetrics(context, args),
@@ -41,10 +44,7 @@ export const webConsole: Level = {
       word: 'enable',
       summary: 'enable the web console on this node and print a sign-in link',
       usage: ['[--listen [ADDRESS:]PORT] [--may look|operate|configure]'],
-      options: [
-        ['--listen [ADDRESS:]PORT', 'address and port to listen on (default: port 5417 on all addresses)'],
-        ['--may LEVEL', 'maximum permission for any console user: look (read-only), operate or configure'],
-      ],
+      options: enableConsoleOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).enableConsole(context, args),
@@ -60,10 +60,7 @@ export const webConsole: Level = {
       summary: 'print a single-use sign-in link',
       usage: ['[--look] [--for DURATION]'],
       details: 'The link expires after ten minutes.',
-      options: [
-        ['--look', 'make the session read-only, for example for a wall display'],
-        ['--for DURATION', 'session lifetime (default: 30d, maximum: 400d)'],
-      ],
+      options: consoleLinkOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).link(context, args),
@@ -75,7 +72,7 @@ export const webConsole: Level = {
       details:
         'Revokes session tokens and unused sign-in links on all nodes. USER defaults to you. Authorized users can ' +
         'sign in again with a new link.',
-      options: [['--all', 'sign out all users']],
+      options: revokeSessionsOptions,
       arguments: [any('USER', 'text')],
       isRaw: true,
       run: async (context, args) => (await consoleCommands()).revokeSessions(context, args),

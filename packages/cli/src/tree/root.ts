@@ -20,6 +20,14 @@ import { sbd } from './sbd.ts';
 import { site } from './site.ts';
 import { optionsLevel, scripts } from './settings.ts';
 import { takeover } from './takeover.ts';
+import {
+  availabilityOptions,
+  explainOptions,
+  restoreOptions,
+  ruleOptions,
+  simulateOptions,
+  statusOptions,
+} from '../options/root.ts';
 
 /** Navigation commands. `interpreter/script.ts` implements them; they are listed here for help. */
 const navigation: Readonly<Record<'cd' | 'up' | 'pwd' | 'quit', Omit<Command, 'word' | 'run'>>> = {
@@ -48,7 +56,7 @@ export const root: Level = {
         '  failcounts  include fail counts\n' +
         '  simple      print one line for monitoring plugins; exit status 0 (OK), 1 (warning) or 2 (critical)\n' +
         '  xml, html   print XML or HTML',
-      options: [['--watch', 'refresh the output continuously until interrupted']],
+      options: statusOptions,
       arguments: [
         any('VIEW', ['full', 'brief', 'bynode', 'inactive', 'ops', 'failcounts', 'simple', 'xml', 'wait', 'query']),
       ],
@@ -124,12 +132,7 @@ export const root: Level = {
       details:
         'On a machine that is not a node yet, writes the settings, keys and secrets. On a running node, replaces the ' +
         'cluster configuration. A damaged or newer backup is refused before anything is written.',
-      options: [
-        ['--node NAME', 'the node that this machine becomes (default: the short host name)'],
-        ['--address ADDRESS', "this machine's address on each link, separated by commas (default: detected)"],
-        ['--peers A,B,…', 'the new addresses of all nodes on a unicast link; repeat it for each such link'],
-        ['--dir DIRECTORY', 'directory of the configuration file and key (default: /etc/systole)'],
-      ],
+      options: restoreOptions,
       examples: ['systole restore /root/cluster.backup'],
       arguments: [one('FILE', 'file'), any('OPTION', 'text')],
       isRaw: true,
@@ -147,38 +150,7 @@ export const root: Level = {
       summary: 'show what the cluster would do, without changing anything',
       usage: ['{--xml FILE | --live | --transition TRANSITION | --batch} [OPTION …]'],
       details: 'RESULT has the form RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE.',
-      options: [
-        [
-          '--xml FILE',
-          'read a CIB (Pacemaker XML or Systole JSON) or an input saved by "history transition save"; - is standard ' +
-            'input',
-        ],
-        ['--live', 'use the current state of the cluster'],
-        [
-          '--transition TRANSITION',
-          'use the input of a past transition: a number, an ID, last, or --transition=-1 for the one before',
-        ],
-        ['--batch', 'read one JSON object {"name","xml","at"} per line and print one JSON result per line'],
-        ['--at TIME', 'simulate at this time (ISO 8601; default: the time in the file, or now)'],
-        ['--format text|json', 'output format'],
-        ['--scores', 'show placement scores'],
-        ['--utilization', 'show the remaining capacity of each node'],
-        ['--node-up NODE', 'bring a node online'],
-        ['--node-down NODE', 'shut a node down gracefully'],
-        ['--node-fail NODE', 'make a node fail'],
-        ['--op-inject RESULT', 'record an operation result before scheduling'],
-        ['--op-fail RESULT', 'make an action of the transition fail'],
-        ['--quorum yes|no', 'set whether the cluster has quorum'],
-        ['--watchdog yes|no', 'set whether the nodes have a watchdog'],
-        ['--ticket-grant ID', 'grant a ticket'],
-        ['--ticket-revoke ID', 'revoke a ticket'],
-        ['--ticket-standby ID', 'put a ticket in standby'],
-        ['--ticket-activate ID', 'take a ticket out of standby'],
-        ['--set-utilization SETTING', 'set the utilization of a node or primitive, as NAME:ATTRIBUTE=AMOUNT'],
-        ['--save-graph FILE', 'save the transition as JSON, or for Graphviz if FILE ends in .dot'],
-        ['--save-input FILE', 'save the CIB with the injected changes as XML'],
-        ['--save-output FILE', 'save the resulting CIB as XML'],
-      ],
+      options: simulateOptions,
       examples: ['systole simulate --live --node-fail n1'],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
@@ -188,12 +160,7 @@ export const root: Level = {
       word: 'explain',
       summary: 'explain why a resource runs where it does, or what is blocking it',
       usage: ['RESOURCE|NODE [--node NODE] [--xml FILE | --transition TRANSITION] [--at TIME]'],
-      options: [
-        ['--node NODE', "explain the resource's placement on this node only"],
-        ['--xml FILE', 'use a CIB file or a saved policy engine input instead of the live cluster'],
-        ['--transition TRANSITION', 'use the input of a past transition: a number, an ID or last'],
-        ['--at TIME', 'evaluate time-based rules at this time (ISO 8601)'],
-      ],
+      options: explainOptions,
       arguments: [one('RESOURCE|NODE', 'resource|node'), optional('NODE', 'node')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/history/explain.ts')).explain(context, args),
@@ -203,7 +170,7 @@ export const root: Level = {
       summary: 'evaluate rules on each node',
       usage: ['check [ID] [--at TIME]'],
       details: 'ID is the ID of a rule or of the element that contains it.',
-      options: [['--at TIME', 'evaluate at this time instead of now (ISO 8601)']],
+      options: ruleOptions,
       arguments: [any('check ID', 'id')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/rules.ts')).checkRules(context, args),
@@ -212,11 +179,7 @@ export const root: Level = {
       word: 'availability',
       summary: 'report uptime, outages and mean time to repair',
       usage: ['[RESOURCE] [--since DURATION | --month YYYY-MM] [--target PERCENT]'],
-      options: [
-        ['--since DURATION', 'report on the last DURATION, for example 30d'],
-        ['--month YYYY-MM', 'report on one calendar month'],
-        ['--target PERCENT', 'exit with status 1 if a resource is below this availability, for example 99.99'],
-      ],
+      options: availabilityOptions,
       arguments: [any('RESOURCE', 'resource')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/history/availability.ts')).availability(context, args),

@@ -89,6 +89,16 @@ describe('commands', () => {
     visit(root);
   });
 
+  test.each([
+    ...['--port 6000', '--peers a,b', '--two-node', '--name other'].map((option) => `cluster join TOKEN ${option}`),
+    'cluster token --node n1',
+    'cluster token --port 6000',
+    'configure get-property --false maintenance-mode',
+  ])('refuse an option that would have no effect: %s', async (line) => {
+    const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
+    await expect(runWords(context, top, line.split(' '))).rejects.toThrow(/Unknown option|requires --single-use/);
+  });
+
   test('come only from the given tree', async () => {
     const hello: Command = { word: 'hello', summary: 'greet', arguments: [], run: () => 4 };
     const small = topOf({ word: 'small', summary: 'a tree of one word', children: [hello] });

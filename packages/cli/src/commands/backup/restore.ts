@@ -23,13 +23,7 @@ import { remainingSteps } from '../cluster/cluster-settings.ts';
 import { configurationAfter } from '../configure/cib-import.ts';
 import { type Backup, unpackBackup } from './archive.ts';
 import { restoredSettings } from './restored-settings.ts';
-
-const options = {
-  node: { type: 'string' },
-  address: { type: 'string' },
-  peers: { type: 'string', multiple: true },
-  dir: { type: 'string' },
-} as const;
+import { restoreOptions } from '../../options/root.ts';
 
 interface MachineOptions {
   readonly node?: string;
@@ -38,7 +32,7 @@ interface MachineOptions {
 }
 
 export async function restore(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, restoreOptions, { allowPositionals: true });
   const [file, extra] = positionals;
   if (file === undefined || extra !== undefined)
     throw new UsageError('restore: expected one backup file', '  usage: systole restore FILE [--node NAME]');

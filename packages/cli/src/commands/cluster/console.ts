@@ -4,6 +4,7 @@ import { parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { consoleLinkOptions, enableConsoleOptions, revokeSessionsOptions } from '../../options/network.ts';
 
 const ceilings: readonly string[] = ['look', 'operate', 'configure'] satisfies readonly ConsoleCeiling[];
 
@@ -16,8 +17,7 @@ Then sign in as hacluster. For personal accounts, set api.group in the configura
 sign in with their own passwords. Root cannot sign in with a password.`;
 
 export async function enableConsole(context: Context, args: readonly string[]): Promise<void> {
-  const options = { listen: { type: 'string' }, may: { type: 'string' } } as const;
-  const { listen, may } = readCommandOptions(args, { options }).values;
+  const { listen, may } = readCommandOptions(args, enableConsoleOptions).values;
   if (may !== undefined && !ceilings.includes(may))
     throw new UsageError(`--may must be one of ${ceilings.join(', ')}, not "${may}"`);
   await context.client.enableConsole({
@@ -33,8 +33,7 @@ export async function disableConsole(context: Context): Promise<void> {
 }
 
 export async function link(context: Context, args: readonly string[], advice = ''): Promise<void> {
-  const options = { look: { type: 'boolean' }, for: { type: 'string' } } as const;
-  const { look, for: span } = readCommandOptions(args, { options }).values;
+  const { look, for: span } = readCommandOptions(args, consoleLinkOptions).values;
   const limit = span === undefined ? undefined : parseDuration(span);
   if (limit?.ok === false) throw new UsageError(limit.error);
   const made = await context.client.consoleLink({
@@ -49,8 +48,7 @@ export async function link(context: Context, args: readonly string[], advice = '
 }
 
 export async function revokeSessions(context: Context, args: readonly string[]): Promise<void> {
-  const options = { all: { type: 'boolean' } } as const;
-  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, revokeSessionsOptions, { allowPositionals: true });
   const [user] = positionals;
   if (user === '' || positionals.length > (values.all === true ? 0 : 1))
     throw new UsageError('specify one user, or --all');

@@ -1,11 +1,11 @@
 /** `systole key rotate` and `key status`: online rotation of the cluster key. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import type { KeyReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
+import { rotateKeyOptions } from '../../options/cluster.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
 
 /** Interval between polls of the rotation's progress. */
 const POLL_INTERVAL_MS = 100;
@@ -38,12 +38,8 @@ export async function rotateKey(context: Context, args: readonly string[]): Prom
 }
 
 function readWithout(args: readonly string[]): readonly string[] {
-  try {
-    const { values } = parseArgs({ args: [...args], options: { without: { type: 'string', multiple: true } } });
-    return (values.without ?? []).flatMap((names) => names.split(',')).filter((name) => name !== '');
-  } catch (error) {
-    throw new UsageError((error as Error).message, '  usage: systole key rotate [--without NODE,NODE]');
-  }
+  const { without = [] } = readCommandOptions(args, rotateKeyOptions).values;
+  return without.flatMap((names) => names.split(',')).filter((name) => name !== '');
 }
 
 export async function keyStatus(context: Context): Promise<void> {

@@ -22,12 +22,12 @@ import { drain } from './drain.ts';
 import { bothNeededStep, type MemberChange, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
 import { noNode } from './node.ts';
 import { isFencingEnabled } from './quorum-settings.ts';
+import { drainOptions } from '../../options/members.ts';
 
 const twoNodeMode = { type: 'setQuorum', settings: { two_node: 'auto' } } as const;
 
 function readArguments(args: readonly string[]): { readonly words: readonly string[]; readonly mayDrain: boolean } {
-  const options = { drain: { type: 'boolean' } } as const;
-  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, drainOptions, { allowPositionals: true });
   if (positionals.length === 0) throw new UsageError('missing argument NODE');
   return { words: positionals, mayDrain: values.drain === true };
 }

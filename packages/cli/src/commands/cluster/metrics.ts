@@ -6,6 +6,7 @@ import type { MetricsAccess, MetricsRequest, OpenToAll } from '@systole/api';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { enableMetricsOptions } from '../../options/network.ts';
 
 const directory = '/etc/prometheus';
 
@@ -20,8 +21,7 @@ export async function disableMetrics(context: Context): Promise<void> {
 }
 
 function readRequest(args: readonly string[]): MetricsRequest {
-  const options = { listen: { type: 'string' }, open: { type: 'string' } } as const;
-  const { listen, open } = readCommandOptions(args, { options }).values;
+  const { listen, open } = readCommandOptions(args, enableMetricsOptions).values;
   return { ...(listen === undefined ? {} : { listen }), ...(open === undefined ? {} : { open: readOpen(open) }) };
 }
 

@@ -12,6 +12,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { changeOnAllNodes, type ClusterSettings, clusterSettings, remainingSteps } from './cluster-settings.ts';
+import { addressOptions } from '../../options/members.ts';
 
 /** The temporary link has a fixed number and priority, so that a repeated command recognizes and removes it. */
 const temporaryLink = 7;
@@ -19,8 +20,7 @@ const temporaryPriority = 255;
 const temporaryPort = 5406;
 
 export async function changeAddress(context: Context, args: readonly string[]): Promise<void> {
-  const options = { link: { type: 'string' }, port: { type: 'string' } } as const;
-  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, addressOptions, { allowPositionals: true });
   const [node = '', address = ''] = positionals;
   if (positionals.length !== 2) throw new UsageError('expected NODE and ADDRESS');
   if (isIP(address) === 0) throw new UsageError(`"${address}" is not an IP address`);

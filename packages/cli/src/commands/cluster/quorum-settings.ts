@@ -7,6 +7,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { changeOnAllNodes, clusterSettings, remainingSteps, untilVotesSettle } from './cluster-settings.ts';
+import { addDeviceOptions } from '../../options/members.ts';
 
 type Device = NonNullable<QuorumSettingsChange['device']>;
 
@@ -90,9 +91,7 @@ export async function setVotes(context: Context, args: readonly string[]): Promi
 }
 
 export async function addDevice(context: Context, args: readonly string[]): Promise<void> {
-  const text = { type: 'string' } as const;
-  const options = { 'token-file': text, algorithm: text, votes: text, 'tie-breaker': text };
-  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, addDeviceOptions, { allowPositionals: true });
   const [kind = '', ...places] = positionals;
   const device = { ...deviceOf(kind, places, values['token-file']), ...deviceTuning(values) };
   const name = `${deviceNames[kind] ?? kind} ${places.join(', ')}`;

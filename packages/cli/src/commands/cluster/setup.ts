@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
-import type { parseArgs } from 'node:util';
 import {
   type FileSettings,
   joiningNote,
@@ -12,7 +11,7 @@ import {
   withSharedSettings,
 } from '@systole/api';
 import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
-import { readCommandOptions } from '../../shell/command-options.ts';
+import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -22,6 +21,7 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import { isInvitation, newInvitation, redeem, startOffer, writeInvitation } from './invitation.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
+import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
 
 export const DIRECTORY = '/etc/systole';
 const PORT = 5405;
@@ -53,25 +53,7 @@ export function generateKey(context: Context, args: readonly string[], where = '
 
 // --- init and join ---------------------------------------------------------------------------------------------
 
-const initOptions = {
-  name: { type: 'string' },
-  node: { type: 'string' },
-  address: { type: 'string' },
-  interface: { type: 'string' },
-  multicast: { type: 'string' },
-  peers: { type: 'string' },
-  port: { type: 'string' },
-  dir: { type: 'string' },
-  nodes: { type: 'string' },
-  'two-node': { type: 'boolean' },
-  'fencing-grace': { type: 'string' },
-  corosync: { type: 'boolean' },
-} as const;
-
-const joinOptions = { ...initOptions, 'token-file': { type: 'string' } } as const;
-const tokenOptions = { ...initOptions, 'single-use': { type: 'boolean' }, expires: { type: 'string' } } as const;
-
-type InitValues = ReturnType<typeof parseArgs<{ options: typeof initOptions }>>['values'];
+type InitValues = OptionValues<typeof initOptions>;
 
 /** The content of a join token. It includes the cluster key and is therefore secret. */
 export interface Token {
@@ -134,7 +116,7 @@ export function readToken(text: string): Token {
 }
 
 export async function init(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readCommandOptions(args, { options: initOptions, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, initOptions, { allowPositionals: true });
   if (positionals.length > 0) throw new UsageError(`unexpected argument "${positionals[0] ?? ''}"`);
   if (values.name === undefined)
     throw new UsageError(
@@ -191,7 +173,7 @@ function initialGrace(given: string | undefined): { readonly ms: number; readonl
 }
 
 export async function join(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readCommandOptions(args, { options: joinOptions, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, joinOptions, { allowPositionals: true });
   const { 'token-file': tokenFile } = values;
   const [word, extra] = tokenFile === undefined ? positionals : [tokenFile, ...positionals];
   if (extra !== undefined) throw new UsageError('cluster join: expected only one token');
@@ -200,10 +182,6 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     throw new UsageError(
       'cluster join: missing argument TOKEN',
       '  usage: systole cluster join TOKEN --address ADDRESS',
-    );
-  if (values['fencing-grace'] !== undefined)
-    throw new UsageError(
-      '--fencing-grace applies to the whole cluster: systole configure property fencing-grace=DURATION',
     );
   // A single-use token is spent only after the mistakes that can be found without it.
   if (isInvitation(text)) checkMachine(values, false);
@@ -353,9 +331,10 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
 
 /** Prints the join token of this machine's cluster. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
-  const { values } = readCommandOptions(args, { options: tokenOptions });
-  if (values.expires !== undefined && values['single-use'] !== true)
-    throw new UsageError('--expires requires --single-use');
+  const { values } = readCommandOptions(args, tokenOptions);
+  const needless = ['expires', 'port'].find((name) => name in values);
+  if (needless !== undefined && values['single-use'] !== true)
+    throw new UsageError(`--${needless} requires --single-use`);
   const file = context.options.config ?? joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   const { parse } = await import('yaml');
   let settings: NodeFile;

@@ -11,14 +11,17 @@ import type { After } from './cib-adopt.ts';
 import { agreeToConnections } from './imported-connections.ts';
 import { decidedFrom, namesTransition } from '../history/policy-inputs.ts';
 import { saveShadow } from '../history/transition.ts';
+import { importOptions } from '../../options/configure.ts';
+import { extractOptions } from '../../shell/command-options.ts';
 
 /**
  * Given a CIB in Pacemaker XML, replaces the live configuration but keeps the cluster's own status and nodes. Given a
  * policy engine input, or a CIB and a name, creates a shadow copy, as crmsh does.
  */
 export async function importCopy(context: Context, args: readonly string[]): Promise<number | void> {
-  if (args.includes('--adopt')) return await importAdopted(context, args);
-  const [file = '-', name] = args;
+  const { values, positionals } = extractOptions(args, importOptions);
+  if (values.adopt === true) return await importAdopted(context, positionals);
+  const [file = '-', name] = positionals;
   if (namesTransition(file) && !existsSync(file)) {
     await importDecision(context, await decidedFrom(context, file), name);
     return;
@@ -36,8 +39,7 @@ export async function importCopy(context: Context, args: readonly string[]): Pro
 const readText = (context: Context, file: string): string =>
   file === '-' ? context.terminal.readInput() : readPacked(file);
 
-async function importAdopted(context: Context, args: readonly string[]): Promise<number> {
-  const [file, more] = args.filter((word) => word !== '--adopt');
+async function importAdopted(context: Context, [file, more]: readonly string[]): Promise<number> {
   if (file === undefined)
     throw new UsageError('cib import --adopt: missing argument FILE (the output of cibadmin --query)');
   if (more !== undefined)

@@ -11,32 +11,10 @@ import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { addedViolations } from '@systole/diagnostics/lint/rules';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
 import { readStandardInput } from '../../shell/terminal.ts';
 import { asStatement, host, printRemarks } from '../../editing/editing-session.ts';
-
-interface FileOptions {
-  readonly base?: string;
-  readonly fromXml?: string;
-}
-
-export function fileOptions(args: readonly string[]): {
-  readonly values: FileOptions;
-  readonly words: readonly string[];
-} {
-  const values: { base?: string; fromXml?: string } = {};
-  const words: string[] = [];
-  for (let at = 0; at < args.length; at += 1) {
-    const arg = args[at] ?? '';
-    if (arg === '--base' || arg === '--from-xml') {
-      at += 1;
-      const value = args[at];
-      if (value === undefined) throw new UsageError(`${arg} requires a file name`);
-      values[arg === '--base' ? 'base' : 'fromXml'] = value;
-    } else if (arg !== '--to-xml') words.push(arg);
-  }
-  return { values, words };
-}
+import { configureOptions } from '../../options/configure.ts';
+import { extractOptions } from '../../shell/command-options.ts';
 
 export function readCibFile(path: string): Cib {
   let text: string;
@@ -53,7 +31,7 @@ export function readCibFile(path: string): Cib {
  * `configure --base BASE.xml --file INPUT.crm --to-xml`: applies statements to a CIB file and prints the resulting CIB.
  */
 export function toXml(context: Context, args: readonly string[]): void {
-  const { values, words: own } = fileOptions(args);
+  const { values, positionals: own } = extractOptions(args, configureOptions);
   const base = values.base === undefined ? emptyCib : readCibFile(values.base);
   const session = new Session(base.configuration, host(context));
   const { file } = context.options;

@@ -25,8 +25,10 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { readSettings } from '../../shell/settings.ts';
 import { commitSession } from '../../editing/commit.ts';
-import { fileOptions, readCibFile } from './files.ts';
+import { readCibFile } from './files.ts';
 import { host, isCollecting, openSession } from '../../editing/editing-session.ts';
+import { getPropertyOptions, showOptions } from '../../options/configure.ts';
+import { extractOptions, readCommandOptions } from '../../shell/command-options.ts';
 
 /**
  * When invoked as `crm`, prints a complete CIB like crmsh does, because Puppet looks for the configuration inside it.
@@ -37,12 +39,12 @@ const shownXml = (configuration: Configuration): string =>
     : exportConfiguration(configuration);
 
 export async function show(context: Context, args: readonly string[]): Promise<void> {
-  const { values, words } = fileOptions(args);
+  const { values, positionals: words } = extractOptions(args, showOptions);
   const [format] = words;
   const isXml = format === 'xml';
   const isJson = format === 'json' || context.isJson;
   const selection = (isXml || format === 'json' ? words.slice(1) : words).filter((word) => word !== '');
-  const { items, all, draft } = await shownItems(context, values.fromXml, selection);
+  const { items, all, draft } = await shownItems(context, values['from-xml'], selection);
   if (isJson) context.out(JSON.stringify(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else if (isXml) context.out(shownXml(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else {
@@ -160,8 +162,10 @@ function runEditor(file: string): void {
 }
 
 export async function getProperty(context: Context, args: readonly string[]): Promise<void> {
-  const isTrue = args.includes('-t') || args.includes('--true');
-  const names = args.filter((arg) => !arg.startsWith('-'));
+  const { values: given, positionals: names } = readCommandOptions(args, getPropertyOptions, {
+    allowPositionals: true,
+  });
+  const isTrue = given.true === true;
   const session = await openSession(context);
   const options = clusterOptionsOf(session.draft.items);
   const values = names.map((name) => options.written(name) ?? findOption(clusterOptions, name)?.default);

@@ -9,11 +9,10 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { timeline } from './timeline.ts';
-
-const options = { since: { type: 'string' }, month: { type: 'string' }, target: { type: 'string' } } as const;
+import { availabilityOptions } from '../../options/root.ts';
 
 export async function availability(context: Context, args: readonly string[]): Promise<number> {
-  const { values, positionals } = readCommandOptions(args, { options, allowPositionals: true });
+  const { values, positionals } = readCommandOptions(args, availabilityOptions, { allowPositionals: true });
   const target = values.target === undefined ? undefined : Number(values.target);
   if (target !== undefined && !(target > 0 && target <= 100))
     throw new UsageError(`--target must be a percentage such as 99.99, not "${values.target ?? ''}"`);

@@ -18,9 +18,10 @@ import type { StoredDecision } from '../../shell/stored-decision.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
 import { decidedFrom, inputFile } from './policy-inputs.ts';
+import { explainOptions } from '../../options/root.ts';
 
 export async function explain(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readArguments(args);
+  const { values, positionals } = readCommandOptions(args, explainOptions, { allowPositionals: true });
   const [name, second, extra] = positionals;
   if (name === undefined) throw new UsageError('explain: missing argument RESOURCE or NODE');
   if (extra !== undefined) throw new UsageError(`explain: unexpected argument "${extra}"`);
@@ -74,16 +75,6 @@ async function withLockWaits(
   return answers.map((answer) =>
     locking.has(answer.resource) ? { ...answer, obstacles: [...answer.obstacles, ...waits] } : answer,
   );
-}
-
-function readArguments(args: readonly string[]) {
-  const options = {
-    node: { type: 'string' },
-    xml: { type: 'string' },
-    transition: { type: 'string' },
-    at: { type: 'string' },
-  } as const;
-  return readCommandOptions(args, { options, allowPositionals: true });
 }
 
 async function readInput(

@@ -18,7 +18,13 @@ test(
     const systole = (node: string, line: string) =>
       spawnSync(
         process.execPath,
-        [program, ...line.split(' '), '--node', node, '--address', '127.0.0.1', '--dir', join(directory, node)],
+        [
+          program,
+          ...line.split(' '),
+          ...(line === 'cluster token' ? [] : ['--node', node, '--address', '127.0.0.1']),
+          '--dir',
+          join(directory, node),
+        ],
         { encoding: 'utf8' },
       );
     const fileOf = (node: string, name: string): string => readFileSync(join(directory, node, name), 'utf8');

@@ -1,0 +1,57 @@
+/** Options of the commands in `tree/cluster.ts`. */
+
+const directoryOption = [
+  '--dir DIRECTORY',
+  'directory of the configuration file and key (default: /etc/systole)',
+] as const;
+
+/** Options shared by `cluster init` and `cluster join`. */
+const nodeOptions = [
+  ['--address ADDRESS', 'IP address of this machine to use for cluster traffic'],
+  ['--interface NAME', 'network interface to use instead of a fixed IP address'],
+  ['--node NAME', 'name of this node (default: the short host name)'],
+  directoryOption,
+] as const;
+
+export const initOptions = [
+  ['--name CLUSTER', 'name of the cluster (required)'],
+  ...nodeOptions,
+  ['--nodes A,B,…', 'names of all nodes, so that their votes count toward quorum from the first start'],
+  ['--two-node', 'allow one of two nodes to keep quorum; requires --nodes with two names, and fencing'],
+  ['--multicast GROUP', 'multicast group for cluster traffic (default: 239.255.77.1)'],
+  ['--peers A,B,…', 'use unicast instead of multicast; list the IP addresses of all nodes'],
+  ['--port N', 'UDP port for cluster traffic (default: 5405)'],
+  ['--corosync', 'send cluster traffic through Corosync, using the addresses in corosync.conf'],
+  [
+    '--fencing-grace DURATION',
+    'how long a lost node has to return before it is fenced (default: chosen for the platform on virtual ' +
+      'machines, otherwise none)',
+  ],
+] as const;
+
+export const joinOptions = [
+  [
+    '--token-file FILE',
+    'read the token from a file, which keeps it out of the process list; - as FILE or TOKEN is standard input',
+  ],
+  ...nodeOptions,
+] as const;
+
+export const tokenOptions = [
+  ['--single-use', 'print a token that works once, and expires'],
+  ['--expires DURATION', 'lifetime of a single-use token (default: 15m; at most 24h)'],
+  ['--port N', 'TCP port for a single-use token (default: 5405)'],
+  directoryOption,
+] as const;
+
+export const startOptions = [
+  ['--all', 'also wait until all other nodes are online; they must be started on their own machines'],
+] as const;
+
+export const stopOptions = [
+  ['--all', 'stop all resources and the daemons on all nodes, without moving anything'],
+] as const;
+
+export const rotateKeyOptions = [
+  ['--without NODE,…', 'exclude offline nodes; copy the key file to them manually before starting them', 'repeatable'],
+] as const;
