@@ -1,4 +1,5 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
+import type { Procedure } from '@systole/cib';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
@@ -68,6 +69,8 @@ export interface StatusReport {
    * there are none.
    */
   readonly outdatedCopies?: readonly OutdatedCopies[];
+  /** The disruptive procedure that has the cluster-wide turn, such as the removal of a node. */
+  readonly procedure?: Procedure;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
   readonly changesRefused?: string;
   /** The multi-site state as seen by the reporting node. Absent if no other sites are configured. */

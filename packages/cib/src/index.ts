@@ -199,6 +199,8 @@ export { insteadOfOption, presentOptionName } from './xml/upgrade.ts';
 export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
+export type { Procedure } from './model/status.ts';
+export { claimTurn, describeProcedure, type TurnClaim, withProcedure } from './changes/turn.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';

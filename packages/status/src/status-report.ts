@@ -185,6 +185,7 @@ export function statusReport(
     ...(withheld === undefined ? {} : { withheldFencing: withheld }),
     ...(refused === undefined ? {} : { changesRefused: refused }),
     ...(lost === undefined ? {} : { gaveWay: lost }),
+    ...(cib.status.procedure === undefined ? {} : { procedure: cib.status.procedure }),
     ...(moving === undefined ? {} : { moving }),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),
     ...(outdated.length === 0 ? {} : { outdatedCopies: outdated }),

@@ -123,6 +123,10 @@ function refusedTo(
         after,
         [],
       );
+      // The procedure has no element that a permission could select.
+      const takesTurn =
+        accessRequest.type === 'change' && accessRequest.after.status.procedure !== cib.status.procedure;
+      if (takesTurn && ![...rights.values()].every(({ write }) => write)) refused.push('run or cancel a procedure');
       return refused;
     }
     case 'cleanUp':

@@ -119,9 +119,10 @@ function compare(path: Path, before: Json | undefined, after: Json | undefined, 
 
 /**
  * An agent's class, provider and type are compared as one value. Otherwise two concurrent changes of the agent could
- * merge into one that neither operator chose.
+ * merge into one that neither operator chose. So is the procedure, so that only the run that has the turn can update it.
  */
-const isWhole = (path: Path): boolean => path[0] === 'configuration' && path.at(-1) === 'agent';
+const isWhole = (path: Path): boolean =>
+  path[0] === 'configuration' ? path.at(-1) === 'agent' : path.length === 2 && path[1] === 'procedure';
 
 interface ListsById {
   readonly before: ReadonlyMap<string, Json>;

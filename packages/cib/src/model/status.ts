@@ -5,6 +5,36 @@ import type { AgentName } from './resources.ts';
 export interface Status {
   readonly nodes: readonly NodeState[];
   readonly tickets: readonly TicketState[];
+  /** The procedure that has the cluster-wide turn. It is stored on disk, and not exported as XML. */
+  readonly procedure?: Procedure;
+}
+
+/** A disruptive procedure on one node. Only one runs at a time. Times are seconds since the Unix epoch. */
+export interface Procedure {
+  /** Identifies the run that has the turn. A run that resumes the procedure replaces it. */
+  readonly runId: string;
+  /** `add`, `replace`, `remove`, `reboot`, … */
+  readonly kind: string;
+  /** The node that the procedure acts on. */
+  readonly node: string;
+  /** The node on which the command runs. */
+  readonly holder: string;
+  readonly user: string;
+  /** The command that resumes the procedure, without `systole`. */
+  readonly command: string;
+  readonly startedAt: number;
+  /** The current step, such as `moving resources off n2`. */
+  readonly step: string;
+  /** When the step should have ended. After that, the procedure is reported as stalled. It keeps the turn. */
+  readonly deadline?: number;
+  /** Why the procedure has stopped. It keeps the turn until it is resumed or cancelled. */
+  readonly failure?: string;
+  /** The procedure put the node in standby. Cancelling it brings the node online again. */
+  readonly restoresOnline?: true;
+  /** The votes that the procedure took from the node. Cancelling it gives them back. */
+  readonly restoresVotes?: number;
+  /** Whatever else the procedure needs to resume. */
+  readonly data?: Readonly<Record<string, string>>;
 }
 
 /**

@@ -65,6 +65,22 @@ const ticketState = object({
   other: optional(texts),
 });
 
+const procedure = object({
+  runId: word,
+  kind: word,
+  node: word,
+  holder: word,
+  user: text,
+  command: text,
+  startedAt: count,
+  step: text,
+  deadline: optional(count),
+  failure: optional(text),
+  restoresOnline: optional(Type.Literal(true)),
+  restoresVotes: optional(count),
+  data: optional(texts),
+});
+
 const header = object({
   validateWith: optional(text),
   featureSet: optional(text),
@@ -84,5 +100,5 @@ export const cib = object({
   version: object({ adminEpoch: versionNumber, epoch: versionNumber, updates: versionNumber }),
   header,
   configuration,
-  status: object({ nodes: list(nodeState), tickets: list(ticketState) }),
+  status: object({ nodes: list(nodeState), tickets: list(ticketState), procedure: optional(procedure) }),
 });

@@ -13,6 +13,7 @@ import { listed, groupNames } from './names.ts';
 import { networkFindings } from './network.ts';
 import { settingsFindings } from './settings.ts';
 import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
+import { procedureFindings } from './procedure.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { waitingNotes } from './waiting-actions.ts';
@@ -40,6 +41,7 @@ export function troubles(
     ...watchdogFindings(report, facts),
     ...machineFindings(report),
     ...resourceFindings(report, facts),
+    ...procedureFindings(report, now),
     ...moveNotes(report, facts),
     ...waitingNotes(report),
     ...linkFindings(report, facts),

@@ -1,0 +1,20 @@
+/** Reports the procedure that has the cluster-wide turn, and how to resume or cancel it. */
+import type { StatusFinding, StatusReport } from '@systole/api';
+import { describeProcedure } from '@systole/cib';
+
+/** `now` is Unix time in milliseconds. */
+export function procedureFindings({ procedure }: StatusReport, now: number): readonly StatusFinding[] {
+  if (procedure === undefined) return [];
+  const { node, holder, command, step, startedAt, deadline = Infinity, failure } = procedure;
+  const name = describeProcedure(procedure);
+  const advice = `resume it on ${holder}: systole ${command}; or cancel it: systole cluster cancel`;
+  const common = { since: startedAt * 1000, about: { node }, cures: [] };
+  if (failure !== undefined) {
+    const text = `${name} failed while ${step}`;
+    return [{ ...common, code: 'procedure.failed', level: 'error', text, cause: failure, advice }];
+  }
+  if (now > deadline * 1000)
+    return [{ ...common, code: 'procedure.stalled', level: 'warning', text: `${name} stalled while ${step}`, advice }];
+  const text = `${name} is in progress: ${step}`;
+  return [{ ...common, code: 'procedure.running', level: 'note', text, advice: `if it was interrupted, ${advice}` }];
+}
