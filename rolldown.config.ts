@@ -7,8 +7,10 @@ import { dirname, join } from 'node:path';
 import { defineConfig, type Plugin } from 'rolldown';
 import { shellBuilds } from './packages/cli/start/build.ts';
 import { pageBuild } from './packages/console/page/build.ts';
+import { buildVersion } from './packaging/version.ts';
 
 const dist = join(import.meta.dirname, 'dist');
+const version = buildVersion(import.meta.dirname, new Date());
 
 /** Each program but the shell, and each thread that a program starts, with the place of its bundle. */
 const entries = {
@@ -69,9 +71,7 @@ const copied = [
   'packages/ra/helpers',
   'packages/stonith/agents',
   'packages/daemon/container',
-  'packages/daemon/package.json',
   'packages/linux/package.json',
-  'packages/cli/package.json',
   'packaging',
   'LICENSE',
 ];
@@ -123,15 +123,21 @@ const builtins: Plugin = {
   },
 };
 
+const stampVersion: Plugin = {
+  name: 'version',
+  transform: {
+    filter: { id: /packages\/kernel\/src\/version\.ts$/u },
+    handler: (code) => code.replace(/[\d.]+\+source/u, version),
+  },
+};
+
 const assemble: Plugin = {
   name: 'assemble',
   writeBundle: () => {
     for (const path of copied) cpSync(join(import.meta.dirname, path), join(dist, path), { recursive: true });
     mkdirSync(join(dist, 'bin'), { recursive: true });
-    writeFileSync(
-      join(dist, 'package.json'),
-      `${JSON.stringify({ type: 'module', license: 'Apache-2.0' }, undefined, 2)}\n`,
-    );
+    const manifest = { name: 'systole', version, private: true, type: 'module', license: 'Apache-2.0' };
+    writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
     for (const [name, statement] of Object.entries(programs)) {
       const file = join(dist, 'bin', name);
       const start = name === 'systoled' ? startDaemon : '#!/usr/bin/env node';
@@ -148,7 +154,7 @@ export default defineConfig([
     input: entries,
     platform: 'node',
     external: ['koffi'], // optional, and native
-    plugins: [threads, builtins, assemble],
+    plugins: [stampVersion, threads, builtins, assemble],
     output: {
       dir: dist,
       entryFileNames: '[name].js',
@@ -159,6 +165,6 @@ export default defineConfig([
       comments: { legal: true, annotation: false, jsdoc: false },
     },
   },
-  ...shellBuilds(join(dist, shell)),
+  ...shellBuilds(join(dist, shell), [stampVersion]),
   pageBuild(join(dist, 'packages/console/page')),
 ]);

@@ -1,37 +1,48 @@
 /**
- * The files of a package, independent of its format. They are taken from the build for the current architecture, and
- * include Node.js because distributions ship versions that are too old.
+ * The files of a package, independent of its format. They are taken from the build, and include Node.js because
+ * distributions ship versions that are too old.
  *
  * All programs live in /usr/lib/systole, where they find their threads, agents and Node.js by relative paths. Other
  * locations get only symbolic links and small files. `crm` is not linked, because crmsh has a command of that name;
  * packaging/command-crm registers it at installation time if the name is free.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import process from 'node:process';
 import { gzipSync } from 'node:zlib';
 import { manPages } from './man-pages.ts';
+import { type Architecture, type Runtime, runtimeFor } from './runtime.ts';
+import { manifestVersion } from './version.ts';
 
 const root = join(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const home = '/usr/lib/systole';
 const linked = ['systole', 'systoled', 'systole-arbiter', 'systole-console', 'systole-remote'];
 const commands = [...linked, 'crm'];
-/** Package architecture names, for the architectures that have official Node.js builds. */
-const architectures = {
-  x64: { debian: 'amd64', rpm: 'x86_64' },
-  arm64: { debian: 'arm64', rpm: 'aarch64' },
-} as const;
 
-export const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { readonly version: string };
+if (!existsSync(join(dist, 'bin', 'systoled'))) throw new Error('dist/ does not exist; run "npm run build" first');
+
+/** The version that package managers compare. File names have only the release, so that commands in the manual can be copied. */
+export const version = manifestVersion(dist);
+export const release = manifestVersion(root);
 
 export const description = {
   summary: 'high-availability cluster manager',
   text: [
-    'Keeps services running on a cluster of machines. When a node fails, hangs or becomes',
-    'unreachable, the other nodes fence it and start its services elsewhere.',
+    'Keeps services running on a cluster of machines. When a node fails, hangs or',
+    'becomes unreachable, the other nodes fence it and start its services elsewhere.',
     'Compatible with Pacemaker configurations, resource agents and fence agents.',
   ],
   homepage: 'https://github.com/systole/systole',
@@ -43,33 +54,33 @@ export interface InstallDirectories {
   readonly zsh: string;
 }
 
-export interface Contents {
-  /** The staging directory, which corresponds to / on the target machine. */
-  readonly tree: string;
-  readonly version: string;
-  readonly architecture: { readonly debian: string; readonly rpm: string };
-  readonly write: (path: string, text: string, mode?: number) => void;
-}
+type Writer = (path: string, content: string | Buffer, mode?: number) => void;
 
 /**
- * Stages the files in a temporary directory, calls `pack`, and removes the directory. @returns the result of `pack`.
+ * Stages the files in a temporary directory, which corresponds to / on the target machine, calls `pack` with it, and
+ * removes it. @returns the result of `pack`.
  */
-export function withContents<Result>(directories: InstallDirectories, pack: (contents: Contents) => Result): Result {
-  const architecture = architectures[process.arch as keyof typeof architectures];
-  if (architecture === undefined) throw new Error(`packages cannot be built for the architecture ${process.arch}`);
-  if (!existsSync(join(dist, 'bin', 'systoled'))) throw new Error('dist/ does not exist; run "npm run build" first');
+export function withContents<Result>(
+  architecture: Architecture,
+  directories: InstallDirectories,
+  pack: (tree: string) => Result,
+): Result {
+  const runtime = runtimeFor(architecture);
   const tree = mkdtempSync(join(tmpdir(), 'systole-package-'));
   try {
-    const write = writerTo(tree);
     programs(tree, directories);
-    completions(write, directories);
+    nativePrograms(tree, architecture, runtime);
+    completions(writerTo(tree), directories);
     copy(tree, 'packaging/monitoring', '/usr/share/systole/monitoring');
-    documents(tree, write);
-    return pack({ tree, version, architecture, write });
+    documents(tree, runtime);
+    return pack(tree);
   } finally {
     rmSync(tree, { recursive: true, force: true });
   }
 }
+
+/** Makes the permissions independent of the builder's umask. */
+export const normalizeModes = (tree: string): void => void execFileSync('chmod', ['-R', 'u=rwX,go=rX', tree]);
 
 function at(tree: string, path: string): string {
   const place = join(tree, path);
@@ -77,18 +88,17 @@ function at(tree: string, path: string): string {
   return place;
 }
 
-const writerTo =
-  (tree: string): Contents['write'] =>
-  (path, text, mode = 0o644) =>
-    writeFileSync(at(tree, path), text, { mode });
+export const writerTo =
+  (tree: string): Writer =>
+  (path, content, mode = 0o644) =>
+    writeFileSync(at(tree, path), content, { mode });
 
 const copy = (tree: string, from: string, to: string): void =>
-  cpSync(join(root, from), at(tree, to), { recursive: true });
+  cpSync(resolve(root, from), at(tree, to), { recursive: true, verbatimSymlinks: true });
 
 function programs(tree: string, { units }: InstallDirectories): void {
   copy(tree, 'dist/packages', `${home}/packages`);
   copy(tree, 'dist/package.json', `${home}/package.json`);
-  cpSync(process.execPath, at(tree, `${home}/bin/node`));
   for (const name of commands) {
     const program = readFileSync(join(dist, 'bin', name), 'utf8');
     const text = program.replace(/(?<=^#!)\/usr\/bin\/env node|(?<=\$\{systole_node:-)node/mu, `${home}/bin/node`);
@@ -97,10 +107,6 @@ function programs(tree: string, { units }: InstallDirectories): void {
   }
   for (const name of linked) symlinkSync(`../lib/systole/bin/${name}`, at(tree, `/usr/bin/${name}`));
   copy(tree, 'packaging/command-crm', `${home}/command-crm`);
-  // koffi is a native module and cannot be bundled. Real-time scheduling and fast agent start depend on it.
-  for (const name of ['koffi', `@koromix/koffi-linux-${process.arch}`]) {
-    copy(tree, `node_modules/${name}`, `${home}/node_modules/${name}`);
-  }
   for (const unit of [
     'systole.slice',
     'systoled.service',
@@ -112,7 +118,19 @@ function programs(tree: string, { units }: InstallDirectories): void {
   }
 }
 
-function completions(write: Contents['write'], { zsh }: InstallDirectories): void {
+function nativePrograms(tree: string, { node: name }: Architecture, runtime: Runtime): void {
+  copy(tree, join(runtime.node, 'bin', 'node'), `${home}/bin/node`);
+  // koffi is a native module and cannot be bundled. Real-time scheduling and fast agent start depend on it.
+  const koffi = join(root, 'node_modules', 'koffi');
+  for (const file of globSync(['package.json', '{,src/**/}*.{js,cjs}'], { cwd: koffi }))
+    copy(tree, join(koffi, file), `${home}/node_modules/koffi/${file}`);
+  for (const file of ['package.json', 'index.js', `linux_${name}/koffi.node`])
+    copy(tree, join(runtime.koffi, file), `${home}/node_modules/@koromix/koffi-linux-${name}/${file}`);
+  // The shell's code cache is specific to the Node.js that wrote it. Without it, the shell only starts more slowly.
+  if (name !== process.arch) for (const file of globSync(join(tree, home, 'packages/shell/*.compiled'))) rmSync(file);
+}
+
+function completions(write: Writer, { zsh }: InstallDirectories): void {
   const script = (shell: string): string =>
     execFileSync(process.execPath, [join(dist, 'bin', 'systole'), 'completion', shell], { encoding: 'utf8' });
   write('/usr/share/bash-completion/completions/systole', script('bash'));
@@ -120,15 +138,23 @@ function completions(write: Contents['write'], { zsh }: InstallDirectories): voi
   write('/usr/share/fish/vendor_completions.d/systole.fish', script('fish'));
 }
 
-function documents(tree: string, write: Contents['write']): void {
+function documents(tree: string, runtime: Runtime): void {
+  const write = writerTo(tree);
   const directory = '/usr/share/doc/systole';
-  for (const path of ['README.md', 'CHANGELOG.md', 'docs', 'examples']) copy(tree, path, `${directory}/${path}`);
-  write(`${directory}/copyright`, licences());
-  for (const [path, roff] of manPages(version)) writeFileSync(at(tree, `/usr/share/man/${path}.gz`), gzipSync(roff));
+  for (const path of ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs', 'examples'])
+    copy(tree, path, `${directory}/${path}`);
+  write(`${directory}/copyright`, licences(runtime));
+  for (const [path, roff] of manPages(release)) write(`/usr/share/man/${path}.gz`, gzipSync(roff, { level: 9 }));
 }
 
+export const copyright = `Copyright 2026 The Systole authors
+
+Licensed under the Apache License, Version 2.0. Debian has its text in
+/usr/share/common-licenses/Apache-2.0.
+`;
+
 /** The licence texts of Systole, Node.js and every bundled dependency. */
-function licences(): string {
+function licences(runtime: Runtime): string {
   const listed = execFileSync('npm', ['ls', '--omit=dev', '--all', '--parseable'], { cwd: root, encoding: 'utf8' });
   const directories = listed
     .trim()
@@ -143,7 +169,7 @@ function licences(): string {
       ? []
       : [`---- ${directory.replace(/^.*node_modules\//u, '')}\n\n${readFileSync(file, 'utf8')}`];
   });
-  const node = join(dirname(dirname(process.execPath)), 'LICENSE');
+  const node = join(runtime.node, 'LICENSE');
   if (existsSync(node)) texts.push(`---- Node.js\n\n${readFileSync(node, 'utf8')}`);
-  return [readFileSync(join(root, 'LICENSE'), 'utf8'), 'This package also contains:\n', ...texts].join('\n');
+  return [copyright, readFileSync(join(root, 'LICENSE'), 'utf8'), 'This package also contains:\n', ...texts].join('\n');
 }

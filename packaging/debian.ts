@@ -1,52 +1,33 @@
 /**
  * `npm run package`: builds the Debian package and prints its path.
  *
- *   node packaging/debian.ts [--out DIRECTORY] [--quick]
- *
- * --quick skips compression, for tests.
+ *   node packaging/debian.ts [--arch amd64|arm64] [--out DIRECTORY] [--quick]
  */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { parseArgs } from 'node:util';
-import { type Contents, description, withContents } from './contents.ts';
+import { description, withContents, writerTo } from './contents.ts';
+import { buildDeb } from './dpkg-deb.ts';
+import { readOptions } from './options.ts';
 
-const { values } = parseArgs({ options: { out: { type: 'string' }, quick: { type: 'boolean', default: false } } });
+const options = readOptions();
+const source = (name: string): string => readFileSync(join(import.meta.dirname, 'debian', name), 'utf8');
 
 const directories = { units: '/lib/systemd/system', zsh: '/usr/share/zsh/vendor-completions' };
-const file = withContents(directories, (contents) => {
-  control(contents);
-  const { tree, version, architecture } = contents;
-  const out = values.out ?? join(import.meta.dirname, '..', 'dist');
-  const path = join(out, `systole_${version}_${architecture.debian}.deb`);
-  const options = ['--root-owner-group', values.quick ? '-Znone' : '-Zxz'];
-  execFileSync('dpkg-deb', [...options, '--build', tree, path], { stdio: ['ignore', 'ignore', 'inherit'] });
-  return path;
-});
-process.stdout.write(`${file}\n`);
-
-function control({ version, architecture, write }: Contents): void {
-  const fields = {
-    Package: 'systole',
-    Version: version,
-    Architecture: architecture.debian,
-    Maintainer: 'The Systole authors <systole@users.noreply.github.com>',
-    Section: 'admin',
-    Priority: 'optional',
-    Depends: 'libc6 (>= 2.28), libstdc++6, iproute2',
+const file = withContents(options.architecture, directories, (tree) => {
+  const write = writerTo(tree);
+  for (const script of ['postinst', 'prerm', 'postrm']) write(`/DEBIAN/${script}`, source(script), 0o755);
+  write('/usr/share/lintian/overrides/systole', source('lintian-overrides'));
+  const relations = {
+    Depends: 'libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, passwd',
     Recommends: 'resource-agents, fence-agents, openssl',
     Suggests: 'ipvsadm',
-    Homepage: description.homepage,
-    Description: [description.summary, ...description.text].join('\n '),
   };
-  write(
-    '/DEBIAN/control',
-    `${Object.entries(fields)
-      .map((field) => field.join(': '))
-      .join('\n')}\n`,
+  const { summary, text } = description;
+  return buildDeb(
+    tree,
+    { name: 'systole', architecture: options.architecture.debian, relations, summary, text },
+    options,
   );
-  for (const script of ['postinst', 'prerm', 'postrm']) {
-    write(`/DEBIAN/${script}`, readFileSync(join(import.meta.dirname, 'debian', script), 'utf8'), 0o755);
-  }
-}
+});
+process.stdout.write(`${file}\n`);

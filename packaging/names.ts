@@ -8,13 +8,13 @@
  * The package owns no file outside its own directory, so it can be installed alongside Pacemaker.
  * `packaging/names/offer-names` creates the links.
  */
-import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { parseArgs } from 'node:util';
-import { description, version } from './contents.ts';
+import { copyright, description, version, writerTo } from './contents.ts';
+import { buildDeb } from './dpkg-deb.ts';
+import { readOptions } from './options.ts';
 import { buildRpm } from './rpmbuild.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -24,9 +24,9 @@ const offer = `${home}/offer-names`;
 const name = 'systole-pacemaker-names';
 const summary = 'Pacemaker-compatible commands for Systole';
 const text = [
-  'Provides crm_mon, crm_resource, corosync-quorumtool and related commands for a Systole',
-  'cluster, so that existing scripts and monitoring keep working. Commands that an',
-  'installed Pacemaker provides are not replaced.',
+  'Provides crm_mon, crm_resource, corosync-quorumtool and related commands for a',
+  'Systole cluster, so that existing scripts and monitoring keep working. Commands',
+  'that an installed Pacemaker provides are not replaced.',
 ];
 
 /** The public commands. Symbolic links and internal scripts are not exported. */
@@ -34,11 +34,10 @@ const programs = readdirSync(join(root, helpers), { withFileTypes: true })
   .filter((entry) => entry.isFile() && !/^(?:ask-daemon\.sh|socket-ask)$/.test(entry.name))
   .map((entry) => entry.name);
 
-const { values, positionals } = parseArgs({ options: { out: { type: 'string' } }, allowPositionals: true });
-const [format] = positionals;
+const options = readOptions();
+const [format] = options.operands;
 if (format !== 'debian' && format !== 'rpm')
   throw new Error('usage: node packaging/names.ts debian|rpm [--out DIRECTORY]');
-const out = values.out ?? join(root, 'dist');
 
 const work = mkdtempSync(join(tmpdir(), 'systole-names-'));
 try {
@@ -59,29 +58,14 @@ try {
 }
 
 function asDebian(tree: string): string {
-  const write = (file: string, lines: readonly string[], mode = 0o644): void => {
-    mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
-    writeFileSync(join(tree, 'DEBIAN', file), `${lines.join('\n')}\n`, { mode });
-  };
-  write('control', [
-    `Package: ${name}`,
-    `Version: ${version}`,
-    'Architecture: all',
-    'Maintainer: The Systole authors <systole@users.noreply.github.com>',
-    'Section: admin',
-    'Priority: optional',
-    `Depends: systole (>= ${version})`,
-    `Homepage: ${description.homepage}`,
-    `Description: ${summary}`,
-    ...text.map((line) => ` ${line}`),
-  ]);
+  const write = writerTo(tree);
+  write(`/usr/share/doc/${name}/copyright`, copyright);
   // The trigger runs postinst again whenever another package adds or removes a file in /usr/sbin.
-  write('triggers', ['interest-noawait /usr/sbin']);
-  write('postinst', ['#!/bin/sh', `exec "$DPKG_ROOT${offer}" offer`], 0o755);
-  write('prerm', ['#!/bin/sh', `exec "$DPKG_ROOT${offer}" withdraw`], 0o755);
-  const path = join(out, `${name}_${version}_all.deb`);
-  execFileSync('dpkg-deb', ['--root-owner-group', '--build', tree, path], { stdio: ['ignore', 'ignore', 'inherit'] });
-  return path;
+  write('/DEBIAN/triggers', 'interest-noawait /usr/sbin\n');
+  write('/DEBIAN/postinst', `#!/bin/sh\nset -e\nexec "$DPKG_ROOT${offer}" offer\n`, 0o755);
+  write('/DEBIAN/prerm', `#!/bin/sh\nset -e\nexec "$DPKG_ROOT${offer}" withdraw\n`, 0o755);
+  const relations = { Depends: `systole (>= ${version})` };
+  return buildDeb(tree, { name, architecture: 'all', relations, summary, text }, options);
 }
 
 function asRpm(tree: string): string {
@@ -112,6 +96,5 @@ ${offer} offer
 %transfiletriggerpostun -- /usr/sbin
 ${offer} offer
 `;
-  buildRpm(tree, specification, out);
-  return join(out, `${name}-${version}-1.noarch.rpm`);
+  return buildRpm(tree, { name, architecture: 'noarch', spec: specification }, options.out);
 }

@@ -1,35 +1,29 @@
 /**
  * `npm run package:rpm`: builds the RPM for Fedora, RHEL and SUSE, and prints its path. Requires rpmbuild.
  *
- *   node packaging/rpm.ts [--out DIRECTORY] [--quick]
- *
- * --quick skips compression, for tests.
+ *   node packaging/rpm.ts [--arch amd64|arm64] [--out DIRECTORY] [--quick]
  */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { parseArgs } from 'node:util';
-import { type Contents, description, withContents } from './contents.ts';
+import { description, version, withContents } from './contents.ts';
+import { readOptions } from './options.ts';
 import { buildRpm } from './rpmbuild.ts';
 
-const { values } = parseArgs({ options: { out: { type: 'string' }, quick: { type: 'boolean', default: false } } });
-const release = '1';
+const { architecture, out, isQuick } = readOptions();
 
 const directories = { units: '/usr/lib/systemd/system', zsh: '/usr/share/zsh/site-functions' };
-const file = withContents(directories, (contents) => {
-  const { tree, version, architecture } = contents;
+const file = withContents(architecture, directories, (tree) => {
   cpSync(join(import.meta.dirname, 'selinux'), join(tree, 'usr/lib/systole/selinux'), { recursive: true });
-  const out = values.out ?? join(import.meta.dirname, '..', 'dist');
-  buildRpm(tree, specification(contents), out, ['--target', `${architecture.rpm}-linux`]);
-  return join(out, `systole-${version}-${release}.${architecture.rpm}.rpm`);
+  return buildRpm(tree, { name: 'systole', architecture: architecture.rpm, spec: specification() }, out);
 });
 process.stdout.write(`${file}\n`);
 
-function specification({ version }: Contents): string {
+function specification(): string {
   const script = (name: string): string => readFileSync(join(import.meta.dirname, 'rpm', name), 'utf8');
   return `Name: systole
 Version: ${version}
-Release: ${release}
+Release: 1
 Summary: ${description.summary}
 License: Apache-2.0
 URL: ${description.homepage}
@@ -37,7 +31,7 @@ URL: ${description.homepage}
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), (iproute or iproute2)
 Recommends: resource-agents, fence-agents, openssl
-%global _binary_payload ${values.quick ? 'w0.gzdio' : 'w7.xzdio'}
+%global _binary_payload ${isQuick ? 'w0.gzdio' : 'w7.xzdio'}
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 

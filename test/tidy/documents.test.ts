@@ -7,6 +7,7 @@ const pages = [
   'README.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
+  'SECURITY.md',
   ...filesBelow('docs', ['.md']),
   ...filesBelow('packages', ['.md']),
   ...filesBelow('examples', ['.md']),

@@ -18,6 +18,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'copies.outdated': 'DRBD data on some nodes is outdated, so they cannot be promoted.',
   'corosync.stopped': 'The cluster uses Corosync, which is not running on this node.',
   'dc.none': 'No DC has been elected yet.',
+  'daemon.outdated': 'The installed package has another version than the running daemon. Restart the daemon.',
   'disk.failed': "Writes to a node's state disk fail.",
   'disk.full': "A node's state disk is full.",
   'disk.hung': "A write to a node's state disk has not finished within 15 s.",

@@ -11,6 +11,8 @@ export interface StatusReport {
   readonly cluster: string;
   /** The node that produced the report. */
   readonly node: string;
+  /** The version of that node's daemon. Absent before 0.4.0. */
+  readonly version?: string;
   /** The time zone in which this node evaluates rule dates without an offset. */
   readonly timeZone?: string;
   /** The designated controller. Absent while none is known. */
@@ -204,6 +206,8 @@ export interface NodeRow {
   readonly disk?: { readonly state: 'slow' | 'hung' | 'failed' | 'full'; readonly description: string };
   /** The host names that the node cannot resolve, each with its error. */
   readonly dnsProblem?: string;
+  /** The versions of the node's daemon and of its installed package. Absent if they are the same. */
+  readonly pendingRestart?: { readonly running: string; readonly installed: string };
   /** Why the node's watchdog is unreliable although `fencing-watchdog-timeout` depends on it. */
   readonly watchdogProblem?: string;
   /** Remaining quarantine of a running node that was lost too often. */

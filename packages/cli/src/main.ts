@@ -3,6 +3,7 @@
  * command tree in `tree/root.ts`. Exit statuses are defined in `shell/failure.ts`.
  */
 import process from 'node:process';
+import { version } from '@systole/kernel/version';
 import { Context, findSocket } from './shell/context.ts';
 import { describeFailure, exitStatus } from './shell/failure.ts';
 import { type GlobalOptions, readOptions } from './shell/options.ts';
@@ -22,7 +23,7 @@ async function main(args: readonly string[]): Promise<number> {
   const { format, wait } = readSettings();
   const { options, words } = readOptions(args, { format: format === 'json' ? 'json' : 'text', waits: isYes(wait) });
   if (options.wantsVersion) {
-    terminal.out('systole 0.1.0\n');
+    terminal.out(`systole ${version}\n`);
     return exitStatus.done;
   }
   if (options.display !== undefined) useDisplay(options.display);

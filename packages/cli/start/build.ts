@@ -36,11 +36,11 @@ const lazy: Plugin = {
       ),
 };
 
-const pieces = (directory: string): BuildOptions => ({
+const pieces = (directory: string, plugins: readonly Plugin[]): BuildOptions => ({
   input: { main: join(import.meta.dirname, '../src/main.ts') },
   platform: 'node',
   treeshake: { moduleSideEffects: 'no-external' },
-  plugins: [lazy],
+  plugins: [...plugins, lazy],
   output: {
     dir: directory,
     format: 'cjs',
@@ -62,8 +62,8 @@ const program = (directory: string, name: string, plugins: Plugin[] = []): Build
 });
 
 /** The builds, which must run in this order. The shell's entry point is then `start.cjs` in the output directory. */
-export const shellBuilds = (directory: string): readonly BuildOptions[] => [
-  pieces(directory),
+export const shellBuilds = (directory: string, plugins: readonly Plugin[]): readonly BuildOptions[] => [
+  pieces(directory, plugins),
   program(directory, 'start'),
   program(directory, 'compile', [
     { name: 'compile', writeBundle: () => void execFileSync(process.execPath, [join(directory, 'compile.cjs')]) },

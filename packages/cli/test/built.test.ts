@@ -33,7 +33,7 @@ function run(node: readonly string[], words: readonly string[]) {
 }
 
 beforeAll(async () => {
-  for (const options of shellBuilds(built)) await build(options);
+  for (const options of shellBuilds(built, [])) await build(options);
   writeFileSync(join(directory, 'cib.xml'), cib);
   writeFileSync(join(directory, 'large.xml'), cib + ' '.repeat(200_000));
   writeFileSync(join(directory, 'cib.json'), '{"version": 1}');

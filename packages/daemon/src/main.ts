@@ -13,6 +13,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { NodeIds, SystoleError } from '@systole/kernel';
+import { version } from '@systole/kernel/version';
 import { type DaemonConfiguration, readConfiguration } from './configuration/configuration.ts';
 import { checkSettings } from './host/check-settings.ts';
 import { makeWitness } from './host/quorum-device/make-witness.ts';
@@ -40,7 +41,7 @@ async function main(): Promise<number> {
     },
   });
   if (values.version === true) {
-    process.stdout.write(`systoled ${packageVersion()}\n`);
+    process.stdout.write(`systoled ${version}\n`);
     return 0;
   }
   if (values.replay !== undefined) return replayRecording(values.replay);
@@ -87,18 +88,13 @@ async function run(configuration: DaemonConfiguration, path: string): Promise<nu
   const log = createLogger(configuration.logLevel, self, cluster);
   for (const warning of configuration.warnings) log.warn({ event: 'daemon.settings' }, warning);
   const storage = await openStorage(configuration, path, log);
-  const started = await startNode(configuration, { path, packages, version: packageVersion(), takeover, storage, log });
+  const started = await startNode(configuration, { path, packages, version, takeover, storage, log });
   const standingIn = takeover.standIn();
   const exitCode = await serveAndRun(configuration, started);
   storage.memory?.close();
   await standingIn;
   await takeover.standDown();
   return exitCode;
-}
-
-function packageVersion(): string {
-  const path = fileURLToPath(new URL('../package.json', import.meta.url));
-  return (JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string }).version;
 }
 
 try {

@@ -18,7 +18,9 @@ import { printable, sh } from '@systole/kernel';
 import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
+import { version } from '@systole/kernel/version';
 import { nameProblemOf } from './name-problems.ts';
+import { pendingRestartOf } from './pending-restart.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
@@ -63,10 +65,12 @@ export function readCib(
     statusRows(clusterState, dc, (name) => {
       const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
       const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
+      const pendingRestart = pendingRestartOf(cib, name);
       return {
         ...(disk === undefined ? {} : { diskProblem: disk }),
         ...(health === undefined ? {} : { disk: health }),
         ...(dns === undefined ? {} : { dnsProblem: dns }),
+        ...(pendingRestart === undefined ? {} : { pendingRestart }),
         ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
       };
     }),
@@ -170,6 +174,7 @@ export function statusReport(
     format: 'systole-status/1',
     cluster,
     node: node.self,
+    version,
     timeZone,
     ...(dc === undefined ? {} : { dc }),
     quorate: quorum === 'held',

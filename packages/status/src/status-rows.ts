@@ -8,7 +8,9 @@ import { type ClusterState, reportStatus, resourceRows, type ResourceStatusRow }
 export const statusRows = (
   clusterState: ClusterState,
   dc: string | undefined,
-  problems: (node: string) => Pick<NodeRow, 'diskProblem' | 'disk' | 'dnsProblem' | 'watchdogProblem'> = () => ({}),
+  problems: (
+    node: string,
+  ) => Pick<NodeRow, 'diskProblem' | 'disk' | 'dnsProblem' | 'pendingRestart' | 'watchdogProblem'> = () => ({}),
 ): Pick<StatusReport, 'nodes'> & { readonly resources: readonly ResourceStatusRow[] } => ({
   nodes: reportStatus(clusterState, { isComplete: true }).nodes.map((row) => {
     const node = clusterState.nodeByName.get(row.name);

@@ -1,5 +1,5 @@
 /**
- * Reports this node's disk and DNS problems: in its log and history, and in private attributes from which every member builds
+ * Reports this node's disk and DNS problems, and an outdated daemon: in its log and history, and in private attributes from which every member builds
  * `status`, metrics and alerts. Network problems are only logged, because the other members may be unreachable.
  */
 import type { StatusFinding } from '@systole/api';
@@ -8,6 +8,7 @@ import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, tran
 import type { NameProblem } from '@systole/node';
 import { diskProblemAttribute } from '@systole/status/disk-problems';
 import { nameProblemAttribute } from '@systole/status/name-problems';
+import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
 import type { DiskWatch } from './storage/disk-watch.ts';
 
 const checkEveryMs = 5000;
@@ -18,6 +19,7 @@ interface HealthReporterParts {
   readonly self: string;
   readonly disk: Pick<DiskWatch, 'check' | 'health'>;
   readonly nameProblems: () => readonly NameProblem[];
+  readonly pendingRestart: () => Promise<PendingRestart | undefined>;
   readonly networkFindings: () => readonly StatusFinding[];
   readonly cib: () => Cib;
   /** Resolves once all members have the attributes, or the update has failed. */
@@ -42,6 +44,8 @@ export class HealthReporter {
   #disk: DiskHealth | undefined;
   #failingNames = '';
   #names: string | undefined;
+  #restart: PendingRestart | undefined;
+  #isReadingVersion = false;
   /** In how many consecutive checks each network problem was found, by its text. */
   #network: ReadonlyMap<string, number> = new Map();
 
@@ -65,7 +69,16 @@ export class HealthReporter {
     this.#noteDisk();
     this.#noteNames();
     this.#noteNetwork();
+    void this.#readVersion();
     await this.#publish();
+  }
+
+  /** The next check publishes the result, because a hung disk must not delay the report about it. */
+  async #readVersion(): Promise<void> {
+    if (this.#isReadingVersion) return;
+    this.#isReadingVersion = true;
+    this.#restart = await this.#parts.pendingRestart();
+    this.#isReadingVersion = false;
   }
 
   #noteDisk(): void {
@@ -117,6 +130,7 @@ export class HealthReporter {
       [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
       [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
       [nameProblemAttribute]: this.#names ?? null,
+      [pendingRestartAttribute]: this.#restart === undefined ? null : formatPendingRestart(this.#restart),
     };
     const known = transientAttributes(nodeState(cib(), self));
     const changed = Object.entries(wanted).filter(([name, value]) => (known.get(name) ?? null) !== value);

@@ -27,6 +27,7 @@ import { SharedStatus } from '@systole/status/shared-status';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
 import { SignIn } from '../http/sessions/sign-in.ts';
+import { pendingRestart } from '../host/installed-version.ts';
 import { SiteService } from '../host/sites/site-service.ts';
 import type { StartedNode } from './start-node.ts';
 
@@ -172,6 +173,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     self,
     disk,
     nameProblems: () => hostNames.resolver.problems,
+    pendingRestart: () => pendingRestart(started.packages),
     networkFindings: () => networkFindings(self, networkProblemsOf(backend)),
     cib: () => node.cib,
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),

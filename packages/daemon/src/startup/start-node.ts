@@ -61,6 +61,7 @@ export interface Startup {
 
 export interface StartedNode {
   readonly version: string;
+  readonly packages: string;
   readonly disk: DiskWatch;
   readonly hostNames: ClusterNames;
   readonly answers: Answers;
@@ -272,6 +273,7 @@ export async function startNode(
   const isQuorum = quorumOn(node, systemClock.now);
   return {
     version,
+    packages,
     daemon,
     consolePeers,
     answers: new Answers(places),

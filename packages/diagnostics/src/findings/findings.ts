@@ -1,7 +1,8 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { machineFindings, storageAdvice } from './machines.ts';
+import { isBuiltVersion, version } from '@systole/kernel/version';
+import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
 import { noFacts, type FindingFacts } from './facts.ts';
@@ -19,8 +20,12 @@ import { resourceFindings } from './resources.ts';
 import { waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
-export const statusFindings = (report: StatusReport, now = Date.now()): readonly StatusFinding[] =>
-  report.troubles ?? troubles(report, now);
+export function statusFindings(report: StatusReport, now = Date.now()): readonly StatusFinding[] {
+  const found = report.troubles ?? troubles(report, now);
+  // A daemon before 0.4.0 does not know that it is outdated, but the newly installed shell does.
+  if (report.version !== undefined || !isBuiltVersion()) return found;
+  return [...found, outdatedDaemon(report.node, { running: '0.3.0 or earlier', installed: version })];
+}
 
 /** Returns all findings, most severe first. `now` is Unix time in milliseconds. */
 export function troubles(

@@ -1,5 +1,6 @@
-/** Problems that members report about their own machines: the state disk and name resolution. */
+/** Problems that members report about their own machines: the state disk, name resolution and an outdated daemon. */
 import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
+import { sh } from '@systole/kernel';
 
 type DiskState = NonNullable<NodeRow['disk']>['state'];
 
@@ -64,5 +65,21 @@ const nameFinding = ({ name, dnsProblem }: NodeRow): readonly StatusFinding[] =>
         },
       ];
 
+export const outdatedDaemon = (
+  node: string,
+  { running, installed }: NonNullable<NodeRow['pendingRestart']>,
+): StatusFinding => ({
+  code: 'daemon.outdated',
+  level: 'note',
+  text: `the daemon on ${node} is still running version ${running}, but ${installed} is installed`,
+  advice: `restart the daemon, one node at a time; on ${node}, run: ${sh`systole --wait node maintenance ${node} && systole --wait cluster restart && systole --wait node ready ${node}`}`,
+  about: { node },
+  cures: [],
+});
+
 export const machineFindings = (report: StatusReport): readonly StatusFinding[] =>
-  report.nodes.flatMap((node) => [...diskFinding(node, report), ...nameFinding(node)]);
+  report.nodes.flatMap((node) => [
+    ...diskFinding(node, report),
+    ...nameFinding(node),
+    ...(node.pendingRestart === undefined ? [] : [outdatedDaemon(node.name, node.pendingRestart)]),
+  ]);

@@ -62,6 +62,7 @@ test('a problem is logged once, and published until the members know it', async 
   const published: unknown[] = [];
   const reporter = new HealthReporter({
     networkFindings: () => [],
+    pendingRestart: () => Promise.resolve(undefined),
     self: 'n1',
     disk: new DiskWatch({ directory: '/state', saveProblem: () => undefined, probe: () => Promise.resolve(probed) }),
     nameProblems: () => names,

@@ -1,0 +1,20 @@
+/** Notices that the package was upgraded or downgraded while the daemon is running. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isBuiltVersion, version } from '@systole/kernel/version';
+import type { PendingRestart } from '@systole/status/pending-restart';
+
+/** `packages` is the directory of the installed programs. */
+export async function pendingRestart(packages: string): Promise<PendingRestart | undefined> {
+  if (!isBuiltVersion()) return undefined;
+  let installed: string | undefined;
+  try {
+    ({ version: installed } = JSON.parse(await readFile(join(packages, '..', 'package.json'), 'utf8')) as {
+      readonly version?: string;
+    });
+  } catch {
+    return undefined; // the package manager is replacing the file
+  }
+  // Releases up to 0.3.0 have no version in this file.
+  return installed === version ? undefined : { running: version, installed: installed ?? '0.3.0 or earlier' };
+}
