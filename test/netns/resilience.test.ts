@@ -33,4 +33,36 @@ describe.skipIf(notHere !== undefined)('the resilience analysis', () => {
       (await lab.systole('n1', 'resilience')).includes('bring n3 back online'),
     );
   });
+
+  test('names a standby whose check fails, warns before a move to it, and moves nothing by itself', async () => {
+    await using cluster = await openCluster(configuration.replace('"n1 n2"', '"n1 n2 n3"'));
+    const { lab } = cluster;
+    await cluster.runsOn('web');
+    const check = 'test ! -e /run/broken || { echo syntax error in line 7; false; }';
+    for (const node of ['n1', 'n2', 'n3']) await lab.machine(node).run('sh', '-c', 'echo good >/run/web.conf');
+    await lab.systole('n1', 'resource', 'meta', 'web', 'set', 'standby-check', check);
+    await lab.systole('n1', '--wait', 'resource', 'meta', 'web', 'set', 'standby-files', '/run/web.conf');
+    expect(await lab.systole('n2', 'resilience')).toContain('Survives the loss of any one node.');
+
+    await lab.machine('n2').run('touch', '/run/broken');
+    await lab.machine('n3').run('sh', '-c', 'echo stale >/run/web.conf');
+    const failure = 'the standby check of web fails on n2: exit status 1: "syntax error in line 7"';
+    const moveTo = async (node: string) =>
+      (await lab.trySystole('n1', ['--dry-run', 'resource', 'move', 'web', node])).stderr;
+    expect(await moveTo('n2')).toContain(`warning: web would move to n2, but ${failure}`);
+    expect(await moveTo('n3')).toContain('warning: web would move to n3, but /run/web.conf on n3 differs from n1');
+    const status = await lab.systole('n3', 'status');
+    expect(status).toContain(`Survives the loss of any one node, but ${failure}`);
+    // A deployment may still be on its way.
+    expect(status).not.toContain('/run/web.conf');
+    expect(await lab.systole('n3', 'resilience')).toContain('Note: /run/web.conf on n3 differs from n1');
+
+    await lab.machine('n3').run('touch', '/run/broken');
+    expect(await lab.systole('n1', 'resilience')).toContain(
+      'Would not survive the loss of n1: web could not be recovered',
+    );
+    expect(await cluster.runsOn('web')).toBe('n1');
+    await lab.systole('n1', '--wait', 'resource', 'meta', 'web', 'delete', 'standby-check');
+    expect(await lab.systole('n1', 'resilience')).toContain('Survives the loss of any one node.');
+  });
 });

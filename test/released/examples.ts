@@ -321,6 +321,7 @@ export const queries = {
   },
   likeness: { what: 'likeness' },
   directors: { what: 'directors' },
+  standby: { what: 'standby' },
   events: { what: 'events', since: 1 },
   files: { what: 'files', since: 1 },
   inputs: { what: 'inputs', since: 1 },

@@ -88,7 +88,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'config',
   ],
   quorum: ['arbiter decision tickets witness', 'base'],
-  status: ['.', 'resilience'],
+  status: ['.', 'resilience', 'standby'],
   simulator: [
     '.',
     'laws',

@@ -17,3 +17,4 @@ export * from './status.ts';
 export * from './takeover.ts';
 export type * from './status-finding.ts';
 export type * from './resilience.ts';
+export type * from './standby-checks.ts';

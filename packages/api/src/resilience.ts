@@ -1,6 +1,7 @@
 /** `GET /v1/resilience`: which single failures the cluster would survive, format `systole-resilience/1`. Fields are only ever added. */
 import type { Change } from '@systole/cib';
 import type { QuorumSettingsChange } from './requests.ts';
+import type { StandbyProblem } from './standby-checks.ts';
 
 export interface Resilience {
   readonly format: 'systole-resilience/1';
@@ -15,6 +16,10 @@ export interface Resilience {
   readonly fix?: string;
   /** Further weak points, the most serious first. */
   readonly otherWeakPoints?: readonly WeakPoint[];
+  /** The failed standby checks, which are also among the weak points. Present whatever the state. */
+  readonly standbyProblems?: readonly StandbyProblem[];
+  /** Files that differ between nodes, but are tolerated because a deployment may be in progress. */
+  readonly recentDifferences?: readonly StandbyProblem[];
   /** One row for each online node, link, fence device and arbiter or witness. Empty while the state is `unknown`. */
   readonly losses: readonly Loss[];
 }
@@ -65,6 +70,8 @@ export interface ResiliencePreview {
   readonly lowered: readonly Loss[];
   /** Other weak points that the operation creates. */
   readonly weakPoints?: readonly WeakPoint[];
+  /** From a fresh check: the problems of resources on the nodes where the operation would start or promote them. */
+  readonly standbyProblems?: readonly StandbyProblem[];
   /** In a large cluster: the nodes for whose loss only quorum and fencing could be checked in time. */
   readonly unchecked?: readonly string[];
 }

@@ -4,6 +4,7 @@ import type { ConsoleNotice } from './console-notice.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
 import type { TakeoverFacts } from './takeover.ts';
+import type { StandbyReport } from './standby-checks.ts';
 import type { StatusFinding } from './status-finding.ts';
 
 export interface StatusReport {
@@ -430,6 +431,7 @@ export interface GatheredPart {
   readonly input?: StoredInput;
   /** Properties that should be identical on all nodes, by name. */
   readonly likeness?: Readonly<Record<string, string>>;
+  readonly standby?: StandbyReport;
   readonly takeover?: TakeoverFacts;
   readonly remote?: RemoteReach;
   readonly directors?: readonly DirectorReport[];

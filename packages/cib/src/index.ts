@@ -213,3 +213,4 @@ export {
   linkProblemPrefix,
   parseLinkProblem,
 } from './configuration/floating-addresses.ts';
+export { standbyMeta, standbySettings } from './configuration/standby-settings.ts';

@@ -288,3 +288,30 @@ test.for([{ xpath: '//lrm_resource' }, { xpath: '//node_state/*/*/*' }, { object
     expect(checkAccess(when(read(all), deny(histories)), bob, request)?.refused).toEqual(['read all']);
   },
 );
+
+describe('standby checks', () => {
+  const started = ['target-role', 'Started'] as const;
+  const withCheck = (cib: Cib): Cib => withWeb(cib, metaOf(started, ['standby-check', 'id']));
+
+  test('write access to meta attributes does not allow setting a command or a list of files', () => {
+    const cib = when(write({ xpath: '//meta_attributes' }));
+    expect(change(cib, (one) => withWeb(one, metaOf(started, ['priority', '1'])))).toBeUndefined();
+    expect(change(cib, withCheck)?.refused).toEqual(['set standby-check of web without the permission to define it']);
+    expect(change(cib, (one) => withWeb(one, metaOf(started, ['standby-files', '/root'])))).toBeDefined();
+    expect(change(withCheck(cib), (one) => withWeb(one, metaOf(['standby-check', 'id'])))).toBeUndefined();
+  });
+
+  test('a reference or a default does not bypass the rule', () => {
+    const cib = when(write({ xpath: '//meta_attributes' }), write({ xpath: '//rsc_defaults' }));
+    const reference = { meta: [{ id: 'web-m', pairs: [{ idRef: 'web-p-state', name: 'standby-check' }] }] };
+    expect(change(cib, (one) => withWeb(one, reference))).toBeDefined();
+    const resourceDefaults = [{ id: 'd', pairs: [{ id: 'd-c', name: 'standby-check', value: 'id' }] }];
+    expect(change(cib, (one) => configured(one, { resourceDefaults }))?.refused).toEqual([
+      'set standby-check of rsc_defaults without the permission to define it',
+    ]);
+  });
+
+  test('a user who may define the resource may set them', () => {
+    expect(change(when(write({ reference: 'web' })), withCheck)).toBeUndefined();
+  });
+});

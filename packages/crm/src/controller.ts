@@ -12,6 +12,7 @@ import { type QueueUsage, type Instant, StepContext, type Subsystem, unreachable
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
+  checksStandbys,
   knowsBundles,
   changesQuorumOnline,
   reportsDirectors,
@@ -236,6 +237,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get tracksLinks(): boolean {
     return this.#agreement.commonFeatureSet >= tracksLinks;
+  }
+
+  get checksStandbys(): boolean {
+    return this.#agreement.commonFeatureSet >= checksStandbys;
   }
 
   get reportsDirectors(): boolean {

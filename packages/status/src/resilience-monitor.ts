@@ -12,7 +12,7 @@ import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
-import { type Planner, previewResilience } from './resilience-preview.ts';
+import { type Arrival, arrivalsIn, type Planner, previewResilience } from './resilience-preview.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
@@ -21,6 +21,7 @@ import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { risksOf } from './resilience/risks.ts';
 import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
+import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
 
 const nextTurn = (): Promise<void> =>
@@ -68,14 +69,32 @@ export class ResilienceMonitor {
 
   /** `background`: do not wait for the placement of a large cluster. */
   async current(mode: 'wait' | 'background'): Promise<Resilience> {
-    const { node, now } = this.#parts.sources;
     const report = await this.#parts.report();
+    const { cib } = this.#parts.sources.node;
+    const problems = standbyProblems(cib, report.nodes);
+    const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
+    return {
+      ...(await this.#analyze(report, mode)),
+      ...(problems.length === 0 ? {} : { standbyProblems: problems }),
+      ...(recent.length === 0 ? {} : { recentDifferences: recent }),
+    };
+  }
+
+  async #analyze(report: StatusReport, mode: 'wait' | 'background'): Promise<Resilience> {
+    const { node, now } = this.#parts.sources;
     if (!report.quorate) return unknownResilience('the cluster has no quorum');
     if (report.transition.state !== 'idle') return unknownResilience('the cluster is busy');
     const unclean = report.nodes.find((row) => row.unclean === true);
     if (unclean !== undefined) return unknownResilience(`recovery is blocked until ${unclean.name} is fenced`);
     const facts = this.#factsOf(node.cib, report);
-    const key = JSON.stringify([node.cib.version.epoch, facts.report, facts.links, facts.votes, [...facts.readiness]]);
+    const key = JSON.stringify([
+      node.cib.version.epoch,
+      facts.report,
+      facts.links,
+      facts.votes,
+      [...facts.readiness],
+      publishedProblems(node.cib),
+    ]);
     const known = this.#analysis;
     const isFresh = known?.key === key && (isSmall(facts) ? known.cib === node.cib : now() < known.validUntil);
     const analysis = isFresh ? known : this.#start(key, facts);
@@ -116,6 +135,14 @@ export class ResilienceMonitor {
     );
     this.#previews = Promise.allSettled([this.#previews, result]).then(() => undefined);
     return await result;
+  }
+
+  /** Where an operation would start or promote resources. Undefined if that cannot be computed in time. */
+  async arrivals(request: ResiliencePreviewRequest): Promise<readonly Arrival[] | undefined> {
+    const current = this.#factsOf(this.#parts.sources.node.cib, await this.#parts.report());
+    const planner = isSmall(current) ? this.#plannerHere : this.#plannerWithin(previewMs);
+    const after = await planner.settle(this.#planned(current, request).cib);
+    return after && arrivalsIn(current, after);
   }
 
   get #plannerHere(): Planner {

@@ -1,6 +1,6 @@
 /** Compares the cluster's resilience before and after a planned operation. */
 import type { ResiliencePreview, ResiliencePreviewRequest } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, resourceIdOf } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { readCib } from './status-report.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
@@ -68,6 +68,29 @@ export async function previewResilience(
     ...(weakPoints.length === 0 ? {} : { weakPoints }),
     ...(unchecked.size === 0 ? {} : { unchecked: [...unchecked] }),
   };
+}
+
+export interface Arrival {
+  readonly resource: string;
+  readonly node: string;
+}
+
+/** The resources that run or are promoted on a node in `after`, but not yet now. */
+export function arrivalsIn(current: LossFacts, after: Cib): readonly Arrival[] {
+  const placesIn = ({ report }: LossFacts): ReadonlyMap<string, Arrival> =>
+    new Map(
+      report.resources.flatMap(({ rsc, parts = [], role, nodes }) =>
+        [resourceIdOf(rsc), ...parts].flatMap((resource) =>
+          nodes.flatMap((node) =>
+            ['', ...(role === 'Promoted' ? [role] : [])].map(
+              (as) => [`${resource} ${node} ${as}`, { resource, node }] as const,
+            ),
+          ),
+        ),
+      ),
+    );
+  const before = placesIn(current);
+  return [...placesIn(reread(current, after))].filter(([key]) => !before.has(key)).map(([, arrival]) => arrival);
 }
 
 async function settle(facts: LossFacts, planner: Planner): Promise<LossFacts | undefined> {

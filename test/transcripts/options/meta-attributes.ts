@@ -47,6 +47,8 @@ const dialled =
     )[0];
 
 export const resourceMetaEffects: Effects = {
+  'standby-check': { shownIn: 'packages/daemon/test/host/readiness/standby-checks.test.ts', by: 'standby-check=' },
+  'standby-files': { shownIn: 'packages/daemon/test/host/readiness/standby-checks.test.ts', by: 'standby-files=' },
   'target-role': effect('Stopped', ['n3'], [], whereIsWeb),
   'is-managed': effect('false', ['n3'], [], whereIsWeb),
   maintenance: effect('true', ['n3'], [], whereIsWeb),

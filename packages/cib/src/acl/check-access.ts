@@ -8,6 +8,7 @@
  * requires write access to all its descendants, and changing any permission requires write access to the whole `acls`
  * section.
  */
+import { standbySettings } from '../configuration/standby-settings.ts';
 import type { Cib } from '../model/cib.ts';
 import type { AclPermission, Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
@@ -118,11 +119,10 @@ function refusedTo(
     case 'change':
     case 'attributes': {
       const refused: string[] = [];
-      new Comparison(rights, after === before ? rights : rightsIn(after, permissions), refused).compare(
-        before,
-        after,
-        [],
-      );
+      const rightsAfter = after === before ? rights : rightsIn(after, permissions);
+      new Comparison(rights, rightsAfter, refused).compare(before, after, []);
+      if (refused.length === 0 && accessRequest.type === 'change')
+        refused.push(...refusedStandbyChecks(cib.configuration, accessRequest.after.configuration, rightsAfter));
       // The procedure has no element that a permission could select.
       const takesTurn =
         accessRequest.type === 'change' && accessRequest.after.status.procedure !== cib.status.procedure;
@@ -135,6 +135,28 @@ function refusedTo(
       return [...rights.values()].every((own) => own[accessRequest.right]) ? [] : [accessRequest.what];
   }
 }
+
+/**
+ * A standby check runs as root, so write access to meta attributes is not enough to set one. It needs write access to the
+ * resource's own element, which allows replacing its agent, or for `rsc_defaults` to the whole resources section.
+ */
+function refusedStandbyChecks(
+  before: Configuration,
+  after: Configuration,
+  rights: ReadonlyMap<Output, Rights>,
+): readonly string[] {
+  const known = new Set(standbySettings(before).map((setting) => JSON.stringify(setting)));
+  const mayDefine = (id: string | undefined): boolean =>
+    [...rights].some(
+      ([{ name, attributes }, { write }]) =>
+        write && (id === undefined ? name === 'resources' : resourceElements.has(name) && attributes['id'] === id),
+    );
+  return standbySettings(after)
+    .filter((setting) => !known.has(JSON.stringify(setting)) && !mayDefine(setting.resource))
+    .map(({ name, resource = 'rsc_defaults' }) => `set ${name} of ${resource} without the permission to define it`);
+}
+
+const resourceElements: ReadonlySet<string> = new Set(['primitive', 'template', 'group', 'clone', 'bundle']);
 
 /** Describes an element in operator terms: `target-role of meta_attributes of primitive web`. */
 function describe(chain: readonly Output[]): string {

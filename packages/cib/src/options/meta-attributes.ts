@@ -1,6 +1,6 @@
 /** The meta attributes of resources and alerts, the attributes of operations, and the node attributes that the cluster reads. */
 import type { OptionTable } from './definition.ts';
-import { boolean, choice, dateTime, duration, integer, score, text } from './value-types.ts';
+import { absolutePaths, boolean, choice, dateTime, duration, integer, score, text } from './value-types.ts';
 
 const role = choice(['Started', 'Stopped', 'Promoted', 'Unpromoted'], { Master: 'Promoted', Slave: 'Unpromoted' });
 const requires = choice(['nothing', 'quorum', 'fencing', 'unfencing']);
@@ -113,6 +113,14 @@ export const resourceMeta = {
     help: 'Move the resource by live migration',
   },
   'allow-unhealthy-nodes': { type: boolean, default: 'false', help: 'Ignore node health when placing the resource' },
+  'standby-check': {
+    type: text,
+    help: 'Shell command that tests whether the resource could start, run periodically on the nodes where it is stopped',
+  },
+  'standby-files': {
+    type: absolutePaths,
+    help: 'Files and directories that must have the same content, mode and owner on all nodes that may run the resource',
+  },
   collocated: { type: boolean, default: 'true', help: 'Keep the members of a group on the same node' },
   provides: { type: choice(['unfencing']), help: 'The fence device must unfence a node before resources start there' },
   ...cloneMeta,

@@ -73,7 +73,8 @@ function withMembers(resource: Resource): readonly Resource[] {
   }
 }
 
-function entriesOf(sets: readonly AttributeSet[], known: References): readonly Entry[] {
+/** The names and values of all pairs, with references resolved. */
+export function entriesOf(sets: readonly AttributeSet[], known: References): readonly Entry[] {
   return sets
     .flatMap((set) => (set.idRef === undefined ? set.pairs : (known.set(set.idRef)?.pairs ?? [])))
     .flatMap((written): readonly Entry[] => {

@@ -33,6 +33,18 @@ const invalid = (reason: string, advice: string): Parsed<never> => ({ problem: {
 
 export const text: ValueType<string> = { kind: 'text', description: 'text', parse: (value) => ({ value }) };
 
+/** Separated by spaces or commas. The paths are read without a trailing slash. */
+export const absolutePaths: ValueType<readonly string[]> = {
+  kind: 'text',
+  description: 'absolute paths',
+  parse(written) {
+    const paths = written.match(/[^\s,]+/g) ?? [];
+    const value = paths.filter((path) => /^\/[^*?]+$/.test(path)).map((path) => path.replace(/(?<=.)\/+$/, ''));
+    const advice = 'list files and directories without wildcards, as in "/etc/nginx /etc/ssl/www.pem"';
+    return value.length === paths.length ? { value } : { ...invalid('is not a list of absolute paths', advice), value };
+  },
+};
+
 export const boolean: ValueType<boolean> = {
   kind: 'boolean',
   description: 'boolean',

@@ -11,7 +11,7 @@ export async function resilience(context: Context): Promise<void> {
 
 const nameOf = ({ kind, name }: Loss): string => (kind === 'arbiter' ? name : `${kind.replace('-', ' ')} ${name}`);
 
-function render({ summary, fix: firstFix, otherWeakPoints = [], losses }: Resilience): string {
+function render({ summary, fix: firstFix, otherWeakPoints = [], recentDifferences = [], losses }: Resilience): string {
   if (losses.length === 0) return `${summary}.`;
   const rows = losses.flatMap((loss) => {
     const [first = '', ...more] = loss.problems.flatMap(({ text, fix }) => [text, `→ ${fix}`]);
@@ -21,6 +21,9 @@ function render({ summary, fix: firstFix, otherWeakPoints = [], losses }: Resili
     `${summary}.`,
     ...(firstFix === undefined ? [] : [`  → ${firstFix}`]),
     ...otherWeakPoints.flatMap(({ text, fix }) => [`Also: ${text}.`, `  → ${fix}`]),
+    ...recentDifferences.map(
+      ({ text }) => `Note: ${text}; tolerated for now, because a deployment may be in progress.`,
+    ),
   ];
   return `${head.join('\n')}\n\n${table([['Loss of', 'Survived', 'Consequence'], ...rows])}`;
 }

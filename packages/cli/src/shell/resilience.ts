@@ -59,10 +59,14 @@ export async function warnOfLowerResilience(context: Context, planned: Resilienc
   const {
     lowered = [],
     weakPoints = [],
+    standbyProblems = [],
     unchecked = [],
   } = (await ifOffered(context.client.previewResilience(planned))) ?? {};
   const warnings = [...lowered.slice(0, warningsMax).map(describeLoss), ...weakPoints.map(({ text }) => text)];
-  const lines = warnings.map((text) => `warning: after this, ${text}`);
+  const lines = [
+    ...standbyProblems.map(({ resource, node, text }) => `warning: ${resource} would move to ${node}, but ${text}`),
+    ...warnings.map((text) => `warning: after this, ${text}`),
+  ];
   if (unchecked.length > 0)
     lines.push(
       `note: the effect on failover was not checked in time for ${counted(unchecked.length, 'node')}; afterwards, run: systole resilience`,

@@ -82,3 +82,6 @@ export const changesQuorumOnline = 10;
 
 /** One message shuts down all members (`status/cluster-stop.ts`). */
 export const stopsWholeCluster = 10;
+
+/** Members answer the cluster query that runs their standby checks. */
+export const checksStandbys = 11;

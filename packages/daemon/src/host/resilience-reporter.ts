@@ -1,6 +1,6 @@
 /**
- * Lets the DC send an alert when the cluster stops surviving the loss of any one node, and another when it does again. The
- * alert is triggered by a private attribute, like that of a failed state disk.
+ * Lets the DC send an alert when the cluster stops surviving the loss of any one node or a standby check fails, and another
+ * when that is over. The alert is triggered by a private attribute, like that of a failed state disk.
  */
 import { nodeState, resilienceAttribute, transientAttributes } from '@systole/crm';
 import type { ClusterNode } from '@systole/node';
@@ -8,6 +8,8 @@ import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
 
 /** A weak point is reported when two checks in a row find it, so a rolling restart sends no alert. */
 const checkIntervalMs = 15_000;
+/** How many failed standby checks an alert lists. */
+const problemsMax = 3;
 
 interface ResilienceReporterParts {
   readonly node: ClusterNode;
@@ -35,9 +37,14 @@ export class ResilienceReporter {
   async check(): Promise<void> {
     const { node, resilience, setAttributes } = this.#parts;
     if (node.controller.state.dc !== node.self || node.cib.configuration.alerts.length === 0) return;
-    const { state, summary, fix } = await resilience.current('background');
+    const { state, summary, fix, standbyProblems = [] } = await resilience.current('background');
     if (state === 'unknown') return;
-    const value = state === 'resilient' ? null : `${summary}. Fix: ${fix ?? ''}`;
+    const weakPoints = [
+      ...(state === 'resilient' ? [] : [{ text: summary, fix }]),
+      ...standbyProblems.filter(({ text }) => state === 'resilient' || !summary.includes(text)).slice(0, problemsMax),
+    ];
+    const value =
+      weakPoints.length === 0 ? null : weakPoints.map((one) => `${one.text}. Fix: ${one.fix ?? ''}`).join('. ');
     const isConfirmed = value === this.#previous;
     this.#previous = value;
     const published = transientAttributes(nodeState(node.cib, node.self)).get(resilienceAttribute) ?? null;

@@ -49,10 +49,15 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
     'kind',
     'name',
   ]);
+  const standby = gauge('standby_check_failed', '1 if a standby check of the resource fails on the node', [
+    'resource',
+    'node',
+  ]);
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
-    const losses = report === undefined ? [] : (await sources.resilience()).losses;
-    for (const one of [troubles, online, running, wanted, failures, survives]) one.reset();
+    const { losses = [], standbyProblems = [] } = report === undefined ? {} : await sources.resilience();
+    for (const one of [troubles, online, running, wanted, failures, survives, standby]) one.reset();
+    for (const { resource, node } of standbyProblems) standby.set({ resource, node }, 1);
     for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
     if (report !== undefined) {
       for (const { code, level, about } of (report.troubles ?? []).slice(0, troublesMax))

@@ -12,6 +12,7 @@ import { Passwords } from '../host/console/passwords.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
+import { scheduleStandbyChecks } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
 import { readKeys } from '../configuration/key-file.ts';
 import type { Logger } from '@systole/linux/system/log';
@@ -194,6 +195,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     log,
   });
   daemon.afterTurn(() => readiness.update());
+  const stopStandbyChecks = scheduleStandbyChecks(backend, log);
   const addresses = new AddressTracker({
     ...started.addresses,
     node,
@@ -209,6 +211,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   health.stop();
   resilience.stop();
   readiness.stop();
+  stopStandbyChecks();
   addresses.stop();
   hostNames.resolver.close();
   site?.close();

@@ -18,6 +18,9 @@ import { Daemon } from '../host/daemon.ts';
 import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import type { ClusterNames } from '../host/names/cluster-names.ts';
+import { fileDigestKey } from '../host/console/derived-secrets.ts';
+import type { ClusterKey } from '@systole/messaging';
+import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import type { NodeHistory } from '../host/storage/node-history.ts';
 import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
@@ -25,7 +28,7 @@ import { beginCib } from '../host/storage/stored-state.ts';
 import type { AddressHost } from '../host/addresses/address-tracker.ts';
 import { agentPlaces, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
 import { readSecrets } from '@systole/linux/processes/secrets';
-import { writeKeyRing } from '../configuration/key-file.ts';
+import { readKeys, writeKeyRing } from '../configuration/key-file.ts';
 import { launchByFork } from '@systole/linux/processes/launch';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
@@ -207,6 +210,13 @@ export async function startNode(
     (input) => later.daemon?.give(input),
     hostNames.resolver.lookup,
   );
+  const standbyChecks = new LocalStandbyChecks({
+    self,
+    cib: () => node.cib,
+    present: () => ({ now: systemClock.wall(), timeZone }),
+    key: async () => fileDigestKey((await readKeys(configuration.key))[0] as ClusterKey),
+    launch,
+  });
   const daemon = new Daemon({
     node,
     clock: systemClock,
@@ -221,6 +231,7 @@ export async function startNode(
         now: systemClock.now,
         metrics: () => metrics.metrics(),
         takeover,
+        standbyChecks,
         answerConsole: (notice) => consolePeers.answer(notice),
         probeRemote: (wanted) => dialer.probe(wanted),
       }),

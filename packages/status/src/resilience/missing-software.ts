@@ -1,5 +1,7 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
+import type { WeakPoint } from '@systole/api';
 import type { Cib } from '@systole/cib';
+import { standbyProblems } from '../standby/published-problems.ts';
 import type { LossFacts } from './loss-facts.ts';
 
 export interface Missing {
@@ -9,6 +11,8 @@ export interface Missing {
   readonly what?: string;
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
+  /** The software is installed, but its standby check fails. */
+  readonly failedCheck?: WeakPoint;
 }
 
 const [exitNotInstalled, statusNotInstalled] = [5, 7];
@@ -22,8 +26,13 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
       return rows.map(({ rsc }) => ({ resource: primitiveOf(rsc), node, what }));
     }),
   );
+  const failed = standbyProblems(cib, report.nodes)
+    .filter(({ kind }) => kind === 'command')
+    .flatMap(({ primitives, node, text, fix }) =>
+      primitives.map((resource) => ({ resource, node, failedCheck: { text, fix } })),
+    );
   const merged = new Map<string, Missing>();
-  for (const one of [...failedProbes(cib), ...reported]) {
+  for (const one of [...failedProbes(cib), ...reported, ...failed]) {
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });
   }

@@ -65,12 +65,14 @@ export function placementProblems(
 
 function reasonsFor({ held, obstacles }: StrandedCause, absent: readonly Missing[]): readonly string[] {
   if (absent.length === 0 && obstacles.length === 0) return held;
-  const byName = [...Map.groupBy(absent, ({ what }) => what)].map(
+  const checks = absent.flatMap(({ failedCheck }) => failedCheck?.text ?? []);
+  const uninstalled = absent.filter(({ failedCheck }) => failedCheck === undefined);
+  const byName = [...Map.groupBy(uninstalled, ({ what }) => what)].map(
     ([what, rows]) =>
       `${what === undefined ? '' : `${what} is `}not installed on ${listed(rows.map(({ node }) => node))}`,
   );
   const others = obstacles.filter(({ node }) => !absent.some((one) => one.node === node));
-  return [...byName, ...others.map(({ text }) => text)];
+  return [...checks, ...byName, ...others.map(({ text }) => text)];
 }
 
 /** Undefined if the resource has no obstacle of its own. */
@@ -79,6 +81,7 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   const unmanaged = unmanagedFix(facts, lost, resource);
   if (unmanaged !== undefined) return unmanaged;
   const [first] = absent;
+  if (first?.failedCheck !== undefined) return first.failedCheck.fix;
   if (first !== undefined) {
     const nodes = listed(absent.filter(({ what }) => what === first.what).map(({ node }) => node));
     const refresh = first.isProbed === true ? `, then run: ${sh`systole resource refresh ${resource}`}` : '';

@@ -2,6 +2,7 @@
 import type { WeakPoint } from '@systole/api';
 import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
 import { sh } from '@systole/kernel';
+import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints } from './quorum.ts';
@@ -10,6 +11,7 @@ import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints }
 export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...fencingDisabled(facts),
   ...splitBrainWeakPoints(facts),
+  ...standbyProblems(facts.cib, facts.report.nodes).map(({ text, fix }) => ({ text, fix })),
   ...unfenceableOfflineNodes(facts),
   ...enabledServices(facts),
   ...deviceWeakPoints(facts),

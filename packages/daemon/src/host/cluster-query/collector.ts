@@ -7,7 +7,7 @@ import { hostname, release } from 'node:os';
 import { promisify } from 'node:util';
 import { zstdCompress } from 'node:zlib';
 import type { ConsoleNotice, GatheredPart, RemoteReach, TakeoverAct, TakeoverOrder } from '@systole/api';
-import { type Instant } from '@systole/kernel';
+import { defined, type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
@@ -40,6 +40,7 @@ interface CollectorParts {
   readonly inputs: string;
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
+  readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
 }
@@ -60,6 +61,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       return await pack({ likeness: nodeProfile(parts.profile, parts.node.cib.configuration) });
     case 'directors':
       return await pack({ directors: await directorReports(parts.node.cib.configuration, parts.profile.places) });
+    case 'standby':
+      return await pack(defined({ standby: await parts.standbyChecks.reply() }));
     case 'console':
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':

@@ -13,6 +13,12 @@ const derive = (key: ClusterKey, purpose: string): Buffer =>
 /** The bearer token that Prometheus sends to each node. */
 export const metricsToken = (key: ClusterKey): string => derive(key, 'metrics token').toString('base64url');
 
+/** The key of the digests with which nodes compare files that may be secret. */
+export const fileDigestKey = (key: ClusterKey): { readonly id: number; readonly secret: Uint8Array<ArrayBuffer> } => ({
+  id: key.id,
+  secret: new Uint8Array(derive(key, 'file digests')),
+});
+
 /** Tokens are stored and compared as hexadecimal SHA-256 digests. */
 export const tokenDigest = (token: string): string => createHash('sha256').update(token).digest('hex');
 

@@ -278,6 +278,7 @@ const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   console: 'revoke console sessions',
   directors: 'read the state of load balancers',
   likeness: 'compare the nodes',
+  standby: 'run the standby checks',
   remote: 'check whether the members can reach a remote node',
   takeover: 'take over the cluster from Pacemaker',
 };

@@ -9,6 +9,7 @@ import type { ConsoleCeiling, Done, DoRequest, Draft, Plan } from '@systole/api'
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
+import { problemsAhead } from './standby-checks.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { presentOf } from './present.ts';
@@ -168,7 +169,16 @@ export class DraftActions {
       (report.quorate ? undefined : 'nothing can be changed from this node without quorum') ??
       byRoles ??
       planned.refusal;
-    const { steps, findings } = planned.plan;
+    const { change } = planned;
+    const { steps } = planned.plan;
+    const ahead =
+      change === undefined || why !== undefined || !access.readsAll
+        ? []
+        : await problemsAhead(this.#backend, { change });
+    const findings = [
+      ...ahead.map(({ resource, text, fix }) => ({ level: 'warning', id: resource, text, advice: fix }) as const),
+      ...planned.plan.findings,
+    ];
     this.#number += 1;
     const plan: Plan = {
       ...planned.plan,

@@ -1,5 +1,6 @@
 /** Routes for the analysis of which single failures the cluster would survive. */
 import { type ResiliencePreviewRequest, routes } from '@systole/api';
+import { checkStandbys, problemsAhead } from '../request/standby-checks.ts';
 import type { Backend } from '../request/backend.ts';
 import { type App, readers, withJson } from '../request/respond.ts';
 
@@ -9,11 +10,11 @@ const permission = 'read the resilience analysis';
 export function resilienceRoutes(app: App, backend: Backend, path: string = routes.resilience): void {
   app.get(
     path,
-    readers(permission, async (context) =>
-      context.json(
-        await backend.status.resilience.current(context.req.query('wait') === 'false' ? 'background' : 'wait'),
-      ),
-    ),
+    readers(permission, async (context) => {
+      const mode = context.req.query('wait') === 'false' ? 'background' : 'wait';
+      if (mode === 'wait') await checkStandbys(backend);
+      return context.json(await backend.status.resilience.current(mode));
+    }),
   );
 }
 
@@ -21,9 +22,11 @@ export function resiliencePreviewRoutes(app: App, backend: Backend): void {
   app.post(
     routes.resiliencePreview,
     readers(permission, (context) =>
-      withJson<ResiliencePreviewRequest>(context, 'resiliencePreview', async (request) =>
-        context.json(await backend.status.resilience.preview(request)),
-      ),
+      withJson<ResiliencePreviewRequest>(context, 'resiliencePreview', async (request) => {
+        const standbyProblems = await problemsAhead(backend, request);
+        const preview = await backend.status.resilience.preview(request);
+        return context.json(standbyProblems.length === 0 ? preview : { ...preview, standbyProblems });
+      }),
     ),
   );
 }

@@ -1,0 +1,107 @@
+/**
+ * Describes files and directories for comparison with other nodes. Files are read and hashed in the thread pool, one at a time,
+ * so hung storage blocks only one of its threads.
+ */
+import { subtle, type webcrypto } from 'node:crypto';
+import type { Stats } from 'node:fs';
+import { opendir, readFile, realpath, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { FileFacts } from '@systole/api';
+
+/** For all resources of a node together. The results are sent to another node in one message. */
+export const filesMax = 2000;
+/** Enough for configuration files and certificates, and too little for data that was listed by mistake. */
+export const fileBytesMax = 4 * 1024 * 1024;
+const digestBytes = 12;
+
+/** Digests by path, each with the file's identity and times when it was read. */
+export type DigestCache = Map<string, { readonly stamp: string; readonly digest: string }>;
+
+export interface FileScanOptions {
+  readonly key: webcrypto.CryptoKey;
+  /** Mount points of cluster file systems. Their content moves with them, and reading it could make an unmount fail. */
+  readonly volumes: readonly string[];
+  readonly previous: DigestCache;
+}
+
+/** One round of checks. */
+export class FileScan {
+  readonly digests: DigestCache = new Map();
+  readonly #options: FileScanOptions;
+  #count = 0;
+  #names: Promise<readonly ReadonlyMap<number, string>[]> | undefined;
+
+  constructor(options: FileScanOptions) {
+    this.#options = options;
+  }
+
+  /** Follows symbolic links. @throws if a file cannot be read, or a limit is exceeded. */
+  async read(paths: readonly string[], ancestors: readonly string[] = []): Promise<readonly FileFacts[]> {
+    const facts: FileFacts[] = [];
+    for (const path of paths) facts.push(...(await this.#describe(path, ancestors)));
+    return facts;
+  }
+
+  async #describe(path: string, ancestors: readonly string[]): Promise<readonly FileFacts[]> {
+    if (++this.#count > filesMax) throw new Error(`${path} exceeds the limit of ${filesMax} files`);
+    const { volumes } = this.#options;
+    const isOnVolume = (one: string): boolean => volumes.some((volume) => one.startsWith(`${volume}/`));
+    if (isOnVolume(path)) return [];
+    const real = await ifPresent(realpath(path));
+    if (real !== undefined && volumes.includes(real)) return [{ path, type: 'directory', ageMs: Date.now() }];
+    const stats = real === undefined || isOnVolume(real) ? undefined : await ifPresent(stat(real));
+    if (real === undefined || stats === undefined) {
+      // A dangling link inside a directory may point to a cluster volume that is mounted elsewhere.
+      if (ancestors.length > 0 || (real !== undefined && isOnVolume(real))) return [];
+      return [{ path, type: 'missing', ageMs: ageOf(await ifPresent(stat(dirname(path)))) }];
+    }
+    const common = {
+      path,
+      ageMs: ageOf(stats),
+      mode: (stats.mode & 0o7777).toString(8),
+      owner: await this.#ownerOf(stats),
+    };
+    if (stats.isFile()) return [{ ...common, type: 'file', content: await this.#digestOf(path, stats) }];
+    if (!stats.isDirectory() || ancestors.includes(real)) return [{ ...common, type: 'other' }];
+    const children: string[] = [];
+    for await (const { name } of await opendir(path)) if (children.push(join(path, name)) > filesMax) break;
+    return [{ ...common, type: 'directory' }, ...(await this.read(children.toSorted(), [...ancestors, real]))];
+  }
+
+  async #digestOf(path: string, { dev, ino, size, ctimeMs }: Stats): Promise<string> {
+    if (size > fileBytesMax) throw new Error(`${path} is larger than ${fileBytesMax / 1024 / 1024} MiB`);
+    const stamp = [dev, ino, size, ctimeMs].join();
+    const known = this.#options.previous.get(path);
+    let digest = known?.stamp === stamp ? known.digest : undefined;
+    if (digest === undefined) {
+      // The path is part of the digest, so that equal files in different places cannot be recognized.
+      const data = Buffer.concat([Buffer.from(`${path}\0`), await readFile(path)]);
+      digest = Buffer.from(await subtle.sign('HMAC', this.#options.key, data), 0, digestBytes).toString('base64url');
+    }
+    this.digests.set(path, { stamp, digest });
+    return digest;
+  }
+
+  /** System users get different numeric ids on different machines, so names are compared. */
+  async #ownerOf({ uid, gid }: Stats): Promise<string> {
+    this.#names ??= Promise.all(['/etc/passwd', '/etc/group'].map(namesIn));
+    const [users, groups] = await this.#names;
+    return `${users?.get(uid) ?? uid}:${groups?.get(gid) ?? gid}`;
+  }
+}
+
+async function namesIn(file: string): Promise<ReadonlyMap<number, string>> {
+  const rows = ((await ifPresent(readFile(file, 'utf8'))) ?? '').matchAll(/^([^:\n]+):[^:\n]*:(\d+):/gm);
+  return new Map([...rows].toReversed().map(([, name = '', id]) => [Number(id), name]));
+}
+
+const ageOf = (stats: Stats | undefined): number => Math.max(0, Math.round(Date.now() - (stats?.ctimeMs ?? 0)));
+
+async function ifPresent<T>(operation: Promise<T>): Promise<T | undefined> {
+  try {
+    return await operation;
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,129 @@
+/** Runs this member's standby checks when another member asks for them. The commands come from its own copy of the CIB. */
+import { subtle } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StandbyReport, StandbyResult } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { ProcessEnded } from '@systole/kernel';
+import type { Launch } from '@systole/linux/processes/launch';
+import { ProcessRunner } from '@systole/linux/processes/process-runner';
+import { checksOn, type ConfiguredCheck } from '@systole/status/standby/configured-checks';
+import { configuredServices } from './configured-services.ts';
+import { type DigestCache, FileScan } from './file-facts.ts';
+
+/** The default timeout of a resource operation. */
+const commandTimeoutMs = 20_000;
+/** The member that asks waits 8 s for the reply. */
+const replyWithinMs = 5000;
+/** A round that takes longer than this is stuck on storage, unless it has very many slow commands. */
+const roundTimeoutMs = 300_000;
+const quotedCharactersMax = 400;
+
+export interface LocalCheckParts {
+  readonly self: string;
+  readonly cib: () => Cib;
+  readonly present: () => Present;
+  /** The key of the digests, which changes with the cluster key. */
+  readonly key: () => Promise<{ readonly id: number; readonly secret: Uint8Array<ArrayBuffer> }>;
+  readonly launch: Launch;
+  readonly commandTimeoutMs?: number;
+}
+
+export class LocalStandbyChecks {
+  readonly #parts: LocalCheckParts;
+  readonly #runner: ProcessRunner;
+  #onEnded: (ended: ProcessEnded) => void = () => undefined;
+  #commands = 0;
+  #latest: StandbyReport | undefined;
+  #digests: DigestCache = new Map();
+  #running: Promise<unknown> = Promise.resolve();
+  #queued: Promise<StandbyReport> | undefined;
+  #current: { readonly check: ConfiguredCheck; readonly since: number } | undefined;
+
+  constructor(parts: LocalCheckParts) {
+    this.#parts = parts;
+    this.#runner = new ProcessRunner((ended) => this.#onEnded(ended), undefined, parts.launch);
+  }
+
+  /** The results of a round that starts after this call. Only one round runs at a time. */
+  fresh(): Promise<StandbyReport> {
+    if (this.#queued !== undefined) return this.#queued;
+    const round = this.#running.then(() => {
+      this.#queued = undefined;
+      return this.#round();
+    });
+    this.#queued = round;
+    this.#running = Promise.allSettled([round]);
+    return round;
+  }
+
+  /** Fresh results if they are ready in time, and otherwise those of the last round. */
+  async reply(): Promise<StandbyReport | undefined> {
+    await Promise.race([this.fresh(), sleep(replyWithinMs, undefined, { ref: false })]);
+    const { check, since = Infinity } = this.#current ?? {};
+    if (check === undefined || performance.now() - since < roundTimeoutMs) return this.#latest;
+    const { resource, primitives, isRunning } = check;
+    const failure = { kind: 'unreadable', text: 'reading them does not finish; check the storage' } as const;
+    return { keyId: this.#latest?.keyId ?? 0, results: [{ resource, primitives, isRunning, failure }] };
+  }
+
+  async #round(): Promise<StandbyReport> {
+    const { self, cib, present } = this.#parts;
+    const key = await this.#parts.key();
+    const scan = new FileScan({
+      key: await subtle.importKey('raw', key.secret, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']),
+      volumes: configuredServices(cib().configuration).flatMap(({ agent, parameters }) =>
+        agent.type === 'Filesystem' ? (parameters.get('directory')?.replace(/\/+$/, '') ?? []) : [],
+      ),
+      previous: key.id === this.#latest?.keyId ? this.#digests : new Map(),
+    });
+    const failures = new Map<string, string | undefined>();
+    const results: StandbyResult[] = [];
+    for (const check of checksOn(self, cib(), present())) {
+      const { command, paths, ...result } = check;
+      this.#current = { check, since: performance.now() };
+      if (paths !== undefined) results.push({ ...result, ...(await filesOf(scan, paths)) });
+      if (command === undefined || result.isRunning) continue;
+      if (!failures.has(command)) failures.set(command, await this.#failureOf(command));
+      const text = failures.get(command);
+      results.push(text === undefined ? result : { ...result, failure: { kind: 'command', text } });
+    }
+    this.#current = undefined;
+    this.#digests = scan.digests;
+    this.#latest = { keyId: key.id, results };
+    return this.#latest;
+  }
+
+  async #failureOf(command: string): Promise<string | undefined> {
+    const timeoutMs = this.#parts.commandTimeoutMs ?? commandTimeoutMs;
+    const { outcome, stdout, stderr } = await new Promise<ProcessEnded>((resolve) => {
+      this.#onEnded = resolve;
+      this.#runner.start({
+        type: 'startProcess',
+        id: String(++this.#commands),
+        argv: ['/bin/sh', '-c', command],
+        environment: {},
+        stdin: '',
+        timeoutMs,
+        killAfterMs: 1000,
+        outputLimitBytes: 4096,
+      });
+    });
+    if (outcome.type === 'exited' && outcome.code === 0) return undefined;
+    const lines = `${stderr}\n${stdout}`.split('\n').filter((line) => line.trim() !== '');
+    const output = lines.join('; ').slice(0, quotedCharactersMax);
+    return `${describeEnd(outcome, timeoutMs)}${output === '' ? '' : `: "${output}"`}`;
+  }
+}
+
+function describeEnd(outcome: ProcessEnded['outcome'], timeoutMs: number): string {
+  if (outcome.type === 'exited') return `exit status ${outcome.code}`;
+  if (outcome.type === 'timedOut') return `timed out after ${timeoutMs / 1000} s`;
+  return outcome.type === 'signalled' ? `killed by ${outcome.signal}` : outcome.message;
+}
+
+const filesOf = (scan: FileScan, paths: readonly string[]): Promise<Pick<StandbyResult, 'files' | 'failure'>> =>
+  scan.read(paths).then(
+    (files) => ({ files }),
+    (error: unknown) => ({ failure: { kind: 'unreadable', text: (error as Error).message } }),
+  );

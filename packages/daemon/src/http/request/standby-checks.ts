@@ -1,0 +1,85 @@
+/** Has all members run their standby checks, compares the results and publishes the problems. */
+import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systole/api';
+import type { Configuration } from '@systole/cib';
+import type { Logger } from '@systole/linux/system/log';
+import { compareReports } from '@systole/status/standby/compare-reports';
+import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
+import {
+  formatProblems,
+  publishedProblems,
+  publishedValues,
+  standbyProblemsAttribute,
+} from '@systole/status/standby/published-problems';
+import type { Backend } from './backend.ts';
+import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
+
+const checkEveryMs = 30_000;
+/** How soon a new DC or a change of the resources leads to a check. */
+const tickMs = 3000;
+
+type Cluster = Pick<Backend, 'node' | 'request' | 'wall'>;
+
+/** Returns the problems, including differences that are still tolerated. If no check is possible now, the last known ones. */
+export async function checkStandbys({ node, request, wall }: Cluster): Promise<readonly StandbyProblem[]> {
+  const { dc, quorum } = node.controller.state;
+  if (dc === undefined || quorum !== 'held' || !node.controller.checksStandbys) return publishedProblems(node.cib);
+  let problems: readonly StandbyProblem[] = [];
+  if (hasStandbyChecks(node.cib)) {
+    const answer = await unpackAnswers(await request({ type: 'gather', question: { what: 'standby' } }));
+    if (!answer.ok) return publishedProblems(node.cib);
+    const { parts, missing } = answer.value as Gathered;
+    const reports = [...parts, ...missing.map((name) => ({ node: name, standby: undefined }))];
+    problems = compareReports(
+      new Map(reports.map((one) => [one.node, one.standby])),
+      publishedProblems(node.cib),
+      wall(),
+    );
+  }
+  const published = publishedValues(node.cib);
+  for (const holder of new Set([dc, ...published.keys()])) {
+    const value = holder === dc ? formatProblems(problems) : null;
+    if (value === (published.get(holder) ?? null)) continue;
+    // If this fails, the next round publishes the problems.
+    await request({
+      type: 'setAttributes',
+      node: holder,
+      values: { [standbyProblemsAttribute]: value },
+      isPrivate: true,
+    });
+  }
+  return problems;
+}
+
+/** Runs the checks if an operation would start or promote resources, and returns their problems on those nodes. */
+export async function problemsAhead(
+  cluster: Cluster & Pick<Backend, 'status'>,
+  operation: ResiliencePreviewRequest,
+): Promise<readonly StandbyProblem[]> {
+  if (!hasStandbyChecks(cluster.node.cib)) return [];
+  const arrivals = await cluster.status.resilience.arrivals(operation);
+  if (arrivals?.length === 0) return [];
+  return (await checkStandbys(cluster)).filter(
+    ({ primitives, node }) => arrivals?.some((one) => one.node === node && primitives.includes(one.resource)) ?? true,
+  );
+}
+
+/** Checks periodically while this node is the DC of an idle cluster. Returns a function that stops it. */
+export function scheduleStandbyChecks(cluster: Cluster & Pick<Backend, 'now'>, log: Logger): () => void {
+  const { node, now } = cluster;
+  let last: { readonly at: number; readonly configuration: Configuration } | undefined;
+  let isChecking = false;
+  const timer = setInterval(() => {
+    const { dc, isSettled } = node.controller.state;
+    const { configuration } = node.cib;
+    const isDue = last?.configuration !== configuration || now() - last.at >= checkEveryMs;
+    if (dc !== node.self || !isSettled || !isDue || isChecking) return;
+    last = { at: now(), configuration };
+    isChecking = true;
+    checkStandbys(cluster)
+      .catch((error: unknown) =>
+        log.warn({ event: 'readiness.failed', err: error }, 'could not run the standby checks'),
+      )
+      .finally(() => (isChecking = false));
+  }, tickMs);
+  return () => clearInterval(timer);
+}

@@ -1,0 +1,132 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { StandbyReport } from '@systole/api';
+import { launchByFork } from '@systole/linux/processes/launch';
+import { compareReports, deploymentMs } from '@systole/status/standby/compare-reports';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { cluster, present, web } from '../../../../status/test/resilience-support.ts';
+import { fileBytesMax, filesMax } from '../../../src/host/readiness/file-facts.ts';
+import { LocalStandbyChecks } from '../../../src/host/readiness/local-standby-checks.ts';
+
+let directory = '';
+const at = (name: string): string => join(directory, name);
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'systole-standby-'));
+  mkdirSync(at('conf/sites'), { recursive: true });
+  writeFileSync(at('conf/main'), 'one', { mode: 0o644 });
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+/** `web` runs on n1. */
+function check(self: string, meta: string, more: readonly string[] = [], keyByte = 1): Promise<StandbyReport> {
+  const cib = cluster([`${web[0]} meta ${meta}`, ...web.slice(1), 'property fencing-enabled=false', ...more]);
+  return new LocalStandbyChecks({
+    self,
+    cib: () => cib,
+    present: () => present,
+    key: () => Promise.resolve({ id: keyByte, secret: new Uint8Array(32).fill(keyByte) }),
+    launch: launchByFork,
+    commandTimeoutMs: 1000,
+  }).fresh();
+}
+
+describe('standby-files', () => {
+  const files = (node: string, keyByte = 1) => check(node, `standby-files=${at('conf')}/`, [], keyByte);
+  /** The same directory stands for n1 before the change, and for n2 after it. */
+  async function reportsAround(change: () => void): Promise<ReadonlyMap<string, StandbyReport>> {
+    const active = await files('n1');
+    change();
+    return new Map([
+      ['n1', active],
+      ['n2', await files('n2')],
+    ]);
+  }
+
+  test.each<readonly [string, () => void]>([
+    ['/conf/main on n2 differs from n1', () => writeFileSync(at('conf/main'), 'two')],
+    ['/conf/main has mode 600 on n2, but 644 on n1', () => chmodSync(at('conf/main'), 0o600)],
+    ['/conf/main is missing on n2', () => rmSync(at('conf/main'))],
+    ['/conf/sites/new exists on n2, but not on n1', () => symlinkSync(at('conf/main'), at('conf/sites/new'))],
+    ['/conf is missing on n2 (and 2 more files of web)', () => rmSync(at('conf'), { recursive: true })],
+    ['/conf/sites/loop exists on n2, but not on n1', () => symlinkSync(at('conf'), at('conf/sites/loop'))],
+    ['/conf/pipe exists on n2, but not on n1', () => execFileSync('mkfifo', [at('conf/pipe')])],
+  ])('reports that %s', async (text, change) => {
+    expect(compareReports(await reportsAround(change), [], 0)).toMatchObject([{ node: 'n2', text: directory + text }]);
+  });
+
+  test('a file that is rewritten with the same content does not differ', async () => {
+    expect(compareReports(await reportsAround(() => writeFileSync(at('conf/main'), 'one')), [], 0)).toEqual([]);
+  });
+
+  test('a difference is tolerated for a few minutes, even if the file keeps changing', async () => {
+    const reports = await reportsAround(() => writeFileSync(at('conf/main'), 'two'));
+    const first = compareReports(reports, [], 0);
+    expect(first[0]?.toleratedUntil).toBeGreaterThan(deploymentMs / 2);
+    expect(compareReports(reports, first, deploymentMs / 2)).toEqual(first);
+    const late = compareReports(reports, first, deploymentMs);
+    expect(late).toHaveLength(1);
+    expect(late[0]).not.toHaveProperty('toleratedUntil');
+    expect(compareReports(reports, late, deploymentMs + 1)).toEqual(late);
+    // A node that does not reply keeps its problems, and one that has left loses them.
+    expect(compareReports(new Map([['n2', undefined]]), late, deploymentMs)).toEqual(late);
+    expect(compareReports(new Map(), late, deploymentMs)).toEqual([]);
+  });
+
+  test('digests depend on the cluster key, and are not compared during a key rotation', async () => {
+    const [old, rotated] = [await files('n1'), await files('n2', 2)];
+    const digestIn = (report: StandbyReport) => report.results[0]?.files?.find(({ type }) => type === 'file')?.content;
+    expect(digestIn(old)).not.toBe(digestIn(rotated));
+    expect(createHash('sha256').update('one').digest('base64url')).not.toContain(digestIn(old));
+    expect(compareReports(new Map(Object.entries({ n1: old, n2: rotated })), [], 0)).toEqual([]);
+  });
+
+  test('too large a file and too many files are failures', async () => {
+    truncateSync(at('conf/main'), fileBytesMax + 1);
+    expect((await files('n1')).results[0]?.failure?.text).toBe(`${at('conf/main')} is larger than 4 MiB`);
+    rmSync(at('conf/main'));
+    for (let index = 0; index < filesMax; index++) symlinkSync('nowhere', at(`conf/${index}`));
+    expect((await files('n1')).results[0]?.failure?.text).toContain(`exceeds the limit of ${filesMax} files`);
+  });
+
+  test('only the existence of the mount point of a cluster file system is checked', async () => {
+    const volume = `primitive data ocf:heartbeat:Filesystem params device=/dev/x fstype=xfs directory=${at('conf')}`;
+    const { results } = await check('n2', `standby-files="${at('conf')} ${at('conf/main')}"`, [volume]);
+    expect(results[0]?.files).toEqual([{ path: at('conf'), type: 'directory', ageMs: expect.any(Number) as number }]);
+  });
+});
+
+describe('standby-check', () => {
+  const failureOn = async (node: string, command: string, more: readonly string[] = []) =>
+    (await check(node, `standby-check="${command}"`, more)).results[0]?.failure?.text;
+
+  test('runs only where the resource is stopped, and quotes the output', async () => {
+    expect(await failureOn('n2', 'true')).toBeUndefined();
+    expect(await failureOn('n2', 'echo a; echo b >&2; exit 3')).toBe('exit status 3: "b; a"');
+    expect(await failureOn('n1', 'false')).toBeUndefined();
+  });
+
+  test('a command that hangs is killed', async () => {
+    expect(await failureOn('n2', 'sleep 60')).toBe('timed out after 1 s');
+  });
+
+  test.each<readonly [boolean, ...string[]]>([
+    [false, 'location never web -inf: n2'],
+    [false, 'property symmetric-cluster=false'],
+    [true, 'property symmetric-cluster=false', 'location also web 0: n2'],
+    [false, 'primitive ip ocf:heartbeat:Dummy', 'colocation with inf: web ip', 'location never ip -inf: n2'],
+    [false, 'primitive ip ocf:heartbeat:Dummy', 'group all ip web', 'location never all -inf: n2'],
+    [true, 'location cli-ban-web-on-n2 web -inf: n2'],
+  ])('is run (%s) on a node given: %s', async (isRun, ...statements) => {
+    expect(await failureOn('n2', 'false', statements.map(String))).toBe(isRun ? 'exit status 1' : undefined);
+  });
+
+  test('the check of a group runs once, for all of its members', async () => {
+    const group = ['primitive ip ocf:heartbeat:Dummy', 'group all ip web meta standby-check=false'];
+    expect((await check('n2', 'priority=0', group)).results).toMatchObject([
+      { resource: 'all', primitives: ['ip', 'web'] },
+    ]);
+  });
+});
