@@ -16,11 +16,15 @@ const packages = {
   fence_dummy: 'fence-agents',
   ip: 'iproute2',
   matchpathcon: 'selinux-utils',
+  'nc.openbsd': 'netcat-openbsd',
+  ncat: 'ncat',
   openssl: 'openssl',
+  perl: 'perl-base',
   ping: 'iputils-ping',
   promtool: 'prometheus',
   secilc: 'secilc',
   shellcheck: 'shellcheck',
+  socat: 'socat',
   tmux: 'tmux',
 } as const;
 
