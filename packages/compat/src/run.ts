@@ -24,7 +24,7 @@ import { quorumtool } from './corosync/quorumtool.ts';
 import { iso8601 } from './iso8601.ts';
 import { dlmTool } from './locks.ts';
 import { crmMon } from './monitor/crm-mon.ts';
-import { daemonMetadata } from './option-descriptions.ts';
+import { daemonMetadata } from './call/option-descriptions.ts';
 import { crmRule } from './rule.ts';
 import { crmSimulate } from './simulate/crm-simulate.ts';
 import { stonithAdmin } from './stonith-admin.ts';

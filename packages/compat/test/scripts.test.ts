@@ -187,6 +187,16 @@ test('the daemon metadata lists the options and parameters for pcs', async () =>
   expect(await run('pacemaker-controld')).toMatchObject({ code: 64 });
 });
 
+test("Pacemaker 3's --list-options has the attributes that its schema requires", async () => {
+  expect(await out('crm_attribute --help-all')).toContain('--list-options');
+  expect(await out('crm_attribute --list-options cluster --output-as xml')).toMatch(
+    /<resource-agent name="cluster-options"[^]*<parameter name="maintenance-mode" advanced="0" generated="0">/u,
+  );
+  expect(await out('crm_resource --list-options primitive')).toContain('* target-role: ');
+  expect(await out('crm_resource --list-options=fencing --output-as=xml')).toContain('name="pcmk_host_list"');
+  expect(await run('crm_attribute --list-options primitive')).toMatchObject({ code: 64 });
+});
+
 test('crm_attribute reports the cluster name, and supports XML output', async () => {
   expect(await out('crm_attribute -G -n cluster-name -q')).toBe('test');
   expect(await out('crm_attribute -G -n cluster-name --output-as=xml')).toContain(

@@ -52,7 +52,7 @@ is_offline() {
 	done
 	[ ! -S "$socket" ] || return 1
 	case ${0##*/}:$1 in
-	pacemaker-*:* | *:--help | *:--help-all | *:--version | cibadmin:--empty | cibadmin:-a) return 0 ;;
+	pacemaker-*:* | *:--help | *:--help-all | *:--version | *:--list-options | *:--list-options=* | cibadmin:--empty | cibadmin:-a) return 0 ;;
 	esac
 	return 1
 }

@@ -11,6 +11,7 @@ import {
 } from '../call/command-context.ts';
 import { type Call, defineProgram } from '../call/program.ts';
 import { element } from '../call/result-xml.ts';
+import { listOptions } from '../call/option-descriptions.ts';
 import { findAt, isClusterSection, type Place, resolveNode, setsAt, writeAt, writeTransient } from './store.ts';
 
 const options = {
@@ -165,7 +166,15 @@ function effectiveValue(context: CommandContext, place: Place, name: string, mat
   return name === 'dc-version' && context.status().dc !== undefined ? `${likeVersion}-systole` : undefined;
 }
 
-export const crmAttribute = defineProgram({ options, ...shared, run: runAttribute });
+export const crmAttribute = defineProgram({
+  options: { ...options, listOptions: ['value', '--list-options'], all: ['flag', '--all'] },
+  ...shared,
+  ignored: { ...shared.ignored, all: '--list-options always lists all options' },
+  run: (call, context) =>
+    call.args.has('listOptions')
+      ? listOptions(call.args.value('listOptions'), ['cluster'])
+      : runAttribute(call as Call<Name>, context),
+});
 
 /** Runs `crm_attribute` with these options in front of the caller's. */
 function runWith(

@@ -16,6 +16,7 @@ export const commandOptions = {
   providers: ['flag', '--list-ocf-providers'],
   agents: ['value', '--list-agents'],
   alternatives: ['value', '--list-ocf-alternatives'],
+  listOptions: ['value', '--list-options'],
   metadata: ['value', '--show-metadata'],
   expandedXml: ['flag', '-q', '--query-xml'],
   rawXml: ['flag', '-w', '--query-xml-raw'],

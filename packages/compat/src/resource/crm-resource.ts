@@ -2,6 +2,7 @@
 import { topOf } from '@systole/pe';
 import { type CommandContext, exitCodes, failure } from '../call/command-context.ts';
 import { withCibFile } from '../call/offline-cib.ts';
+import { listOptions } from '../call/option-descriptions.ts';
 import { type Call, defineProgram } from '../call/program.ts';
 import { listAgents, runAgent, showMetadata } from './agents.ts';
 import {
@@ -50,6 +51,7 @@ const commands: Readonly<Record<CommandName, Command>> = {
   providers: { run: listAgents },
   agents: { run: listAgents },
   alternatives: { run: listAgents },
+  listOptions: { run: ({ args }) => listOptions(args.value('listOptions'), ['primitive', 'fencing']) },
   metadata: { run: showMetadata },
   expandedXml: { run: about(showXml) },
   rawXml: { run: about(showXml) },

@@ -1,17 +1,18 @@
 /**
  * `pacemaker-schedulerd metadata` and its relatives: cluster options and common fence device parameters, in the format
- * of agent metadata. `pcs` reads it before it sets an option.
+ * of agent metadata. `pcs` reads it before it sets an option; since 0.12, through Pacemaker 3's `--list-options`.
  */
 import {
   clusterOptions,
   fenceParameters,
   type OptionDefinition,
   type OptionTable,
+  resourceMeta,
   writeXml,
   type XmlOutput,
 } from '@systole/cib';
-import { type Call, defineProgram } from './call/program.ts';
-import { type CommandOutput, exitCodes, failure, likeVersion, success } from './call/command-context.ts';
+import { type Call, defineProgram } from './program.ts';
+import { type CommandOutput, exitCodes, failure, likeVersion, success } from './command-context.ts';
 
 interface Described extends OptionDefinition {
   readonly name: string;
@@ -25,8 +26,13 @@ const describe = (table: OptionTable): readonly Described[] =>
 
 const isAboutAccess = ({ name }: Described): boolean => name === 'enable-acl' || name === 'cluster-ipc-limit';
 
+interface OptionList {
+  readonly title: string;
+  readonly parameters: readonly Described[];
+}
+
 /** The options, by the Pacemaker daemon that owns them. */
-const described: Readonly<Record<string, { readonly title: string; readonly parameters: readonly Described[] }>> = {
+const described: Readonly<Record<string, OptionList>> = {
   'pacemaker-schedulerd': {
     title: 'cluster options',
     parameters: describe(clusterOptions).filter((option) => !isAboutAccess(option)),
@@ -66,22 +72,51 @@ function describeOptions({ program, args }: Call<never>): CommandOutput {
   if (about === undefined || args.operands().join() !== 'metadata') {
     return failure(exitCodes.usage, 'only the command "metadata" is supported; the cluster\'s daemon is systoled');
   }
+  return success(
+    ...writeXml(metadata(program, about, () => ({})))
+      .trimEnd()
+      .split('\n'),
+  );
+}
+
+function metadata(name: string, about: OptionList, more: (option: Described) => XmlOutput['attributes']): XmlOutput {
   const parameters = about.parameters.map((option) => ({
     name: 'parameter',
-    attributes: { name: option.name },
+    attributes: { name: option.name, ...more(option) },
     children: [textElement('longdesc', option.help), textElement('shortdesc', option.help), content(option)],
   }));
-  const document = writeXml({
+  return {
     name: 'resource-agent',
-    attributes: { name: program, version: likeVersion },
+    attributes: { name, version: likeVersion },
     children: [
       { name: 'version', attributes: {}, content: '1.1' },
       textElement('longdesc', about.title),
       textElement('shortdesc', about.title),
       { name: 'parameters', attributes: {}, children: parameters },
     ],
+  };
+}
+
+const lists = {
+  cluster: { name: 'cluster-options', title: 'cluster options', table: clusterOptions },
+  primitive: { name: 'primitive-meta', title: 'meta attributes of primitives', table: resourceMeta },
+  fencing: { name: 'fence-attributes', title: 'parameters common to all fence devices', table: fenceParameters },
+} as const;
+
+/** `--list-options TYPE`. `types` are those that the calling tool accepts. */
+export function listOptions(type: string | undefined, types: readonly (keyof typeof lists)[]): CommandOutput {
+  const known = types.find((one) => one === type);
+  if (known === undefined) return failure(exitCodes.usage, `--list-options takes ${types.join(' or ')}`);
+  const { name, title, table } = lists[known];
+  const parameters = describe(table);
+  const flags = ({ unsupported, isInternal }: Described): XmlOutput['attributes'] => ({
+    advanced: unsupported === undefined ? '0' : '1',
+    generated: isInternal === true ? '1' : '0',
   });
-  return success(...document.trimEnd().split('\n'));
+  return {
+    ...success(...parameters.map((option) => `  * ${option.name}: ${option.help}`)),
+    xml: [metadata(name, { title, parameters }, flags)],
+  };
 }
 
 export const daemonMetadata = defineProgram({ options: {}, run: describeOptions });
