@@ -29,7 +29,7 @@ export {
   reportedWatchdogMs,
   transientAttributes,
 } from './status/node-state.ts';
-export { observedRows } from './status/observed-rows.ts';
+export { isMeantToRun, observedRows } from './status/observed-rows.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
 export { failureAttributes } from './status/operations.ts';

@@ -15,6 +15,10 @@ export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
   readonly ticket?: string;
 }
 
+/** Whether a row with these flags counts as an outage if it is stopped. Alerts and metrics must agree on this. */
+export const isMeantToRun = (flags: readonly string[]): boolean =>
+  !['disabled', 'removed', 'awaits-ticket'].some((flag) => flags.includes(flag));
+
 const baseOf = (id: string): string => id.replace(/:\d+$/, '');
 
 /** `now` is in seconds since the Unix epoch. */

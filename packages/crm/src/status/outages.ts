@@ -7,7 +7,7 @@ import type { Epoch } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
 import type { AlertEvent } from '../contract/alert-event.ts';
 import type { Outages } from '../contract/messages.ts';
-import { type ObservedRow, observedRows } from './observed-rows.ts';
+import { isMeantToRun, type ObservedRow, observedRows } from './observed-rows.ts';
 
 /** `unknown` means that the resource may be running, or is unmanaged. Its last reported state then stands. */
 type State = 'up' | 'unknown' | 'down' | 'unwanted';
@@ -17,7 +17,7 @@ const precedence: readonly State[] = ['up', 'unknown', 'down', 'unwanted'];
 
 function stateOf({ role, failed, managed, flags }: ObservedRow): State {
   const has = (...names: readonly string[]): boolean => names.some((name) => flags.includes(name));
-  if (has('disabled', 'removed', 'awaits-ticket')) return 'unwanted';
+  if (!isMeantToRun(flags)) return 'unwanted';
   if (has('unclean') || role.endsWith('ing')) return 'unknown';
   if (role !== 'Stopped' && !failed) return 'up';
   return managed || (has('blocked') && role === 'Stopped') ? 'down' : 'unknown';

@@ -7,6 +7,7 @@ import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import { baseOf } from '@systole/diagnostics/findings/names';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
+import { isMeantToRun } from '@systole/crm';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
 
@@ -43,7 +44,9 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   ]);
   const online = gauge('node_online', '1 if the node is online', ['node']);
   const running = gauge('resource_running', 'number of running instances on all nodes', ['resource']);
-  const wanted = gauge('resource_wanted', '0 if the resource is deliberately stopped', ['resource']);
+  const wanted = gauge('resource_wanted', '0 if the resource is deliberately stopped, or another site has its ticket', [
+    'resource',
+  ]);
   const failures = gauge('resource_failures', 'fail count of the resource on the node', ['resource', 'node']);
   const survives = gauge('survives_loss', '1 if all services would survive the loss of the component', [
     'kind',
@@ -73,7 +76,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
           { resource },
           rows.filter(isRunning).reduce((sum, { nodes }) => sum + nodes.length, 0),
         );
-        wanted.set({ resource }, Number(!stopsAll && rows.some(({ flags }) => !flags.includes('disabled'))));
+        wanted.set({ resource }, Number(!stopsAll && rows.some(({ flags }) => isMeantToRun(flags))));
       }
       for (const { resource, node, count } of report.failures)
         failures.inc({ resource: baseOf(resource), node }, count);
@@ -116,5 +119,9 @@ function countEvents(registry: Registry, { listen, isLeading }: Sources): void {
 
 const isRunning = (row: ResourceRow): boolean => row.role !== 'Stopped' && !isFailureIgnored(row);
 
+/** A bundle replica's row also stands for the primitive inside it. */
 const byName = (rows: readonly ResourceRow[]): ReadonlyMap<string, readonly ResourceRow[]> =>
-  Map.groupBy(rows, ({ id }) => baseOf(id));
+  Map.groupBy(
+    [...rows, ...rows.flatMap((row) => (row.inside === undefined ? [] : { ...row, id: row.inside }))],
+    ({ id }) => baseOf(id),
+  );

@@ -23,6 +23,8 @@ const report = {
     row('www', ['n1']),
     row('db', []),
     row('old', [], ['disabled']),
+    row('standby', [], ['awaits-ticket']),
+    { ...row('box-0', ['n1']), inside: 'cache' },
     row('web:0', ['n1']),
     row('web:1', ['n3']),
   ],
@@ -41,6 +43,8 @@ function cluster(isLeading = true) {
       Promise.resolve(summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: false, problems: [] }], [])),
     configured: () => [
       { name: 'www', isWanted: true },
+      { name: 'standby', isWanted: true },
+      { name: 'cache', isWanted: true },
       { name: 'spread', isWanted: true },
     ],
     isLeading: () => state.isLeading,
@@ -70,6 +74,12 @@ test('a clone without running instances is reported, although it has no status r
   const { value } = cluster();
   expect(await value('resource_running{resource="spread",cluster="shop"}')).toBe(0);
   expect(await value('resource_wanted{resource="spread",cluster="shop"}')).toBe(1);
+});
+
+test('neither a resource at a passive site nor one inside a bundle appears to be down', async () => {
+  const { value } = cluster();
+  expect(await value('resource_wanted{resource="standby",cluster="shop"}')).toBe(0);
+  expect(await value('resource_running{resource="cache",cluster="shop"}')).toBe(1);
 });
 
 test('other nodes report no cluster metrics, and drop earlier values', async () => {
