@@ -38,7 +38,7 @@ export function clusterRoutes(app: App, backend: Backend): void {
   );
   app.post(routes.recordMessaging, async (context) => {
     const { access } = context.var;
-    const refused = access.refusal({ type: 'all', right: 'read', what: 'write a messaging recording' });
+    const refused = access.refusal({ type: 'all', right: 'write', what: 'write a messaging recording' });
     return refused === undefined ? context.json({ path: await backend.recordMessaging() }) : refuse(context, refused);
   });
   app.get(routes.network, (context) => context.json(networkReport(backend)));
