@@ -38,6 +38,10 @@ interface AlertMessageEvent {
   readonly text: string;
   /** Suggested action, if there is one. */
   readonly advice?: string;
+  /** The key of a lasting problem that this event reports, such as `node/n1` or `outage/web`. */
+  readonly problem?: string;
+  /** The keys of the problems that are over, if they existed. */
+  readonly resolves?: readonly string[];
 }
 
 export interface MessageContext {
@@ -132,7 +136,27 @@ function describe(event: NotifiableEvent, context: MessageContext): AlertMessage
   const { id, at, kind, node } = event;
   const { text, ...more } = lineOf(event, context);
   const resource = 'resource' in event ? { resource: event.resource } : {};
-  return { id, at, kind, node, ...resource, text: printable(text), ...more };
+  return { id, at, kind, node, ...resource, text: printable(text), ...more, ...problemsOf(event) };
+}
+
+function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' | 'resolves'> {
+  const [lost, unfenced] = [`node/${event.node}`, `fencing/${event.node}`];
+  const lasting = (key: string, isOver: boolean) => (isOver ? { resolves: [key] } : { problem: key });
+  switch (event.kind) {
+    case 'node':
+      if (event.state === 'left') return {};
+      return event.state === 'lost' ? { problem: lost } : { resolves: [lost, unfenced] };
+    case 'fencing':
+      if (event.fencing.action === 'on') return {};
+      return event.fencing.state === 'ok' ? { problem: lost, resolves: [unfenced] } : { problem: unfenced };
+    case 'outage':
+      return lasting(`outage/${event.resource}`, event.isOver);
+    case 'attribute':
+      if (event.name === resilienceAttribute) return lasting('resilience', event.value === null);
+      return event.name === diskHealthAttribute ? lasting(`disk/${event.node}`, event.value === null) : {};
+    case 'resource':
+      return {};
+  }
 }
 
 function lineOf(event: NotifiableEvent, { cib, hasQuorum }: MessageContext): Line {

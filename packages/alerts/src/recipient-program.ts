@@ -45,8 +45,8 @@ export function messageProgram(
     ...programFor(recipient),
     id,
     argv: [places.node ?? 'node', places.alertSender ?? ''],
-    // Without these two, Node ignores the site's proxy and the machine's certificate authorities.
-    environment: { NODE_USE_ENV_PROXY: '1', NODE_USE_SYSTEM_CA: '1', ...siteVariables(places) },
+    // The sender reads the proxy variables itself: Node.js refuses to start with some values that curl accepts.
+    environment: { NODE_USE_SYSTEM_CA: '1', ...siteVariables(places), NODE_USE_ENV_PROXY: '0' },
     stdin: `${lines.join('\n')}\n\n${JSON.stringify(message)}`,
   };
 }

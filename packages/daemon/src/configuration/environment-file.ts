@@ -1,6 +1,7 @@
 /** The `environment_file` setting: variables that the site's agents and webhooks need, such as a proxy or cloud credentials. */
 import { readFileSync } from 'node:fs';
 import { parseEnvironment } from '@systole/ra/environment-file';
+import { readProxy } from './proxy.ts';
 import type { SettingsFile } from './settings-file.ts';
 
 /** Problems are added to `file`. They never quote a line, which may hold a secret. */
@@ -19,5 +20,9 @@ export function readEnvironmentFile(
   const { variables, invalidLines } = parseEnvironment(text);
   for (const line of invalidLines)
     file.refuse(['environment_file'], `has an invalid line (${path}:${line}); write NAME=value or NAME="value"`);
+  for (const protocol of ['http', 'https'] as const) {
+    const proxy = readProxy(protocol, variables);
+    if (!proxy.ok) file.warn(['environment_file'], `has a proxy that webhooks cannot use: ${proxy.error}`);
+  }
   return variables;
 }

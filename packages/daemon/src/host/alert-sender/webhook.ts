@@ -2,9 +2,11 @@
  * Posts a notification as JSON to a URL. Redirects are not followed, so that it reaches only the configured recipient.
  */
 import { readFileSync } from 'node:fs';
-import { type IncomingMessage, request as requestPlain } from 'node:http';
-import { request as requestSecure } from 'node:https';
+import { Agent as PlainAgent, type IncomingMessage, request as requestPlain } from 'node:http';
+import { Agent as SecureAgent, request as requestSecure } from 'node:https';
+import process from 'node:process';
 import { isWebhookFormat } from '@systole/api/webhook-formats';
+import { bypassesProxy, readProxy } from '../../configuration/proxy.ts';
 import type { AlertJob } from './job.ts';
 import { webhookBodies } from './webhook-bodies.ts';
 
@@ -32,10 +34,24 @@ export async function sendWebhook(job: AlertJob): Promise<void> {
     throw new Error(`"${to}" is not a URL that begins with http:// or https://`);
   const format = settings.get('format') ?? 'json';
   // `verify` reports an unknown format. An alert in the default format is better than none.
-  const body = JSON.stringify(webhookBodies[isWebhookFormat(format) ? format : 'json'](job));
+  const bodies = webhookBodies[isWebhookFormat(format) ? format : 'json'](job);
+  const agent = agentFor(url);
+  for (const body of bodies) await post(url, JSON.stringify(body), agent, settings);
+}
+
+function agentFor(url: URL): PlainAgent {
+  const [protocol, Agent] =
+    url.protocol === 'https:' ? (['https', SecureAgent] as const) : (['http', PlainAgent] as const);
+  const proxy = bypassesProxy(url, process.env) ? undefined : readProxy(protocol, process.env);
+  if (proxy?.ok === false) throw new Error(`environment_file: ${proxy.error}`);
+  return new Agent(proxy?.value === undefined ? {} : { proxyEnv: { [`${protocol}_proxy`]: proxy.value.href } });
+}
+
+async function post(url: URL, body: string, agent: PlainAgent, settings: AlertJob['settings']): Promise<void> {
   const [authorization, ca] = [settings.get('authorization'), settings.get('ca')];
   const options = {
     method: 'POST',
+    agent,
     headers: {
       'content-type': 'application/json',
       'content-length': Buffer.byteLength(body),

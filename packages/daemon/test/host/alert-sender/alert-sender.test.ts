@@ -85,9 +85,18 @@ test("a receiver's Retry-After is passed on to the daemon", async () => {
 test("a webhook goes through the site's proxy", async () => {
   await using proxy = await webhookReceiver();
   const target = `127.0.0.1:${await freePort()}`;
-  const env = { NODE_USE_ENV_PROXY: '1', http_proxy: `http://127.0.0.1:${proxy.port}` };
+  const env = { http_proxy: `me:a#b@127.0.0.1:${proxy.port}` };
   expect(await send({ by: 'systole:webhook', to: `http://${target}/` }, env)).toBe('');
-  expect(proxy.received.map(({ headers }) => headers.host)).toEqual([target]);
+  const login = `Basic ${Buffer.from('me:a#b').toString('base64')}`;
+  expect(proxy.received.map(({ headers }) => headers)).toMatchObject([{ host: target, 'proxy-authorization': login }]);
+}, 30_000);
+
+test('an invalid proxy stops only the webhooks that need it', async () => {
+  await using receiver = await webhookReceiver();
+  const hook = { by: 'systole:webhook', to: `http://127.0.0.1:${receiver.port}/` };
+  expect(await send(hook, { https_proxy: 'a b' })).toBe('');
+  expect(await send(hook, { http_proxy: 'a b', no_proxy: '127.0.0.0/8' })).toBe('');
+  expect(await send(hook, { http_proxy: 'a b' })).toContain('http_proxy is not an HTTP proxy');
 }, 30_000);
 
 test('an email has a subject, a sender and the full text', async () => {
