@@ -44,6 +44,9 @@ export interface SharedSettings {
   readonly quorum?: Section;
 }
 
+/** A reviver for the YAML parser. In a valid file only empty sections are null, and they mean the same as absent ones. */
+export const skipEmptySections = (_name: unknown, value: unknown): unknown => value ?? undefined;
+
 /** All nodes of a file, which may omit its own. */
 export const nodesOf = ({ nodes = [] }: FileSettings, self: string): readonly string[] => [
   ...new Set([...nodes, self]),

@@ -8,7 +8,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import { parseDocument } from 'yaml';
 import { type DaemonConfiguration, readConfiguration } from './configuration.ts';
 import { replaceFile } from '@systole/linux/system/replace-file';
-import type { FileSettings } from '@systole/api';
+import { type FileSettings, skipEmptySections } from '@systole/api';
 import { editSettings, type FileEdit } from '@systole/node';
 import { updateDocument } from './update-document.ts';
 
@@ -21,7 +21,7 @@ export function changed(
   const before = readConfiguration(text, path);
   if (!before.ok) return fail(before.error.join('; '));
   const document = parseDocument(text);
-  const edited = editSettings(document.toJS() as FileSettings, before.value.node, change);
+  const edited = editSettings(document.toJS({ reviver: skipEmptySections }) as FileSettings, before.value.node, change);
   if (!edited.ok) return edited;
   updateDocument(document, edited.value);
   const written = textOf(document, text);
@@ -37,12 +37,9 @@ const textOf = (document: ReturnType<typeof parseDocument>, before: string): str
 
 function withFields(text: string, section: string, fields: Readonly<Record<string, unknown>>): string {
   const document = parseDocument(text);
-  for (const [name, value] of Object.entries(fields)) {
-    if (value !== undefined) document.setIn([section, name], document.createNode(value));
-    else if (document.hasIn([section, name])) document.deleteIn([section, name]);
-  }
-  const left = (document.toJS() as Readonly<Record<string, unknown>>)[section];
-  if (left === null || (typeof left === 'object' && Object.keys(left).length === 0)) document.delete(section);
+  const before = document.toJS({ reviver: skipEmptySections }) as Readonly<Record<string, object>>;
+  const left = Object.entries({ ...before[section], ...fields }).filter(([, value]) => value !== undefined);
+  updateDocument(document, { ...before, [section]: left.length === 0 ? undefined : Object.fromEntries(left) });
   return textOf(document, text);
 }
 

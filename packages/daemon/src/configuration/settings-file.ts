@@ -112,7 +112,7 @@ export function readSettings<Schema extends TSchema>(
   if (broken !== undefined) return fail([`${place(broken.pos[0])}: invalid YAML: ${broken.message}`]);
   let written: unknown;
   try {
-    written = document.toJS() ?? {};
+    written = withoutEmptySections(document.toJS() ?? {}, schema);
   } catch (error) {
     return fail([`${path}: invalid YAML: ${(error as Error).message}`]); // an alias that is unknown, or expands too far
   }
@@ -141,6 +141,24 @@ export function loadSettings<Schema extends TSchema>(
     return fail([`cannot read ${path}: ${(error as Error).message}`]);
   }
   return readSettings(schema, content, path);
+}
+
+/** A section whose lines are all commented out has the value null. So does a list, which is dropped only if it may be empty. */
+function withoutEmptySections(value: unknown, schema: SchemaPart): unknown {
+  const parts = alternatives(schema);
+  if (Array.isArray(value))
+    return value.map((item) => withoutEmptySections(item, parts.find(({ items }) => items)?.items ?? {}));
+  if (typeof value !== 'object' || value === null) return value;
+  const known = Object.assign({}, ...parts.map(({ properties }) => properties)) as SchemaPart['properties'];
+  const mayBeEmpty = ({ type, minItems = 0 }: SchemaPart): boolean =>
+    type === 'object' || (type === 'array' && minItems === 0);
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([name, inner]) => {
+      const part = known?.[name];
+      if (part === undefined) return [[name, inner]];
+      return inner === null && alternatives(part).some(mayBeEmpty) ? [] : [[name, withoutEmptySections(inner, part)]];
+    }),
+  );
 }
 
 const nameOf = (at: SettingPath): string => (at.length === 0 ? 'the file' : at.join('.'));
@@ -179,7 +197,9 @@ interface SchemaPart {
   readonly const?: unknown;
   readonly enum?: readonly unknown[];
   readonly anyOf?: readonly SchemaPart[];
-  readonly properties?: object;
+  readonly properties?: Readonly<Record<string, SchemaPart>>;
+  readonly items?: SchemaPart;
+  readonly minItems?: number;
   readonly minimum?: number;
   readonly maximum?: number;
 }

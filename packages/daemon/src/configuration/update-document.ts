@@ -1,6 +1,7 @@
 /** Makes a YAML document equal to a value. It changes only what differs, so that comments and formatting are preserved. */
 import { isDeepStrictEqual } from 'node:util';
-import { type Document, isCollection, isMap, isSeq, visit } from 'yaml';
+import { skipEmptySections } from '@systole/api';
+import { type Document, isCollection, isMap, isNode, isSeq, type Node, visit } from 'yaml';
 
 type Section = Readonly<Record<string, unknown>>;
 type Path = readonly (string | number)[];
@@ -10,7 +11,7 @@ const isSection = (value: unknown): value is Section =>
 
 /** An undefined field is deleted. */
 export function updateDocument(document: Document, after: object): void {
-  update(document, [], document.toJS(), after);
+  update(document, [], document.toJS({ reviver: skipEmptySections }), after);
 }
 
 function update(document: Document, path: Path, before: unknown, after: unknown): void {
@@ -30,11 +31,16 @@ function update(document: Document, path: Path, before: unknown, after: unknown)
     const kept = after.map((item, index) => old.get(identity(item, index)));
     node.items = after.map((item, index) => kept[index]?.[0] ?? newNode(document, item));
     for (const [index, item] of after.entries()) update(document, [...path, index], kept[index]?.[1] ?? item, item);
-  } else document.setIn(path, typeof after === 'object' || isCollection(node) ? newNode(document, after) : after);
+  } else if (typeof after === 'object' || isCollection(node)) {
+    const [old, replacement] = [document.getIn(path, true), newNode(document, after)];
+    // The commented-out lines of an empty section.
+    if (isNode(old) && before === undefined) replacement.commentBefore = old.comment ?? old.commentBefore ?? null;
+    document.setIn(path, replacement);
+  } else document.setIn(path, after);
 }
 
 /** Lists of names and addresses take one line. */
-function newNode(document: Document, value: unknown): unknown {
+function newNode(document: Document, value: unknown): Node {
   const node = document.createNode(value, { aliasDuplicateObjects: false });
   visit(node, { Seq: (_key, list) => void (list.flow = list.items.every((item) => !isMap(item))) });
   return node;

@@ -9,6 +9,18 @@ function problems(content: string): readonly string[] {
 }
 
 describe('the configuration file', () => {
+  test('may have an empty section inside another', () => {
+    expect(problems(`${least}quorum:\n  device:\n`)).toEqual([]);
+  });
+
+  test.for(['quorum:', 'timing:\n  # profile: wan', 'console:', 'disks:', 'api:', 'agents:'])(
+    'an empty section means the same as an absent one: %j',
+    (section) => {
+      const path = '/etc/systole/systole.yaml';
+      expect(readConfiguration(`${least}${section}\n`, path)).toEqual(readConfiguration(least, path));
+    },
+  );
+
   test('requires a cluster name and a link; everything else has a default', () => {
     const read = readConfiguration(least, '/etc/systole/systole.yaml');
     expect(read).toMatchObject({
@@ -104,7 +116,7 @@ describe('an error in the configuration file', () => {
     ['timing: { profile: LAN }', 'timing.profile must be lan, wan, fast, or custom, not "LAN"; did you mean lan?'],
     ['timing: { suspect: 0.5s }', 'fractions are not supported; write 500ms'],
     ['timing: { suspect: "500" }', 'seconds in quotes but milliseconds without them; add a unit, as in 500ms'],
-    ['quorum:', 'quorum has no value'],
+    ['state:', 'state has no value'],
     ['wire_name: 2024', 'wire_name must be text; put 2024 in quotes'],
     ['message_max: "65536"', 'remove the quotes'],
     ['realtime: no', 'realtime must be true or false, not "no"'],

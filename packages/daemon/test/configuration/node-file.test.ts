@@ -40,6 +40,14 @@ describe('a live change of the configuration file', () => {
     expect(after(over, { type: 'removeNode', name: 'n2' })).toMatchObject({ ok: true });
   });
 
+  test('fills an empty section, and preserves its commented-out lines and other empty sections', () => {
+    const empty = `${text}timing:\n  # profile: wan\nconsole:\n  # port: 1\n`;
+    const result = after(empty, { type: 'setValue', name: 'timing.suspect', value: '2s' });
+    expect(result.ok && result.value.text).toMatch(
+      /timing:\n {2}# profile: wan\n {2}suspect: 2s\nconsole:\s+# port: 1\n$/u,
+    );
+  });
+
   test('adds a link and preserves comments', () => {
     const result = after(text, add);
     if (!result.ok) throw new Error(result.error);

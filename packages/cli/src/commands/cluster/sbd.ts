@@ -87,7 +87,10 @@ function readNodeFile(context: Context): NodeFile {
   const path = nodeFilePath(context);
   try {
     const text = readFileSync(path, 'utf8');
-    return { path, document: parseDocument(text), isJson: isJson(text) };
+    const document = parseDocument(text);
+    // An empty section cannot take settings, and means the same as an absent one.
+    if (document.toJS()?.disks === null) document.delete('disks');
+    return { path, document, isJson: isJson(text) };
   } catch (error) {
     const text = `this machine is not a cluster node: ${(error as Error).message}`;
     throw new SystoleError('notFound', text, { cause: error });

@@ -8,6 +8,7 @@ import {
   joiningNote,
   type SharedSettings,
   sharedSettingsOf,
+  skipEmptySections,
   withSharedSettings,
 } from '@systole/api';
 import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
@@ -340,7 +341,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
   let settings: NodeFile;
   let key: string;
   try {
-    settings = (parse(readFileSync(file, 'utf8')) ?? {}) as NodeFile;
+    settings = (parse(readFileSync(file, 'utf8'), skipEmptySections) ?? {}) as NodeFile;
     key = readFileSync(resolve(dirname(file), settings.key ?? 'key'), 'utf8');
   } catch (error) {
     throw new SystoleError('notFound', `this machine is not a cluster node: ${(error as Error).message}`, {
