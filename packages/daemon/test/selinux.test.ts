@@ -44,23 +44,20 @@ const setting = (unit: string, name: string): readonly string[] =>
   new RegExp(`^${name}=(.*)`, 'm').exec(readFileSync(join(root, 'packaging', unit), 'utf8'))?.[1]?.split(' ') ?? [];
 
 describe.skipIf(tools.areMissing)(`the SELinux module${tools.note}`, () => {
-  test.for(['systoled.service', 'systole-remote.service', 'systole-arbiter.service'])(
-    "gives %s and its directories Pacemaker's types",
-    (unit) => {
-      compile(clusterTypes);
-      expect(typeOf(setting(unit, 'ExecStart')[0] ?? '')).toBe('cluster_exec_t');
-      expect(typeOf(`/usr/lib/systemd/system/${unit}`)).toBe('cluster_unit_file_t');
-      expect(typeOf(`/var/lib/${setting(unit, 'StateDirectory')[0]}/file`)).toBe('cluster_var_lib_t');
-      for (const name of setting(unit, 'RuntimeDirectory'))
-        expect(typeOf(`/run/${name}/file`)).toBe('cluster_var_run_t');
-    },
-  );
+  test.for(['systoled.service', 'systole-remote.service'])("gives %s and its directories Pacemaker's types", (unit) => {
+    compile(clusterTypes);
+    expect(typeOf(setting(unit, 'ExecStart')[0] ?? '')).toBe('cluster_exec_t');
+    expect(typeOf(`/usr/lib/systemd/system/${unit}`)).toBe('cluster_unit_file_t');
+    expect(typeOf(`/var/lib/${setting(unit, 'StateDirectory')[0]}/file`)).toBe('cluster_var_lib_t');
+    for (const name of setting(unit, 'RuntimeDirectory')) expect(typeOf(`/run/${name}/file`)).toBe('cluster_var_run_t');
+  });
 
-  test('labels agents and helper programs as executables, and keeps the console out of the cluster domain', () => {
+  test('labels agents and helper programs as executables, and keeps network services out of the cluster domain', () => {
     compile(clusterTypes);
     expect(typeOf('/usr/lib/systole/packages/ra/helpers/crm_mon')).toBe('bin_t');
     expect(typeOf('/usr/lib/systole/packages/stonith/agents/fence_disk')).toBe('bin_t');
-    expect(typeOf(setting('systole-console.service', 'ExecStart')[0] ?? '')).toBe('bin_t');
+    for (const unit of ['systole-console.service', 'systole-arbiter.service'])
+      expect(typeOf(setting(unit, 'ExecStart')[0] ?? '')).toBe('bin_t');
   });
 
   test('has no effect in a policy without the cluster domain', () => {
