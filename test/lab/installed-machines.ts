@@ -18,14 +18,19 @@ const modprobe = `#!/bin/sh
 [ -e /dev/watchdog ] || { ${makeWatchdog(watchdogTimeoutS)} ln -s ${watchdogDevice} /dev/watchdog; }
 `;
 
-/** Links the unpacked package ($1) into a machine, which is much faster than installing it on each. */
-const install = `
+const prepare = `
 # The machines have no runlevel links, without which systemctl cannot disable a unit that also has an init script.
 rm -f /etc/init.d/nginx
 rm -rf /etc/systole /var/lib/systole /usr/sbin/modprobe
 printf %s "$2" >/usr/sbin/modprobe
 chmod +x /usr/sbin/modprobe
 printf '127.0.0.1 localhost\\n%s\\n' "$3" >/etc/hosts
+# The machines cannot reach a repository.
+rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*
+`;
+
+/** Links the unpacked package ($1) into a machine, which is much faster than installing it on each. */
+const link = `
 ln -s "$1/usr/lib/systole" /usr/lib/systole
 cp -P "$1"/usr/bin/* /usr/bin/
 cp "$1"/lib/systemd/system/* /lib/systemd/system/
@@ -44,9 +49,17 @@ export interface InstalledMachines extends AsyncDisposable {
   reinstall(node: string): Promise<void>;
 }
 
+export interface InstallOptions {
+  /** Really installs the package, so that it can be upgraded or removed. */
+  readonly usesApt?: boolean;
+  /** The machines' root file system. The default is the host's. */
+  readonly base?: string;
+}
+
 export async function openInstalledMachines(
   debianPackage: string,
   nodes: readonly string[],
+  { usesApt = false, base }: InstallOptions = {},
 ): Promise<InstalledMachines> {
   const directory = await machineFolder();
   let isOpen = true;
@@ -56,7 +69,7 @@ export async function openInstalledMachines(
   };
   const lab: Lab = await Lab.open({
     nodes,
-    build: (node) => new SystemdMachine(node, directory.path, () => reset(node)),
+    build: (node) => new SystemdMachine(node, directory.path, () => reset(node), base),
     wire: async (machine) => void watchForWatchdog(machine, () => void reset(machine.name)),
   });
   // The power switch would also start a daemon, which is systemd's job here.
@@ -66,14 +79,15 @@ export async function openInstalledMachines(
     await lab.close();
     await directory[Symbol.asyncDispose]();
   };
-  const unpacked = join(directory.path, 'shared', 'package');
+  const source = join(directory.path, 'shared', usesApt ? 'package.deb' : 'package');
+  const install = prepare + (usesApt ? 'apt-get install -y "$1"' : link);
   const installOn = async (node: string): Promise<void> => {
     const hosts = nodes.map((one) => `${lab.address(one)} ${one}`).join('\n');
     await (lab.machine(node) as SystemdMachine).hasBooted();
-    await lab.machine(node).run('sh', '-ec', install, 'install', unpacked, modprobe, hosts);
+    await lab.machine(node).run('sh', '-ec', install, 'install', source, modprobe, hosts);
   };
   try {
-    await run(['dpkg-deb', '--extract', debianPackage, unpacked]);
+    await run([...(usesApt ? ['cp'] : ['dpkg-deb', '--extract']), debianPackage, source]);
     await Promise.all(nodes.map(installOn));
   } catch (error) {
     await close();

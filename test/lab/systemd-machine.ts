@@ -37,9 +37,9 @@ async function removeAll(path: string): Promise<void> {
 export class SystemdMachine extends Machine {
   readonly #rebooted: (machine: SystemdMachine) => Promise<void>;
 
-  /** `rebooted` is called when the machine has shut down in order to reboot. */
-  constructor(name: string, folder: string, rebooted: (machine: SystemdMachine) => Promise<void>) {
-    super(name, `exec ${script} ${folder};`, true);
+  /** `rebooted` is called when the machine has shut down in order to reboot. `base` is its root file system. */
+  constructor(name: string, folder: string, rebooted: (machine: SystemdMachine) => Promise<void>, base = '/') {
+    super(name, `exec ${script} ${folder} ${base};`, true);
     this.#rebooted = rebooted;
   }
 

@@ -129,22 +129,22 @@ export async function openCluster(configuration: string, options: ClusterOptions
         throw new Error(`${String(error)}; cluster log:\n${told.slice(-20).join('\n')}`, { cause: error });
       }
     },
-    probe: async () => {
-      const answers: Answer[] = [];
-      lab.client.start(
-        [process.execPath, join(root, 'test', 'lab', 'probe.ts'), `http://${address}:8080/`, '10'],
-        (line, stream) => {
-          if (stream === 'stdout') answers.push(JSON.parse(line) as Answer);
-        },
-      );
-      await until('the client gets responses', () => answers.some(({ from }) => from !== undefined), 20_000);
-      return answers;
-    },
+    probe: () => startProbe(lab, `http://${address}:8080/`, 10),
     boot: async (node) => {
       if (!lab.machine(node).isOn) await lab.boot(node);
     },
     [Symbol.asyncDispose]: () => lab.close(),
   };
+}
+
+/** Starts a client that requests a page every `everyMs`. Its results are appended to the returned list. */
+export async function startProbe(lab: Lab, url: string, everyMs: number): Promise<readonly Answer[]> {
+  const answers: Answer[] = [];
+  lab.client.start([process.execPath, join(root, 'test', 'lab', 'probe.ts'), url, String(everyMs)], (line, stream) => {
+    if (stream === 'stdout') answers.push(JSON.parse(line) as Answer);
+  });
+  await until('the client gets responses', () => answers.some(({ from }) => from !== undefined), 20_000);
+  return answers;
 }
 
 /** A web server behind a floating address, fenced by the power switch. */

@@ -2,31 +2,123 @@
  * A cluster of the latest release is upgraded node by node, while a client requests a page and an operator makes
  * changes.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { copyFileSync, existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import process from 'node:process';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { longestOutage } from '../lab/outage.ts';
-import { buildReleased, isCommitHere } from '../support/build.ts';
-import { notHere, openCluster, web } from './cluster.ts';
+import { buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
+import { address, notHere, openCluster, startProbe, web } from './cluster.ts';
+import { blocksIn } from './manual-steps.ts';
 
-/** The commit of the latest release. */
-const released = 'c1a1eec8';
-const reason = notHere ?? ((await isCommitHere(released)) ? undefined : `the history here ends after ${released}`);
+const reason = notHere ?? (await withoutRelease());
+const hasSystemd = ['/lib/systemd/systemd', '/lib/systemd/system/nginx.service'].every((path) => existsSync(path));
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 
+const watchdog = 'modprobe softdog; systole sbd configure watchdog-device=/dev/watchdog watchdog-timeout=5s';
+const startArbiter = `
+install -D -m 600 web.key /etc/systole/web.key
+echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
+systemctl enable --now systole-arbiter`;
+const nginx = `
+primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 op monitor interval=10s
+primitive www systemd:nginx op monitor interval=10s
+group web address www
+location web-prefers-n1 web 50: n1
+property fencing-watchdog-timeout=15s
+`;
+
 describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'systole-released-'));
-  let before = '';
+  let released: Release;
   const after = (): string => process.env['LAB_PROGRAMS'] ?? '';
   beforeAll(async () => {
-    before = await buildReleased(released, folder);
-  });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+    released = await buildReleased();
+  }, 300_000);
+
+  test.skipIf(!hasSystemd)(
+    'with apt, as the manual describes it, interrupts no service',
+    async () => {
+      const debianPackage = await buildDebianPackage();
+      await using machines = await openInstalledMachines(released.debianPackage, nodes, { usesApt: true });
+      const { lab, shared } = machines;
+      copyFileSync(debianPackage, join(shared, basename(debianPackage)));
+      const sh = async (node: string, script: string): Promise<string> => {
+        const { code, stdout } = await machines.sh(node, `cd ${shared}\n${script}`);
+        expect(code, `${node}: ${script}\n${stdout}`).toBe(0);
+        return stdout;
+      };
+      const [members, arbiter] = [['n1', 'n2'], 'n3'];
+      await sh(
+        'n1',
+        `systole cluster init --name web --nodes n1,n2 --address ${lab.address('n1')}
+      systole cluster token >token
+      systole-arbiter derive --cluster web --key /etc/systole/key >web.key`,
+      );
+      await sh('n2', `systole cluster join --token-file token --address ${lab.address('n2')}`);
+      await Promise.all([
+        ...members.map((node) => sh(node, `${watchdog}\nsystole --wait cluster start`)),
+        sh(arbiter, startArbiter),
+      ]);
+      await lab.settled(members);
+      await sh('n1', `systole quorum device add arbiter ${lab.address(arbiter)}`);
+      await sh('n1', `systole --wait configure <<END\n${nginx}commit\nEND`);
+      const serverPid = await sh('n1', 'pgrep -o nginx');
+      const answers = await startProbe(lab, `http://${address}/`, 100);
+
+      const [install = '', ...restart] = blocksIn('docs/how-to/upgrade.md', 'Upgrade Systole');
+      const outdated = /the daemon on n\d is still running version/u;
+      await sh(arbiter, `${install}\nsystemctl restart systole-arbiter`);
+      expect(await sh(arbiter, 'ps -o user:20= -p "$(systemctl show --value -p MainPID systole-arbiter)"')).toBe(
+        'systole-arbiter\n',
+      );
+      // While a daemon restarts, the other node depends on the arbiter's vote.
+      for (const node of members) {
+        await sh(node, install);
+        expect(await sh(node, 'systole status')).toMatch(outdated);
+        // The old daemon must also work with the new files, which it uses for its helper processes.
+        await sh(node, `systole explain www; systole configure property x-before-${node}=1`);
+        for (const block of restart) await sh(node, block.replaceAll('n1', node));
+        await sh(node, `systole configure property x-after-${node}=1`);
+        expect(await sh(node, 'systole status')).not.toMatch(outdated);
+        const differences = await machines.sh(node, 'systole cluster diff');
+        expect(differences.code, differences.stdout).toBe(node === 'n2' ? 0 : 1);
+      }
+
+      const version = (await sh('n1', `dpkg-deb --field ${basename(debianPackage)} Version`)).trim();
+      for (const node of members) {
+        expect(await sh(node, 'systole --version; systoled --version')).toBe(
+          `systole ${version}\nsystoled ${version}\n`,
+        );
+        expect(JSON.parse(await sh(node, 'systole --json status'))).toMatchObject({
+          version,
+          fencing: [],
+          failures: [],
+        });
+        expect((await sh(node, 'systole configure show')).match(/x-(?:before|after)-/gu)).toHaveLength(4);
+      }
+      expect(await sh('n1', 'pgrep -o nginx')).toBe(serverPid);
+      // A request may time out on a busy host. Moving or restarting the service would change its PID or refuse connections.
+      expect(answers.filter(({ isRefused }) => isRefused === true)).toEqual([]);
+      process.stdout.write(
+        `${answers.filter(({ from }) => from === undefined).length} of ${answers.length} requests failed\n`,
+      );
+
+      // A daemon of this release notices another package itself, and tells the other nodes.
+      await sh('n2', 'apt-get install -y --allow-downgrades ./package.deb');
+      await lab.until(
+        'n1 reports the daemon on n2',
+        async () => outdated.test(await sh('n1', 'systole status')),
+        30_000,
+        1000,
+      );
+    },
+    400_000,
+  );
 
   test('keeps services, configuration and acknowledged changes, whichever release is the DC or joins', async () => {
+    const before = released.programs;
     await using cluster = await openCluster(web, { programs: before });
     const { lab } = cluster;
     const answers = await cluster.probe();

@@ -1,5 +1,5 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import process from 'node:process';
 import { run, tryRun } from '../lab/command.ts';
 import { root } from './repository.ts';
@@ -14,33 +14,70 @@ export async function buildPrograms(): Promise<string> {
   return join(root, 'dist', 'bin');
 }
 
-const packed = async (format: 'debian' | 'rpm'): Promise<string> =>
-  (await run([process.execPath, join(root, 'packaging', `${format}.ts`), '--quick'], { timeoutMs: timeoutMs })).trim();
+/** Test files run concurrently, so each package is built elsewhere and then moved into dist/ in one step. */
+async function packed(name: 'debian' | 'rpm' | 'names', ...options: readonly string[]): Promise<string> {
+  const out = mkdtempSync(join(root, 'dist', 'package-'));
+  try {
+    const script = join(root, 'packaging', `${name}.ts`);
+    const built = (await run([process.execPath, script, '--quick', '--out', out, ...options], { timeoutMs })).trim();
+    const path = join(root, 'dist', basename(built));
+    renameSync(built, path);
+    return path;
+  } finally {
+    rmSync(out, { recursive: true });
+  }
+}
 
 /** Packages the output of `buildPrograms`, like `npm run package` but uncompressed, and returns the package's path. */
-export const buildDebianPackage = (): Promise<string> => packed('debian');
+export const buildDebianPackage = (...options: readonly string[]): Promise<string> => packed('debian', ...options);
+
+/** Builds the Debian package with Pacemaker's command names. */
+export const buildNamesPackage = (): Promise<string> => packed('names', 'debian');
 
 /** Builds the RPM, like `npm run package:rpm`. */
 export const buildRpm = (): Promise<string> => packed('rpm');
 
-/** Whether the repository contains a commit. A shallow clone may not. */
-export const isCommitHere = async (commit: string): Promise<boolean> =>
-  (await tryRun(['git', '-C', root, 'cat-file', '-e', `${commit}^{commit}`])).code === 0;
+/** The commit of the latest release, 0.3.0. */
+const released = 'fc944fb6';
 
-/** Builds the programs of an earlier commit into `folder`, using the installed modules, and returns their directory. */
-export async function buildReleased(commit: string, folder: string): Promise<string> {
-  await run(['sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', root, commit, folder]);
-  const modules = join(folder, 'node_modules');
-  mkdirSync(join(modules, '@systole'), { recursive: true });
-  for (const name of readdirSync(join(root, 'node_modules'))) {
-    if (name !== '@systole') symlinkSync(join(root, 'node_modules', name), join(modules, name));
+/** Where the tests that need root keep what is slow to build and does not change. */
+export const labCache = '/var/cache/systole-lab';
+
+/** Why the latest release cannot be built, or undefined if it can. A shallow clone may not have it. */
+export const withoutRelease = async (): Promise<string | undefined> =>
+  (await tryRun(['git', '-C', root, 'cat-file', '-e', `${released}^{commit}`])).code === 0
+    ? undefined
+    : `this clone does not have the commit ${released}`;
+
+export interface Release {
+  /** The directory of the executables. */
+  readonly programs: string;
+  readonly debianPackage: string;
+}
+
+const buildRelease = `
+git -C "$1" archive "$2" | tar -x -C "$3"
+cd "$3"
+npm ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error
+"$4" node_modules/.bin/rolldown -c
+mv "$("$4" packaging/debian.ts --quick)" released.deb
+`;
+
+/** Builds the latest release with its own dependencies and packaging scripts, unless it is in the cache. */
+export async function buildReleased(): Promise<Release> {
+  const directory = join(labCache, released);
+  if (!existsSync(directory)) {
+    mkdirSync(labCache, { recursive: true });
+    const work = mkdtempSync(`${directory}-`);
+    try {
+      chmodSync(work, 0o755);
+      await run(['sh', '-ec', buildRelease, 'sh', root, released, work, process.execPath], { timeoutMs });
+      if (!existsSync(directory)) renameSync(work, directory); // another test file may have been faster
+    } finally {
+      rmSync(work, { recursive: true, force: true });
+    }
   }
-  for (const name of readdirSync(join(folder, 'packages'))) {
-    symlinkSync(join(folder, 'packages', name), join(modules, '@systole', name));
-    const own = join(root, 'packages', name, 'node_modules');
-    if (existsSync(own)) cpSync(own, join(folder, 'packages', name, 'node_modules'), { recursive: true });
-  }
-  return buildCopy(folder);
+  return { programs: join(directory, 'dist', 'bin'), debianPackage: join(directory, 'released.deb') };
 }
 
 /** Builds a copy of the sources. @returns the directory of its programs. */
