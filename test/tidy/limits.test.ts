@@ -11,7 +11,7 @@ import { probesMax } from '../../packages/diagnostics/src/lint/probes.ts';
 import { earlierConfigurationsMax } from '../../packages/cib/src/changes/replica.ts';
 import { text } from '../../packages/cib/src/schema/values.ts';
 import { requestsMax } from '../../packages/crm/src/member/client-requests.ts';
-import { ticketAttributesMax, ticketsMax, ticketValueMax } from '../../packages/compat/src/tickets.ts';
+import { ticketAttributesMax, ticketsMax, ticketValueMax } from '../../packages/diagnostics/src/admission/tickets.ts';
 import { streamsMax, streamsOfOneMax } from '../../packages/console/src/limits.ts';
 import { configurationSchema, siteVotersMax } from '../../packages/daemon/src/configuration/configuration-schema.ts';
 import { inputBounds } from '../../packages/daemon/src/host/policy/policy-inputs.ts';

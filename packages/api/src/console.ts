@@ -171,10 +171,9 @@ export interface Plan {
   readonly steps: readonly PlanStep[];
   /** Why the draft cannot be applied now or by this user. Absent if it can. */
   readonly refusal?: string;
-  /**
-   * A follow-up draft that the page applies once the affected resources have stopped or the cluster is idle. If the
-   * page is closed first, the change either expires or stays until someone reverts it.
-   */
+  /** The draft begins a restart, move or relocation, whose temporary changes the cluster removes by itself. */
+  readonly isTemporary?: true;
+  /** A follow-up draft for the client to apply. Only releases before 0.4.0 send it. */
   readonly finish?: { readonly draft: Draft; readonly when: 'stopped' | 'idle' };
   /** A draft that reverts this one, if undoing the configuration change would not. */
   readonly back?: Draft;

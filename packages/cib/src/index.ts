@@ -69,6 +69,7 @@ export {
 export { isFenceHost, readHostList, readHostMap } from './configuration/fence-hosts.ts';
 export { nodelistIndexOf, withNodelistIndexes } from './configuration/nodelist-index.ts';
 export { namedResources } from './configuration/named-resources.ts';
+export * from './configuration/pending-operations.ts';
 export { isTemporary, temporaryConstraint } from './configuration/temporary-constraints.ts';
 export { allPrimitives, membersOf } from './configuration/primitives.ts';
 export {

@@ -13,7 +13,6 @@ import {
   selectXml,
   type TicketDependency,
   type TicketState,
-  withoutTicketExpiry,
 } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Arguments } from './call/arguments.ts';
@@ -22,11 +21,14 @@ import { type CommandContext, type CommandOutput, exitCodes, failure, success } 
 import { calendarDate } from './call/dates.ts';
 import { withCibFile } from './call/offline-cib.ts';
 import { type Call, defineProgram } from './call/program.ts';
-
-/** Limits on the ticket state, all of which is sent to every member whenever a ticket is renewed. */
-export const ticketsMax = 64;
-export const ticketAttributesMax = 32;
-export const ticketValueMax = 1024;
+import { ticketValueMax } from '@systole/diagnostics/admission/tickets';
+import {
+  ticketAttributes,
+  type TicketEdit,
+  ticketEdits,
+  withoutTicket,
+  withTicketEdits,
+} from '@systole/language/edits/tickets';
 
 /** A name must be valid as an XML attribute. `id` is reserved for the ticket's id. */
 const attributeName = /^(?!id$)[A-Za-z_][\w.-]{0,63}$/;
@@ -71,14 +73,13 @@ function run({ args }: Call<keyof typeof options>, live: CommandContext): Comman
     return failure(exitCodes.usage, 'specify a command, such as --grant or --info; see --help');
   }
   if (id === undefined || id === '') return failure(exitCodes.usage, 'specify the ticket with --ticket');
-  const before = context.cib.status.tickets.find((ticket) => ticket.id === id);
-  if (!args.has('force')) {
-    // Two sites with the same ticket run its services twice, and losing a ticket can fence nodes.
-    const isHeld = before !== undefined && isTicketHeld(before, Math.floor(context.wall / 1000));
-    const grant = query === 'cleanup' ? undefined : edits.value.findLast(({ name }) => name === 'granted');
-    if (parseBoolean(grant?.value ?? '') === true) return failure(exitCodes.denied, ...grantNeedsForce(id));
-    if (grant !== undefined || (query === 'cleanup' && isHeld))
-      return failure(exitCodes.denied, ...revokeNeedsForce(id));
+  // Two sites with the same ticket run its services twice, and losing a ticket can fence nodes.
+  if (!args.has('force') && (query === 'cleanup' || edits.value.some(({ name }) => name === 'granted'))) {
+    const at = Math.floor(context.wall / 1000);
+    const isHeldIn = ({ status }: Cib): boolean => status.tickets.some((one) => one.id === id && isTicketHeld(one, at));
+    const wasHeld = isHeldIn(context.cib);
+    if (wasHeld !== (query !== 'cleanup' && isHeldIn(withTicketEdits(context.cib, id, edits.value, at))))
+      return failure(exitCodes.denied, ...(wasHeld ? revokeNeedsForce : grantNeedsForce)(id));
   }
   if (query === 'cleanup') return forget(context, id, args.has('force'));
   return change(context, id, edits.value);
@@ -121,22 +122,14 @@ function answer(
   return success(...all.map((ticket) => (query === 'raw' ? ticket.id : line(context, ticket, query === 'details'))));
 }
 
-const attributesOf = ({ isGranted, isStandby, lastGranted, other }: TicketState): ReadonlyMap<string, string> =>
-  new Map([
-    ...(isGranted === undefined ? [] : [['granted', String(isGranted)] as const]),
-    ...(isStandby === undefined ? [] : [['standby', String(isStandby)] as const]),
-    ...(lastGranted === undefined ? [] : [['last-granted', lastGranted] as const]),
-    ...Object.entries(other ?? {}),
-  ]);
-
 const attributeOf = (ticket: TicketState | undefined, name: string): string | undefined =>
-  ticket === undefined ? undefined : attributesOf(ticket).get(name);
+  ticket === undefined ? undefined : ticketAttributes(ticket).get(name);
 
 function line({ wall, timeZone }: CommandContext, ticket: TicketState, isDetailed: boolean): string {
   const state = isTicketHeld(ticket, Math.floor(wall / 1000)) ? 'granted' : 'revoked';
   const standby = (ticket.isStandby === true ? ' [standby]' : '').padEnd(10);
   const date = (seconds: string): string => `'${calendarDate(Number(seconds), timeZone)}'`;
-  const facts = [...attributesOf(ticket)].map(
+  const facts = [...ticketAttributes(ticket)].map(
     ([name, value]) => `${name}=${/^(?:last-granted|expires)$/.test(name) ? date(value) : value}`,
   );
   const { lastGranted } = ticket;
@@ -160,22 +153,9 @@ const constraintsXml = (constraints: readonly TicketDependency[]): CommandOutput
 
 // ---- changes ----
 
-/** Sets an attribute of a ticket, or deletes it if `value` is absent. */
-interface AttributeEdit {
-  readonly name: string;
-  readonly value?: string;
-}
-
-const shorthands: Readonly<Record<string, AttributeEdit>> = {
-  grant: { name: 'granted', value: 'true' },
-  revoke: { name: 'granted', value: 'false' },
-  standby: { name: 'standby', value: 'true' },
-  activate: { name: 'standby', value: 'false' },
-};
-
 /** The edits in command-line order. `-S` and `-v` form a pair, in either order. */
-function readEdits(args: TicketArguments): Result<readonly AttributeEdit[], string> {
-  const edits: AttributeEdit[] = [];
+function readEdits(args: TicketArguments): Result<readonly TicketEdit[], string> {
+  const edits: TicketEdit[] = [];
   let open: { name?: string; value?: string } = {};
   for (const { name: option, value: text } of args.inOrder([
     'grant',
@@ -186,7 +166,7 @@ function readEdits(args: TicketArguments): Result<readonly AttributeEdit[], stri
     'set',
     'value',
   ])) {
-    const shorthand = Object.hasOwn(shorthands, option) ? shorthands[option] : undefined;
+    const shorthand = Object.hasOwn(ticketEdits, option) ? ticketEdits[option as keyof typeof ticketEdits] : undefined;
     if (shorthand !== undefined) edits.push(shorthand);
     if (text === undefined) continue;
     if (option === 'delete') edits.push({ name: text });
@@ -210,29 +190,6 @@ function readEdits(args: TicketArguments): Result<readonly AttributeEdit[], stri
   return ok(edits);
 }
 
-/** `at` is the current time, in seconds since the Unix epoch. */
-function edited(before: TicketState | undefined, id: string, edits: readonly AttributeEdit[], at: number): TicketState {
-  const isNew = before === undefined || !isTicketHeld(before, at);
-  const isGrant = isNew && edits.some(({ name, value = '' }) => name === 'granted' && parseBoolean(value) === true);
-  const values = new Map(before === undefined ? [] : attributesOf(isGrant ? withoutTicketExpiry(before) : before));
-  for (const { name, value } of edits) {
-    if (value === undefined) values.delete(name);
-    else values.set(name, value);
-  }
-  const isGranted = parseBoolean(values.get('granted') ?? '');
-  const isStandby = parseBoolean(values.get('standby') ?? '');
-  if (isGranted === true && isGrant) values.set('last-granted', String(at));
-  const lastGranted = values.get('last-granted');
-  for (const name of ['granted', 'standby', 'last-granted']) values.delete(name);
-  return {
-    id,
-    ...(isGranted === undefined ? {} : { isGranted }),
-    ...(isStandby === undefined ? {} : { isStandby }),
-    ...(lastGranted === undefined ? {} : { lastGranted }),
-    ...(values.size === 0 ? {} : { other: Object.fromEntries(values) }),
-  };
-}
-
 type Warning = (id: string) => readonly string[];
 
 const grantNeedsForce: Warning = (id) => [
@@ -246,30 +203,16 @@ const revokeNeedsForce: Warning = (id) => [
   'To revoke it anyway, add --force.',
 ];
 
-function change(context: CommandContext, id: string, edits: readonly AttributeEdit[]): Promise<CommandOutput> {
+function change(context: CommandContext, id: string, edits: readonly TicketEdit[]): Promise<CommandOutput> {
   const at = Math.floor(context.wall / 1000);
   const what = edits.map(({ name, value }) => (value === undefined ? `without ${name}` : `${name}=${value}`)).join(' ');
-  return changeCib(context, { command: `ticket ${id}: ${what}` }, (cib) => {
-    const { tickets } = cib.status;
-    const before = tickets.find((ticket) => ticket.id === id);
-    const after = edited(before, id, edits, at);
-    if (before === undefined && Object.keys(after).length === 1) return cib;
-    if (before === undefined && tickets.length >= ticketsMax)
-      return failure(exitCodes.error, `the limit of ${ticketsMax} tickets has been reached`);
-    if (Object.keys(after.other ?? {}).length > ticketAttributesMax)
-      return failure(exitCodes.error, `a ticket can have at most ${ticketAttributesMax} attributes`);
-    const changed = before === undefined ? [...tickets, after] : tickets.map((one) => (one === before ? after : one));
-    return { ...cib, status: { ...cib.status, tickets: changed } };
-  });
+  return changeCib(context, { command: `ticket ${id}: ${what}` }, (cib) => withTicketEdits(cib, id, edits, at));
 }
 
 async function forget(context: CommandContext, id: string, isForced: boolean): Promise<CommandOutput> {
   const isMentioned = context.cib.configuration.constraints.some((one) => one.kind === 'ticket' && one.ticket === id);
   const isKnown = context.cib.status.tickets.some((ticket) => ticket.id === id);
   if (!isKnown) return isMentioned || isForced ? success() : failure(exitCodes.noSuch, `ticket ${id} does not exist`);
-  const output = await changeCib(context, { command: `ticket ${id} cleaned up` }, (cib) => ({
-    ...cib,
-    status: { ...cib.status, tickets: cib.status.tickets.filter((ticket) => ticket.id !== id) },
-  }));
+  const output = await changeCib(context, { command: `ticket ${id} cleaned up` }, (cib) => withoutTicket(cib, id));
   return output.code === exitCodes.ok ? success(`Cleaned up ${id}`) : output;
 }

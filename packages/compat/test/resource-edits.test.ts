@@ -24,34 +24,6 @@ const valueOf = async (resource: string, name: string): Promise<string> =>
   (await run(`crm_resource -r ${resource} --meta -g ${name}`)).out.join();
 
 describe('--restart', () => {
-  test('with a node bans the clone from that node only, and restores the constraints', async () => {
-    const { configuration } = context.cib;
-    const { nodes } = context.cib.status;
-    const seen: unknown[] = [];
-    // Plays the cluster: the instance on alpha stops while it is banned.
-    context.untilIdle = () => {
-      const bans = context.cib.configuration.constraints.filter(({ id }) => id.startsWith('cli-'));
-      seen.push([bans.map(({ id }) => id), context.cib.configuration.resources]);
-      const stopped = nodes.map((node) => (node.name === 'alpha' ? { ...node, history: [] } : node));
-      context.cib = { ...context.cib, status: { ...context.cib.status, nodes: bans.length > 0 ? stopped : nodes } };
-      return Promise.resolve(true);
-    };
-    expect(await run('crm_resource --restart -r db -N alpha')).toEqual({ code: 0, out: [], errors: [] });
-    expect(seen).toEqual([
-      [['cli-ban-dbs-on-alpha'], configuration.resources],
-      [[], configuration.resources],
-    ]);
-    expect(context.cib.configuration).toEqual(configuration);
-  });
-
-  test('undoes the stop of a group and its members after a timeout', async () => {
-    const { configuration } = context.cib;
-    context.untilIdle = () => Promise.resolve(false);
-    expect(await run('crm_resource --restart -r grp -T 5')).toMatchObject({ code: 124 });
-    expect([await valueOf('grp', 'target-role'), await valueOf('fs', 'target-role')]).toEqual(['', 'Started']);
-    expect(context.cib.configuration.constraints).toEqual(configuration.constraints);
-  });
-
   test.for(['-r ip -N beta', '-r dbs -N gamma', '-r idle', '-r ip -N nosuch'])(
     '%s is refused and changes nothing',
     async (options) => {

@@ -69,23 +69,6 @@ describe('crm_resource', () => {
     expect(await run('crm_resource --wait -T soon')).toMatchObject({ code: 64 });
   });
 
-  test('restarts through target-role, and restores its previous value', async () => {
-    const roles: (string | undefined)[] = [];
-    context.untilIdle = () => {
-      const [, dbs] = context.cib.configuration.resources;
-      roles.push(dbs?.meta.flatMap(({ pairs }) => pairs).find(({ name }) => name === 'target-role')?.value);
-      return Promise.resolve(true);
-    };
-    // No cluster executes the stop here. The command reports that, and restores the role.
-    expect(await run('crm_resource --restart -r dbs')).toMatchObject({
-      code: 1,
-      errors: [expect.stringContaining('dbs is still running on beta')],
-    });
-    expect(roles).toEqual(['Stopped']);
-    expect(await out('crm_resource -m -g target-role -r dbs')).toBe('');
-    expect(await run('crm_resource --restart -r web')).toMatchObject({ code: 105 });
-  });
-
   test('refuses to clean up an unknown resource', async () => {
     expect(await run('crm_resource -C -r nobody')).toMatchObject({ code: 105 });
     await run('crm_resource -C -r web -n monitor -I 10s');

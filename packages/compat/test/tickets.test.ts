@@ -1,7 +1,7 @@
 import { parseTree } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { runAgentCommand } from '../src/run.ts';
-import { ticketAttributesMax, ticketsMax, ticketValueMax } from '../src/tickets.ts';
+import { ticketValueMax } from '@systole/diagnostics/admission/tickets';
 import { VirtualContext } from './virtual-context.ts';
 
 const run = (context: VirtualContext, ...argv: readonly string[]) =>
@@ -78,6 +78,13 @@ describe('an operator', () => {
     expect((await words(context, '-t gold -C')).code).toBe(105);
   });
 
+  test('needs no --force to grant a ticket that is held, or to revoke one that is not', async () => {
+    const context = withConstraint();
+    expect(await words(context, '-t gold --grant')).toMatchObject({ code: 0 });
+    expect(await words(context, '-t T --revoke')).toMatchObject({ code: 0 });
+    expect(await words(context, '-t T --grant')).toMatchObject({ code: 4 });
+  });
+
   test('lists tickets, including those that only a constraint names', async () => {
     const context = withConstraint();
     await words(context, '-t gold -s -S owner -v 4');
@@ -120,16 +127,6 @@ describe('bad input is refused, and nothing is written', () => {
     const { code, errors } = await words(context, line);
     expect(code).toBe(64);
     expect(errors.join()).toMatch(message);
-    expect(context.requests).toEqual([]);
-  });
-
-  test('more tickets or attributes than the limits allow', async () => {
-    const context = new VirtualContext();
-    const many = Array.from({ length: ticketAttributesMax + 1 }, (_, index) => ['-S', `a${index}`, '-v', '1']).flat();
-    expect(await run(context, '-t', 'gold', ...many)).toMatchObject({ code: 1 });
-    const tickets = Array.from({ length: ticketsMax }, (_, index) => ({ id: `t${index}` }));
-    context.cib = { ...context.cib, status: { ...context.cib.status, tickets } };
-    expect(await words(context, '-t T -s')).toMatchObject({ code: 1 });
     expect(context.requests).toEqual([]);
   });
 });

@@ -98,22 +98,15 @@ export class ActionFlow {
     const done = await this.#submit(plan);
     if (done === undefined) return;
     this.#enter({ at: 'working', plan });
-    const { finish } = plan;
-    let { version } = done;
-    let keptReason: string | undefined;
-    const isFinished = (present: ConsoleStatus): boolean =>
-      present.transition.state === 'idle' && isAtLeast(present, version) && this.#isFenced(present, before);
-    if (finish !== undefined) {
-      const isDown = (present: ConsoleStatus): boolean =>
-        isAtLeast(present, version) && plan.steps.every((step) => !isOnSource(step, present.resources));
-      await this.#until((present) => isFinished(present) || (finish.when === 'stopped' && isDown(present)));
-      const finished = await this.#finish(finish.draft);
-      if (typeof finished === 'string') keptReason = finished;
-      else version = finished.version;
-    }
-    const after = await this.#until(isFinished);
+    const after = await this.#until(
+      (present) =>
+        present.transition.state === 'idle' && isAtLeast(present, done.version) && this.#isFenced(present, before),
+    );
     const known = new Set(before?.troubles.map(({ text }) => text));
-    const back = plan.back ?? (finish === undefined && done.before !== undefined ? { undo: done.before } : undefined);
+    const kept = after.troubles.find(({ code, text }) => code === 'move.leftover' && !known.has(text));
+    const keptReason = kept && `${kept.text}, because it would not stay there otherwise.`;
+    const back =
+      plan.back ?? (plan.isTemporary !== true && done.before !== undefined ? { undo: done.before } : undefined);
     this.#enter({
       at: 'finished',
       plan,
@@ -121,7 +114,7 @@ export class ActionFlow {
         tookMs: now() - startedAt,
         errors: after.troubles.filter(({ level, text }) => level === 'error' && !known.has(text)),
         ...(done.reason === undefined ? {} : { answer: done.reason }),
-        ...(keptReason === undefined ? {} : { keptReason }),
+        ...(keptReason === undefined || plan.isTemporary !== true ? {} : { keptReason }),
         ...(back === undefined ? {} : { undo: back }),
       },
     });
@@ -169,19 +162,6 @@ export class ActionFlow {
     });
     this.#waiting = undefined;
     return this.#environment.status() as ConsoleStatus;
-  }
-
-  /** Removes the temporary part of an action, unless that would disrupt a service. Returns the reason if it is kept. */
-  async #finish(draft: Draft): Promise<Done | string> {
-    try {
-      const plan = await this.#environment.post<Plan>(consoleRoutes.plan, draft);
-      const moved = plan.steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text);
-      if (moved.length > 0)
-        return `The location constraint was kept. Without it, the cluster would ${moved.join('; ')}.`;
-      return await this.#environment.post<Done>(consoleRoutes.do, { draft, shown: plan.shown });
-    } catch (error) {
-      return (error as Error).message;
-    }
   }
 
   /** The cluster may be idle while a fence device is still working, so the fencing history is checked too. */

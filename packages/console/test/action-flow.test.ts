@@ -37,59 +37,49 @@ class Fixture {
 const busy = { state: 'busy', controller: 'dc.executing' } as const;
 const idle = { state: 'idle', controller: 'dc.idle' } as const;
 
-test('a restart starts the resource again as soon as it has stopped', async () => {
-  const again = { lines: ['resource restart backup (done)'] };
-  const step = { text: 'restart backup on n1', disturbs: true, isAnyway: false };
+test('a restart is one request, and has nothing to undo', async () => {
   const fixture = new Fixture(
     { label: 'Restart backup', draft: { lines: ['resource restart backup'] } },
-    plan({
-      steps: [{ ...step, resource: 'backup', from: 'n1', to: 'n1' }],
-      finish: { when: 'stopped', draft: again },
-    }),
+    plan({ isTemporary: true }),
     { version: '0.42.0', before: 41 },
-    plan({ shown: 'second' }),
-    { version: '0.43.0', before: 42 },
   );
   await fixture.reaches('preview');
   void fixture.flow.apply();
   await fixture.reaches('working');
-  fixture.update({ cibVersion: '0.42.1', transition: busy });
-  expect(fixture.requests).toHaveLength(2);
-  fixture.update({ cibVersion: '0.42.2', resources: [resource('backup', [])] });
-  await expect.poll(() => fixture.requests.length).toBe(4);
-  expect(fixture.requests.at(-1)).toEqual({ do: { draft: again, shown: 'second' } });
   fixture.now = 2100;
-  // Idle does not count until the status includes the last change.
+  // Idle does not count until the status includes the change.
   fixture.update({ transition: idle });
   await fixture.reaches('working');
   fixture.update({ cibVersion: '0.43.1', resources: [resource('backup', ['n1'])] });
   await fixture.reaches('finished');
   expect(fixture.flow.stage).toMatchObject({ outcome: { tookMs: 2100, errors: [] } });
   expect(fixture.flow.stage).not.toHaveProperty('outcome.undo');
+  expect(fixture.requests).toHaveLength(2);
 });
 
-test('a move keeps its location constraint if the service would move back without it', async () => {
+test('a move reports that the cluster has kept its location constraint', async () => {
   const back = { lines: ['resource move backup n1'] };
   const fixture = new Fixture(
     { label: 'Move backup', draft: { lines: ['resource move backup n2'] } },
-    plan({ finish: { when: 'idle', draft: { lines: ['resource clear backup'] } }, back }),
+    plan({ isTemporary: true, back }),
     { version: '0.42.0', before: 41 },
-    plan({ steps: [{ text: 'move backup from n2 to n1', disturbs: true, isAnyway: false }] }),
   );
   await fixture.reaches('preview');
   void fixture.flow.apply();
   await fixture.reaches('working');
   const failed = finding('resource.failed', 'error', 'db has failed on n2');
-  fixture.update({ cibVersion: '0.42.3', troubles: [failed] });
+  fixture.update({
+    cibVersion: '0.42.3',
+    troubles: [failed, finding('move.leftover', 'note', 'cli-prefer-backup still pins backup')],
+  });
   await fixture.reaches('finished');
   expect(fixture.flow.stage).toMatchObject({
     outcome: {
-      keptReason: expect.stringContaining('move backup from n2 to n1') as string,
+      keptReason: expect.stringContaining('still pins backup') as string,
       undo: back,
       errors: [failed],
     },
   });
-  expect(fixture.requests).toHaveLength(3);
 });
 
 test('fencing finishes when the device has responded, even if the cluster is idle before that', async () => {

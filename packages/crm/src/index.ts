@@ -17,7 +17,8 @@ export { checkMessage, type ControllerMessage, type Perform, type Relayed } from
 export { Controller } from './controller.ts';
 export { movingResources } from './dc/moving-resources.ts';
 export { recordSuperseded, lastSuperseded } from './replication/superseded.ts';
-export { mayRun } from './status/may-run.ts';
+export { clusterAuthor } from './contract/messages.ts';
+export { isActive, mayRun } from './status/may-run.ts';
 export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
 export { absenceCause, notedCause } from './status/fencing-causes.ts';

@@ -60,6 +60,7 @@ import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
+import { OperationFinisher } from './routing/operation-finisher.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
 
@@ -86,6 +87,7 @@ export class ClusterNode {
   readonly #fencerRouter: FencerRouter;
   readonly #locks: LocksRouter;
   readonly #gate: ChangeGate;
+  readonly #operations: OperationFinisher;
   readonly #requests: RequestRouter;
   readonly #settings: MessagingSettings;
   readonly #persistence: Persistence;
@@ -103,9 +105,8 @@ export class ClusterNode {
     now: () => this.#lastStep,
     enqueue: (work) => void this.#work.push(work),
     emit: (effect) => {
-      if (effect.type !== 'answer') this.#effects.push(effect);
-      else if (!this.#requests.barrierEnded(effect.requestId, effect.answer))
-        this.#effects.push(this.#gate.withWarnings(effect));
+      if (effect.type === 'answer') this.#answered(effect);
+      else this.#effects.push(effect);
     },
     submit: (submission, view) => this.#messagingRouter.submit(submission, view),
     startTimer: (id, delayMs, expired) => this.#timers.start(id, later(this.#lastStep, delayMs), expired),
@@ -271,9 +272,16 @@ export class ClusterNode {
       this.#context,
     );
     this.#gate = new ChangeGate(
-      { ports, places, messageBytesMax: messaging.messageBytesMax, cib: () => this.#crm.cib },
+      {
+        ports,
+        places,
+        messageBytesMax: messaging.messageBytesMax,
+        cib: () => this.#crm.cib,
+        configurationAt: (at) => this.#crm.replica.configurationAt(at),
+      },
       this.#context,
     );
+    this.#operations = new OperationFinisher(self, this.#crm, wallClock, this.#context);
     this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate }, this.#context);
     this.#messagingRouter = new MessagingRouter(
       {
@@ -332,6 +340,11 @@ export class ClusterNode {
   /** The DLM lockspaces and what each is waiting for. */
   lockspaces(now: Instant): readonly LockspaceReport[] {
     return this.#locks.report(now);
+  }
+
+  /** Whether the DC has nothing to do, and no restart, move or relocation is about to continue. */
+  get isClusterIdle(): boolean {
+    return this.#crm.state.isSettled && !this.#operations.hasWork;
   }
 
   /** Whether the local resource manager has nothing queued or in flight. */
@@ -471,7 +484,11 @@ export class ClusterNode {
       this.#routeInputs(now);
     }
     this.#take(input, now);
-    this.#routeInputs(now);
+    do {
+      this.#routeInputs(now);
+      this.#gate.proceed();
+      this.#operations.check();
+    } while (this.#work.length > 0);
     return this.#effects;
   }
 
@@ -532,7 +549,7 @@ export class ClusterNode {
         this.#requests.collected(input);
         break;
       case 'scheduled':
-        this.#work.push({ for: 'crm', input });
+        if (!this.#operations.scheduled(input)) this.#work.push({ for: 'crm', input });
         break;
       case 'request':
         this.#requests.take(input.requestId, input.request);
@@ -595,6 +612,14 @@ export class ClusterNode {
           unreachable(work);
       }
     }
+  }
+
+  /** Passes an answer to the client, unless a part of this node made the request or wants to repeat it. */
+  #answered(effect: Extract<NodeEffect, { type: 'answer' }>): void {
+    const { requestId, answer } = effect;
+    if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
+    const final = this.#gate.answered(requestId, answer);
+    if (final !== undefined) this.#effects.push({ ...effect, answer: final });
   }
 
   #processEnded(input: ProcessEnded): void {

@@ -3,7 +3,7 @@
  * time.
  */
 import type { Answer } from '@systole/crm';
-import { epoch, instant, type Instant, seededRandom } from '@systole/kernel';
+import { type Epoch, epoch, instant, type Instant, seededRandom } from '@systole/kernel';
 import { cryptoSeal, type KeyRing, protocolRange, type StateRecord, timingProfiles } from '@systole/messaging';
 import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
@@ -35,8 +35,14 @@ export class VirtualNodes {
   metadataOf: (path: string) => string | undefined = () => '<resource-agent name="any"/>';
   /** `message_max` of the nodes that start from now on. */
   messageBytesMax = 1_048_576;
+  /** The exit code of an agent's action; undefined: it hangs. */
+  runAgent: (node: string, action: string, resource: string) => number | undefined = () => undefined;
+  /** How long an agent's action takes. */
+  agentMs = 0;
+  /** The wall clock at the start, in milliseconds since the Unix epoch. */
+  startedAt = 1_800_000_000_000;
   #now = 1000;
-  #inbox: { readonly to: Machine; readonly run: number; readonly input: NodeInput }[] = [];
+  #inbox: { readonly to: Machine; readonly run: number; readonly input: NodeInput; readonly at: number }[] = [];
   readonly #answers = new Map<string, Answer>();
   #requests = 0;
 
@@ -50,6 +56,10 @@ export class VirtualNodes {
     this.speaks = new Map(Object.entries(speaks));
     this.machines = names.map((name) => ({ name, node: undefined, run: 0, disk: {} }));
     for (const { name } of this.machines) this.start(name);
+  }
+
+  wall(): Epoch {
+    return epoch(this.startedAt + this.#now);
   }
 
   machine(name: string): Machine {
@@ -68,7 +78,7 @@ export class VirtualNodes {
     const machine = this.machine(name);
     machine.run += 1;
     const { membership, cib, keys } = machine.disk;
-    const wallClock = () => epoch(1_800_000_000_000 + this.#now);
+    const wallClock = () => this.wall();
     machine.node = createNode({
       configuration: {
         self: name,
@@ -103,7 +113,7 @@ export class VirtualNodes {
         survivors: [],
         hasRebooted: true,
       },
-      now: this.#instant(),
+      now: this.now(),
     });
   }
 
@@ -141,7 +151,9 @@ export class VirtualNodes {
 
   run(ms: number): void {
     for (const end = this.#now + ms; this.#now < end; this.#now += 5) {
-      for (const { to, run, input } of this.#inbox.splice(0)) if (to.run === run) this.#give(to, input);
+      const due = this.#inbox.filter(({ at }) => at <= this.#now);
+      this.#inbox = this.#inbox.filter(({ at }) => at > this.#now);
+      for (const { to, run, input } of due) if (to.run === run) this.#give(to, input);
       for (const machine of this.machines) {
         for (let rounds = 0; machine.node !== undefined && machine.node.wakeAt() <= this.#now && rounds < 20; rounds++)
           this.#give(machine, { type: 'tick' });
@@ -149,17 +161,17 @@ export class VirtualNodes {
     }
   }
 
-  #instant(): Instant {
+  now(): Instant {
     return instant(this.#now);
   }
 
   #give(machine: Machine, input: NodeInput): void {
-    for (const effect of machine.node?.step(input, this.#instant()) ?? []) this.#carryOut(machine, effect);
+    for (const effect of machine.node?.step(input, this.now()) ?? []) this.#carryOut(machine, effect);
   }
 
   /** Delivers the input in the next round, as a disk or another thread would. */
-  #later(to: Machine, input: NodeInput): void {
-    this.#inbox.push({ to, run: to.run, input });
+  #later(to: Machine, input: NodeInput, delayMs = 0): void {
+    this.#inbox.push({ to, run: to.run, input, at: this.#now + delayMs });
   }
 
   #describe(machine: Machine, { id, argv }: Extract<NodeEffect, { type: 'startProcess' }>): void {
@@ -167,6 +179,13 @@ export class VirtualNodes {
     if (stdout === undefined) return;
     const outcome = { type: 'exited', code: 0 } as const;
     this.#later(machine, { type: 'processEnded', id, outcome, stdout, stderr: '', startedAt: epoch(0), durationMs: 5 });
+  }
+
+  #execute(machine: Machine, { id, argv, environment }: Extract<NodeEffect, { type: 'startProcess' }>): void {
+    const code = this.runAgent(machine.name, argv.at(-1) ?? '', environment['OCF_RESOURCE_INSTANCE'] ?? '');
+    if (code === undefined) return;
+    const ended = { id, outcome: { type: 'exited', code }, stdout: '', stderr: '' } as const;
+    this.#later(machine, { type: 'processEnded', ...ended, startedAt: this.wall(), durationMs: 5 }, this.agentMs);
   }
 
   #carryOut(machine: Machine, effect: NodeEffect): void {
@@ -198,7 +217,8 @@ export class VirtualNodes {
         break;
       }
       case 'startProcess':
-        if (effect.owner === 'admission') this.#describe(machine, effect);
+        if (effect.owner === 'admission' || effect.argv.at(-1) === 'meta-data') this.#describe(machine, effect);
+        else this.#execute(machine, effect);
         break;
       case 'answer':
         this.#answers.set(effect.requestId, effect.answer);

@@ -155,7 +155,7 @@ export function statusReport(
     withheldFencing: withheld,
   }: CibReading,
 ): StatusReport {
-  const { state, dc, quorum, quorumReason, loss, isSettled, waiting, waitingActions } = node.controller.state;
+  const { state, dc, quorum, quorumReason, loss, waiting, waitingActions } = node.controller.state;
   const messaging = node.messagingStatus(now());
   const facts = peerFacts(messaging, (id) => node.nodeName(id));
   const graces = new Map(
@@ -197,7 +197,7 @@ export function statusReport(
     ...(lockspaces.length === 0 ? {} : { lockspaces }),
     ...(modes === undefined ? {} : { modes }),
     transition: {
-      state: isSettled ? 'idle' : 'busy',
+      state: node.isClusterIdle ? 'idle' : 'busy',
       controller: state,
       ...(current === undefined ? {} : { id: current.id }),
       ...(progress === undefined

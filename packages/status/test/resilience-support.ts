@@ -14,8 +14,8 @@ export const fence = 'primitive fence stonith:fence_dummy';
 export const web = ['primitive web ocf:heartbeat:Dummy', 'location home web 100: n1'];
 
 export function edited(cib: Cib, lines: readonly string[], nodes = names): Cib {
-  const known = { now: present.now, nodes: () => nodes, stopMs: () => undefined, placesOf: () => [] };
-  return { ...cib, configuration: editByLines(cib.configuration, lines, known).finish() };
+  const known = { now: present.now, node: 'n1', nodes, resources: [] };
+  return { ...cib, configuration: editByLines(cib, lines, known).draft.finish() };
 }
 
 /** Nodes on which everything that these statements configure is running. */

@@ -12,6 +12,7 @@ import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';
 import { waitIfAsked } from './wait.ts';
 import { type Subject, subjectsOf, type WantedState } from './wanted-state.ts';
+import { type AttributeUpdate, factsOf, namedNodes, withAttributeUpdate } from '@systole/language/edits/operation';
 
 /** Maximum length of the command line recorded in the history. The daemon rejects more than 4096 characters. */
 const COMMAND_CHARACTERS = 4000;
@@ -20,6 +21,9 @@ export interface Committed {
   readonly version: string;
   readonly cib: Cib;
 }
+
+/** Edits the configuration, and returns any transient attributes that must change with it. */
+export type Edit = (draft: Draft, cib: Cib) => readonly AttributeUpdate[] | void;
 
 /** Returns the live CIB as policy engine input, including the quorum state, which only the daemon knows. */
 export async function liveCib(context: Context): Promise<Cib> {
@@ -40,7 +44,7 @@ export async function liveCib(context: Context): Promise<Cib> {
 export async function changeConfiguration(
   context: Context,
   command: string,
-  edit: (draft: Draft, cib: Cib) => void,
+  edit: Edit,
   about: readonly string[] = [],
   wants?: (subjects: readonly Subject[]) => WantedState,
 ): Promise<Committed | undefined> {
@@ -48,13 +52,19 @@ export async function changeConfiguration(
   const shouldConfirm = context.terminal.isInteractive && !isForced && !isDryRun && context.copy === undefined;
   const cib = await (isDryRun || shouldConfirm ? liveCib(context) : context.client.cib());
   const draft = new Draft(cib.configuration);
-  edit(draft, cib);
-  const after: Cib = { ...cib, configuration: draft.finish() };
+  const attributes = edit(draft, cib) ?? [];
+  const edited: Cib = { ...cib, configuration: draft.finish() };
+  const after = attributes.reduce(withAttributeUpdate, edited);
   for (const remark of draft.remarks) context.remark(remark);
   const resources = untagged(draft, about);
   if (shouldConfirm) await warnOfRiskyChange(context, cib, after);
   if (shouldConfirm && !(await isAgreed(context, cib, after, namesWithin(draft, resources)))) return undefined;
-  return await commit(context, command, cib, after, wants?.(subjectsOf(draft, resources)));
+  const wanted = wants?.(subjectsOf(draft, resources));
+  if (attributes.length === 0 || isDryRun) return await commit(context, command, cib, after, wanted);
+  for (const update of attributes) await context.client.setAttributes(update);
+  if (diff(cib, edited).edits.length > 0) return await commit(context, command, cib, edited, wanted);
+  await waitIfAsked(context, wanted);
+  return undefined;
 }
 
 async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
@@ -124,14 +134,5 @@ async function answerDryRun(context: Context, before: Cib, after: Cib): Promise<
 
 /** @throws SystoleError `notFound`, suggesting the closest name. */
 export async function needNode(context: Context, name: string): Promise<void> {
-  const { nodes } = await context.client.status();
-  if (nodes.some((node) => node.name === name)) return;
-  const { didYouMean } = await import('@systole/language/suggest');
-  throw new SystoleError(
-    'notFound',
-    `there is no node "${name}"${didYouMean(
-      name,
-      nodes.map((node) => node.name),
-    )}`,
-  );
+  namedNodes([name], factsOf(await context.client.status(), Date.now()));
 }

@@ -3,6 +3,7 @@ import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { StatusFinding } from '@systole/api';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
+import { ArgumentError } from '@systole/language/edits/operation';
 
 export const exitStatus = {
   done: 0,
@@ -51,8 +52,8 @@ export interface Failure {
 
 /** @returns undefined for an internal error, which the caller reports with its stack trace. */
 export function describeFailure(error: unknown): Failure | undefined {
-  if (error instanceof UsageError) {
-    const hint = error.hint === undefined ? '' : `\n${error.hint}`;
+  if (error instanceof UsageError || error instanceof ArgumentError) {
+    const hint = error instanceof UsageError && error.hint !== undefined ? `\n${error.hint}` : '';
     return {
       status: exitStatus.wrongUse,
       code: 'usage',

@@ -70,32 +70,32 @@ const obstacles: ReadonlyMap<string, string> = new Map([
   ['maintenance', 'in maintenance'],
 ]);
 
-/** @throws SystoleError `timedOut`, or `failed` if the cluster becomes idle without reaching `wanted`. */
-export const waitUntilIdle = (context: Context, timeoutMs: number, wanted?: WantedState): Promise<void> =>
-  checked(context, untilIdle(context, timeoutMs), wanted);
-
-/** Like `waitUntilIdle`, but also returns once `wanted` is reached while the cluster is still busy with other work. */
-export function waitUntilReached(context: Context, timeoutMs: number, wanted: WantedState): Promise<void> {
-  const isReached = async (): Promise<boolean> => {
-    const report = await statusNow(context);
-    return report !== undefined && wanted.unmet(report).length === 0;
-  };
-  return checked(context, untilIdle(context, timeoutMs, isReached), wanted);
-}
-
-async function checked(context: Context, waiting: Promise<void>, wanted: WantedState | undefined): Promise<void> {
+/**
+ * @param isDone Called when the cluster is idle. If it returns false, the wait starts again.
+ * @throws SystoleError `timedOut`, or `failed` if the cluster becomes idle without reaching `wanted`.
+ */
+export async function waitUntilIdle(
+  context: Context,
+  timeoutMs: number,
+  wanted?: WantedState,
+  isDone?: () => Promise<boolean>,
+): Promise<void> {
   try {
-    await waiting;
+    do await untilIdle(context, timeoutMs);
+    while ((await isDone?.()) === false);
   } catch (error) {
     if (wanted === undefined || !(error instanceof SystoleError) || error.code !== 'timedOut') throw error;
     const report = await statusNow(context);
     throw report === undefined ? error : await failure(report, 'timedOut', error.message, wanted.unmet(report));
   }
   if (wanted === undefined) return;
-  const report = await context.client.status();
-  const unmet = wanted.unmet(report);
-  if (unmet.length > 0) throw await failure(report, 'failed', 'the cluster did not reach the requested state', unmet);
+  const unmet = wanted.unmet(await context.client.status());
+  if (unmet.length > 0) throw await unreached(context, unmet);
 }
+
+/** The error for an idle cluster that has not done what it was asked to do. */
+export const unreached = async (context: Context, unmet: readonly string[]): Promise<SystoleError> =>
+  await failure(await context.client.status(), 'failed', 'the cluster did not reach the requested state', unmet);
 
 /** Builds an error that includes the cluster's current findings, which usually contain the cause. */
 async function failure(
@@ -115,7 +115,7 @@ async function failure(
 const MAX_UNMET_SHOWN = 8;
 const MAX_FINDINGS_SHOWN = 5;
 
-async function untilIdle(context: Context, timeoutMs: number, isReached?: () => Promise<boolean>): Promise<void> {
+async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
   const end = performance.now() + timeoutMs;
   const progress = new Progress(context);
   try {
@@ -124,11 +124,7 @@ async function untilIdle(context: Context, timeoutMs: number, isReached?: () => 
       const left = end - performance.now();
       if (left <= 0) throw timedOut(timeoutMs);
       // Wait in short slices, so that progress can be shown.
-      const isIdle = await interruptible(
-        turn(context, Math.min(left, isReached === undefined ? 2000 : 500)),
-        INTERRUPTED,
-      );
-      if (!isIdle && (await isReached?.()) === true) return;
+      const isIdle = await interruptible(turn(context, Math.min(left, 2000)), INTERRUPTED);
       calm = isIdle ? calm + 1 : 0;
       if (calm === 1) await sleep(SETTLE_MS / 2);
       if (!isIdle) await progress.show();

@@ -56,7 +56,7 @@ export const resource: Level = {
       aliases: ['migrate'],
       summary: 'move a resource to a node, or away from its current node',
       details:
-        'Adds a temporary location constraint and removes it as soon as the resource has moved and would stay ' +
+        'Adds a temporary location constraint, which the cluster removes once the resource has moved and would stay ' +
         'there without it. With DURATION (PT1H, 30min), the constraint lasts that long. With "keep", it lasts ' +
         'until you run "resource clear".',
       arguments: [one('RESOURCE', 'resource'), optional('NODE', 'node'), optional('DURATION|keep', ['keep'])],

@@ -21,10 +21,11 @@ const nodes = [
   { name: 'n2', kind: 'member', state: 'offline' },
 ];
 const status = { cluster: 'web', node: 'n1', nodes, resources: [], messages: [] };
+const cib = { ...emptyCib, status: { nodes: [{ id: 'n1', transientAttributes: [], history: [] }], tickets: [] } };
 const posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
   if (method === 'POST' && url !== routes.resiliencePreview) posted.push(url);
-  response.end(JSON.stringify(url === routes.cib ? { cib: emptyCib } : status));
+  response.end(JSON.stringify(url === routes.cib ? { cib } : status));
 });
 
 beforeAll(() => once(daemon.listen(socket), 'listening'));
@@ -46,7 +47,7 @@ async function run(line: string): Promise<string> {
 test.each([
   ['node fence n2', 'nothing was changed'],
   ['node clearstate n2 --force', 'nothing was changed'],
-  ['node standby n1 reboot', 'nothing was changed'],
+  ['node standby n1 reboot', 'the cluster would do nothing'],
   ['key rotate', 'nothing was changed'],
   ['key generate DIRECTORY/key', 'nothing was changed'],
   ['cluster stop', 'would stop the daemon on n1'],

@@ -1,6 +1,6 @@
 /** A command that does not reach its goal reports that and exits with an error. */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
-import { applyChange, type Change, type Cib, emptyCib } from '@systole/cib';
+import { applyChange, type Change, type Cib, emptyCib, formatVersion, pendingOperations } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { afterAll, describe, expect, test } from 'vitest';
 import { topOf } from '../../src/interpreter/command-tree.ts';
@@ -66,7 +66,7 @@ function clusterOf(...worlds: readonly World[]) {
     dc: 'n1',
     quorate: true,
     quorum: { state: 'held', reason: '2 of 2 votes' },
-    cibVersion: '0.1.0',
+    cibVersion: formatVersion(cib.version),
     nodes: ['n1', 'n2'].map((name) => ({ name, kind: 'member', state: 'online', isDc: name === 'n1' })),
     resources: world().resources ?? running,
     modes: world().modes ?? [],
@@ -76,10 +76,7 @@ function clusterOf(...worlds: readonly World[]) {
     messages: [],
   });
   return {
-    targetRole: (id: string) =>
-      JSON.stringify(cib.configuration.resources).match(
-        new RegExp(`"id":"${id}-meta_attributes-target-role"[^}]*`),
-      )?.[0],
+    pending: () => pendingOperations(cib.configuration),
     status: () => Promise.resolve(report()),
     cib: () => Promise.resolve(cib),
     previewResilience: () => Promise.resolve({ lowered: [] }),
@@ -155,7 +152,6 @@ describe.concurrent('a command that waits', () => {
     ['--wait resource ban a n1', {}, 'a is still on n1'],
     ['--wait node standby n2', {}, 'd is still running on n2'],
     ['--wait node standby n2 reboot', {}, 'd is still running on n2'],
-    ['resource restart a', {}, 'a is Started on n1'],
     [
       '--wait resource cleanup c',
       {
@@ -182,11 +178,10 @@ describe.concurrent('a command that waits', () => {
   test("reports the cluster's findings, also as JSON fields", async () => {
     const { error } = await run('--wait resource stop g', clusterOf({}, { resources: blocked }));
     expect(error).toContain('\n  error: c is blocked on n1');
-    expect(await run('--json resource restart g', clusterOf({}, { resources: blocked }))).toMatchObject({
+    expect(await run('--json --wait resource stop g', clusterOf({}, { resources: blocked }))).toMatchObject({
       details: {
         unmet: ['b is Started on n1', 'c is Started on n1'],
         troubles: [{ level: 'error', text: expect.stringContaining('c is blocked') }],
-        remarks: ['g was not restarted; restoring the previous target role'],
       },
     });
   });
@@ -199,28 +194,18 @@ describe.concurrent('a command that waits', () => {
   });
 });
 
+// The fake cluster finishes no operation, like a daemon that has not been restarted since an upgrade.
 describe.concurrent('a restart', () => {
   test('completes when everything is running again', async () => {
     const cluster = clusterOf({}, { resources: without('a') }, {});
     expect(await run('resource restart a', cluster)).toMatchObject({ status: 0 });
-    expect(cluster.targetRole('a')).toBeUndefined();
-  });
-
-  test('starts the resource as soon as it has stopped, even if the cluster is still busy', async () => {
-    const cluster = clusterOf({}, { resources: without('a'), isBusy: true }, {});
-    expect(await run('--wait=5 resource restart a', cluster)).toMatchObject({ status: 0 });
+    expect(cluster.pending()).toEqual([]);
   });
 
   test('fails if the resource does not start again', async () => {
     const { status, error } = await run('resource restart a', clusterOf({}, { resources: without('a') }));
     expect(status).toBe(1);
     expect(error).toContain('a is not running');
-  });
-
-  test('restores the configuration if the stop fails', async () => {
-    const cluster = clusterOf({});
-    expect(await run('resource restart a', cluster)).toMatchObject({ status: 1 });
-    expect(cluster.targetRole('a')).toBeUndefined();
   });
 });
 

@@ -32,16 +32,15 @@ export async function requestCleanUp(
 ): Promise<CommandOutput> {
   const intervalMs = durationArgument(interval);
   if (!intervalMs.ok) return failure(exitCodes.usage, `--interval: ${intervalMs.error}`);
-  const rows = resource === undefined ? [] : rowsNamed(context.status().resources, resource);
+  const resources = resource === undefined ? [] : context.status().resources;
   const hasHistory = context.cib.status.nodes.some(({ history }) =>
     history.some(({ id }) => [id, resourceIdOf(id)].includes(resource ?? '')),
   );
-  if (resource !== undefined && rows.length === 0 && !hasHistory)
+  if (resource !== undefined && rowsNamed(resources, resource).length === 0 && !hasHistory)
     return failure(exitCodes.noSuch, `resource ${resource} does not exist`);
-  const unexpanded = { ...(resource === undefined ? {} : { resource }), ...(node === undefined ? {} : { node }) };
   const filter = operation === undefined ? {} : { operation, intervalMs: intervalMs.value };
   const lines = new Set<string>();
-  for (const target of rows.length === 0 ? [unexpanded] : cleanUpTargets(rows, node)) {
+  for (const target of cleanUpTargets(resources, { resource, node })) {
     const answer = await context.request({ type: 'cleanUp', isWhole, ...target, ...filter });
     if (!answer.ok) return outputOf(answer);
     lines.add(`Cleaned up ${target.resource ?? 'all resources'} on ${target.node ?? 'all nodes'}`);

@@ -1,9 +1,9 @@
 /** `crm_resource --wait` and `--restart`. */
-import { beginRestart, beginRestartOn, type EndRestart } from '@systole/language/edits/restart';
+import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
 import { type ClusterState, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
 import { type CommandOutput, exitCodes, failure, needsCluster, success } from '../call/command-context.ts';
-import { activeNodesOf, type CallAbout, changeOptions, type ResourceCall, timeoutOf } from './call.ts';
+import { activeNodesOf, type CallAbout, changeOptions, primitivesIn, type ResourceCall, timeoutOf } from './call.ts';
 import { placementOf } from './placement.ts';
 
 /** Pacemaker's default for `--wait`. */
@@ -18,11 +18,12 @@ export async function wait(call: ResourceCall): Promise<CommandOutput> {
   return (await call.context.untilIdle(timeoutMs)) ? success() : stillBusy(timeoutMs);
 }
 
-/** With `--node`, restarts only the instance of a clone or bundle on that node. The stop is undone even if it times out. */
+/** With `--node`, restarts only the instance of a clone or bundle on that node. The cluster continues after a timeout. */
 export async function restart(call: CallAbout): Promise<CommandOutput> {
   const { context, resource, node } = call;
-  const timeoutMs = timeoutOf(call) ?? defaultTimeoutMs;
-  if (typeof timeoutMs !== 'number') return timeoutMs;
+  const given = timeoutOf(call);
+  if (typeof given === 'object') return given;
+  const timeoutMs = given ?? defaultTimeoutMs;
   const top = topOf(resource, true);
   const id = top.kind === 'bundle' ? top.configId : resource.configId;
   const nodesIn = ({ instancesByConfigId }: ClusterState): readonly string[] =>
@@ -38,29 +39,22 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   if ('code' in placement) return placement;
   if (context.saveFile !== undefined) return needsCluster;
 
-  let endRestart: EndRestart | undefined;
-  const stopping = await changeDraft(context, changeOptions(call, `restart ${id}${where} (stop)`), (draft) => {
-    // The ban expires, so that the instance comes back even if this node is lost in the meantime.
-    const until = placement.until ?? context.wall + timeoutMs;
-    endRestart = isOneInstance
-      ? beginRestartOn(draft, top.configId, { ...placement, until, node: node.name })
-      : beginRestart(draft, [id]);
+  const { status } = context.cib;
+  const facts = { now: context.wall, resources: context.status().resources, timeoutMs: given };
+  const begun = await changeDraft(context, changeOptions(call, `restart ${id}${where}`), (draft) => {
+    if (isOneInstance) restartInstance(draft, top.configId, node.name, placement.role ?? 'Started', facts);
+    else restartResources(draft, [id], facts);
     return success();
   });
-  if (stopping.code !== exitCodes.ok) return stopping;
-  const isIdle = await context.untilIdle(timeoutMs);
-  const remaining = nodesIn(context.clusterState());
-  const starting = await changeDraft(context, changeOptions(call, `restart ${id}${where} (start)`), (draft) => {
-    endRestart?.(draft);
-    return success();
-  });
-  if (starting.code !== exitCodes.ok) return starting;
-  // A ban of the promoted role only demotes the instance.
-  if (remaining.length > 0 && placement.role !== 'Promoted') {
-    if (!isIdle) return failure(exitCodes.timeout, `${id} did not stop within ${timeoutMs / 1000} s`);
-    return failure(exitCodes.error, `${id} is still running on ${remaining.join(', ')}; see systole explain ${id}`);
-  }
+  if (begun.code !== exitCodes.ok) return begun;
   if (!(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
+  const names = (call.state.instancesByConfigId.get(id) ?? []).flatMap(primitivesIn).map(({ configId }) => configId);
+  const remaining = notRestarted(status, context.cib.status, names).filter(
+    (one) => one.node === (node?.name ?? one.node),
+  );
+  // A ban of the promoted role only demotes the instance.
+  if (remaining[0] !== undefined && placement.role !== 'Promoted')
+    return failure(exitCodes.error, `${id} is still running on ${remaining[0].node}; see systole explain ${id}`);
   if (nodesIn(context.clusterState()).length > 0) return success();
   return failure(exitCodes.error, `${id} was stopped, but is not running${where} again; see systole explain ${id}`);
 }

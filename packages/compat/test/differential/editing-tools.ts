@@ -263,6 +263,10 @@ const crmTicket: Tool = {
   isParsed: (argv) => hasAny(argv, '-G', '-l', '-q', '-c'),
   // The order of XML attributes has no meaning.
   normalize: (line) => line.replace('/>', '').split(' ').toSorted().join(' '),
+  deliberate: {
+    'A grant or revocation that changes nothing': ({ argv, pacemaker, systole }) =>
+      hasAny(argv, '-g', '-r', 'granted') && !hasAny(argv, '--force') && pacemaker.code === 4 && systole.code === 0,
+  },
 };
 
 /** Each with the section that it belongs to. */

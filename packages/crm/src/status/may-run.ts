@@ -22,8 +22,10 @@ export const newestOf = (records: readonly OperationRecord[]): OperationRecord |
 export const runsNothing = (agent: ResourceHistory['agent']): boolean =>
   agent.class === 'stonith' || isRemoteAgent(agent);
 
-export function mayRun({ agent, operations }: ResourceHistory): boolean {
-  if (runsNothing(agent)) return false;
+export const mayRun = (history: ResourceHistory): boolean => !runsNothing(history.agent) && isActive(history);
+
+/** Like `mayRun`, but also true for a fence device or a connection that is started. */
+export function isActive({ operations }: ResourceHistory): boolean {
   const once = operations.filter(({ intervalMs, operation }) => intervalMs === 0 && operation !== 'notify');
   if (once.some(isPending)) return true; // the outcome is not known yet
   const last = newestOf(once);

@@ -58,7 +58,7 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
 
   simple('quorate', '1 if this node has quorum', () => Number(node.controller.state.quorum === 'held'));
   simple('is_dc', '1 if this node is the designated controller', () => Number(node.controller.state.dc === node.self));
-  simple('settled', '1 if the cluster is idle', () => Number(node.controller.state.isSettled));
+  simple('settled', '1 if the cluster is idle', () => Number(node.isClusterIdle));
   simple('members', 'number of members in the current view', () => node.controller.state.members.length);
   simple('view', 'number of the current view', () => node.controller.state.viewNumber ?? 0);
   simple('cib_epoch', 'epoch of the configuration, which increases with each change', () => node.cib.version.epoch);

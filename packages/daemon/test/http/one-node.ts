@@ -19,6 +19,10 @@ import { epoch, fail, instant, type Instant, ok, seededRandom, SystoleError } fr
 import { identitySeal, timingProfiles } from '@systole/messaging';
 import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
+import { Hono } from 'hono';
+import { CallerAccess } from '../../src/http/request/caller-access.ts';
+import { type App, refuseError } from '../../src/http/request/respond.ts';
+import { pageRoutes } from '../../src/http/routes/pages.ts';
 
 const agents = agentCatalog(standardPlaces({ ra: `${import.meta.dirname}/../../../ra`, stonith: '/nowhere' }));
 const access = { node: 'n1', url: 'https://10.0.0.1:5417', isUp: true };
@@ -277,4 +281,16 @@ export class OneNode {
     });
     return { status: response.status, body: (await response.json()) as Record<string, unknown> };
   }
+}
+
+/** The console's routes for a signed-in root who may configure. */
+export function pagesOf(backend: Backend): App {
+  const app: App = new Hono();
+  app.onError(refuseError);
+  app.use(async (context, next) => {
+    context.set('access', new CallerAccess(backend, { user: 'root', groups: [], isPrivileged: true }));
+    await next();
+  });
+  pageRoutes(app, backend, () => ({ may: 'configure' }));
+  return app;
 }

@@ -123,8 +123,8 @@ describe('a draft', () => {
     await page.does(web);
     page.rights = { may: 'operate' };
     for (const line of [
-      'resource stop web',
       'resource restart web',
+      'resource stop web',
       'resource start web',
       'node standby n1',
       'node online n1',
@@ -139,22 +139,18 @@ describe('a draft', () => {
     expect(await page.does({ lines: ['resource stop web'] })).toMatchObject({ status: 422 });
   });
 
-  test('that restarts a resource keeps its preview over time, and says how to complete the restart', async () => {
+  test('that restarts a resource keeps its preview over time', async () => {
     const page = new Page();
     await page.does(unfenced);
     await page.does(web);
     const draft = { lines: ['resource restart web'] };
     const { body: plan } = await page.post<Plan>(consoleRoutes.plan, draft);
-    const finish = { lines: ['resource restart web (done)'] };
     expect(plan).toMatchObject({
       steps: [{ text: 'restart web on n1', from: 'n1', to: 'n1' }],
-      finish: { when: 'stopped', draft: finish },
+      isTemporary: true,
     });
-    const before = page.one.node.cib.configuration.resources;
     page.one.run(5000);
     expect(await page.post(consoleRoutes.do, { draft, shown: plan.shown })).toMatchObject({ status: 200 });
-    await page.does(finish);
-    expect(page.one.node.cib.configuration.resources).toEqual(before);
   });
 
   test('whose response was lost is not applied twice, even after a daemon restart', async () => {

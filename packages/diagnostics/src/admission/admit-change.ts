@@ -5,15 +5,19 @@
  * changed and repaired.
  */
 import type { Override } from '@systole/api';
-import { type AgentName, type Cib, clusterOption, diff, emptyConfiguration } from '@systole/cib';
+import { type AgentName, type Cib, clusterOption, type Configuration, diff, emptyConfiguration } from '@systole/cib';
 import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { valueLengthViolations } from '../lint/identifiers.ts';
 import { nameViolations } from '../lint/names.ts';
 import { type AgentLookup, changedPrimitives, parameterViolations } from '../lint/parameters.ts';
 import { addedViolations } from '../lint/rules.ts';
-import type { Violation } from '../lint/violation.ts';
+import { suspicious, type Violation } from '../lint/violation.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
+import { ticketViolations } from './tickets.ts';
+import { unsatisfiable } from '../lint/constraints.ts';
+import { addedFindings } from '../lint/finding.ts';
+import { unknownMembers } from '../lint/references.ts';
 
 /** What the decision depends on besides the two CIBs. */
 export interface AdmissionFacts {
@@ -26,6 +30,8 @@ export interface AdmissionFacts {
   /** Metadata of the agents that `agentsToDescribe` names. Absent: parameters are not checked. */
   readonly agents?: AgentLookup;
   readonly override?: Override;
+  /** Present if the configuration has changed since the author read it: returns the result that they expected. */
+  readonly intended?: () => Configuration | undefined;
 }
 
 export interface Admission {
@@ -44,7 +50,11 @@ export function admitChange(before: Cib, after: Cib, facts: AdmissionFacts): Adm
   if (!checked.ok)
     return { errors: checked.error.map(schemaViolation), warnings: [], code: 'invalid', problems: checked.error };
   const { errors, warnings } = decide(
-    [...ruleViolations(before, after, facts), ...sizeViolations(before, after, facts)],
+    [
+      ...ruleViolations(before, after, facts),
+      ...sizeViolations(before, after, facts),
+      ...ticketViolations(before.status.tickets, after.status.tickets),
+    ],
     facts.override,
   );
   const unsafe = guards(before, after, facts);
@@ -105,13 +115,32 @@ const schemaViolation = ({ path, message, advice = 'correct or remove it' }: Pro
 function ruleViolations(
   { configuration: old }: Cib,
   { configuration }: Cib,
-  { agents }: AdmissionFacts,
+  { agents, intended }: AdmissionFacts,
 ): readonly Violation[] {
   if (old === configuration) return [];
   return [
     ...addedViolations(old, configuration),
     ...(agents === undefined ? [] : parameterViolations(old, configuration, agents)),
+    ...(intended === undefined ? [] : clashes(old, configuration, intended)),
   ];
+}
+
+/** Errors that an author may commit knowingly, but has not seen, because they arise only with a concurrent change. */
+function clashes(
+  before: Configuration,
+  after: Configuration,
+  intended: () => Configuration | undefined,
+): readonly Violation[] {
+  const errorsOf = (configuration: Configuration): readonly Violation[] => [
+    ...unsatisfiable(configuration).filter(({ level }) => level === 'error'),
+    ...unknownMembers(configuration),
+  ];
+  const errors = errorsOf(after);
+  const added = errors.length === 0 ? [] : addedFindings(errorsOf(before), errors);
+  const expected = added.length === 0 ? undefined : intended();
+  return (expected === undefined ? [] : addedFindings(errorsOf(expected), added)).map(({ id = '', text }) =>
+    suspicious(id, `together with a concurrent change: ${text}`, 'see systole history changes'),
+  );
 }
 
 function sizeViolations(before: Cib, after: Cib, { messageBytesMax }: AdmissionFacts): readonly Violation[] {

@@ -1,5 +1,6 @@
 /** Helpers for resource names: matching them to status rows, and shortening long lists. */
-import type { ResourceRow } from '@systole/api';
+
+export { rowsNamed } from '@systole/language/edits/find';
 
 /** Maximum number of names listed in one line. */
 const MAX_NAMES_SHOWN = 8;
@@ -18,12 +19,3 @@ export const groupNames = (names: readonly string[]): readonly (readonly string[
 
 /** Strips the instance number from an ID. */
 export const baseOf = (id: string): string => id.replace(/:\d+$/, '');
-
-/**
- * Returns the rows that a name refers to: the resource itself, the members of a group, clone or bundle, or the replicas
- * that contain it.
- */
-export const rowsNamed = (rows: readonly ResourceRow[], name: string): readonly ResourceRow[] =>
-  rows.filter(({ id, within, group, inside, parts = [] }) =>
-    [id, baseOf(id), within, group, inside, ...parts].includes(name),
-  );

@@ -15,13 +15,15 @@ export function constraints(configuration: Configuration, now: number, timeZone:
         advice: `delete ${constraint.id}`,
       });
   }
-  return [
-    ...found,
-    ...contradictions(configuration.constraints),
-    ...nowhere(configuration),
-    ...cycles(configuration.constraints),
-  ];
+  return [...found, ...unsatisfiable(configuration)];
 }
+
+/** Constraints that cannot all hold. */
+export const unsatisfiable = (configuration: Configuration): readonly Finding[] => [
+  ...contradictions(configuration.constraints),
+  ...nowhere(configuration),
+  ...cycles(configuration.constraints),
+];
 
 /** Whether every rule of a location constraint has an end date in the past. */
 const isExpired = (constraint: Constraint, now: number, timeZone: string): boolean =>

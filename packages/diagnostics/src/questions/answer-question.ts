@@ -16,6 +16,7 @@ import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import type { LintFacts } from '../lint/lint.ts';
 import { type AgentCatalog, agentForm, primitiveValues } from './agent-forms.ts';
 import { type DraftPlan, planDraft } from './plan-draft.ts';
+import type { OperationStatus } from '@systole/language/edits/operation';
 
 export type Question =
   | ({ readonly type: 'why' } & WhyQuestion)
@@ -23,6 +24,7 @@ export type Question =
       readonly type: 'plan';
       readonly draft: Draft;
       readonly facts: LintFacts;
+      readonly status: OperationStatus;
       readonly earlier?: Configuration;
       /** Whether agents may be run to get their metadata. */
       readonly asksAgents: boolean;

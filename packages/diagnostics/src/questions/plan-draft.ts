@@ -8,10 +8,11 @@ import {
   type Cib,
   type Configuration,
   diff,
+  pendingOperations,
   readableCib,
   withClusterFacts,
 } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { admitChange } from '../admission/admit-change.ts';
@@ -19,8 +20,15 @@ import { refusalOf } from '../admission/refusal.ts';
 import { diffItems } from '../decision/diff.ts';
 import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
-import { finishOf } from '@systole/language/edits/finish';
-import { editByLines, type LineFacts } from '@systole/language/edits/line';
+import { editByLines } from '@systole/language/edits/line';
+import { type CleanUpTarget, cleanUpTargets } from '@systole/language/edits/clean-up';
+import { placesOf } from '@systole/language/edits/move';
+import {
+  type AttributeUpdate,
+  factsOf,
+  type OperationStatus,
+  withAttributeUpdate,
+} from '@systole/language/edits/operation';
 import { beyondOperating } from '@systole/language/edits/operating';
 import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/items';
 import { mapSets } from '@systole/language/walk';
@@ -36,6 +44,7 @@ export interface PlanInput {
   readonly cib: Cib;
   readonly present: Present;
   readonly facts: LintFacts;
+  readonly status: OperationStatus;
   /** The configuration that an `undo` would restore. */
   readonly earlier?: Configuration;
   /** If absent, parameters are not checked against agent metadata. */
@@ -50,6 +59,7 @@ export interface DraftPlan {
   readonly sameness: string;
   /** Absent if the configuration does not change. */
   readonly change?: Change;
+  readonly attributes: readonly AttributeUpdate[];
   /** Why admission control would refuse the change. */
   readonly refusal?: string;
   /** The first part of the change that needs the `configure` permission instead of `operate`. */
@@ -59,8 +69,7 @@ export interface DraftPlan {
 /** @throws SystoleError, LanguageProblem or LanguageProblems if the draft is invalid. */
 export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const { cib, present, facts, agents, reader } = input;
-  const known = lineFacts(cib, present);
-  const after = afterDraft(draft, input, known);
+  const { after, attributes } = outcomeOf(draft, input, present.now);
   const { configuration } = after;
   const admission = admitChange(
     cib,
@@ -100,16 +109,16 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
         ...newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
       ].map((finding) => ({ ...finding, text: withoutSecrets(finding.text, secrets) })),
       steps,
-      ...finishOf(draft, known.placesOf),
+      ...temporaryOf(cib.configuration, configuration, input.status),
     },
     sameness: JSON.stringify([
       draft,
+      attributes,
       // An expiry relative to now differs between otherwise identical plans, so compute it from a fixed time.
-      isDated(difference)
-        ? differenceTo(readable(afterDraft(draft, input, { ...known, now: 0 }).configuration))
-        : difference,
+      isDated(difference) ? differenceTo(readable(outcomeOf(draft, input, 0).after.configuration)) : difference,
       steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text),
     ]),
+    attributes,
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
     ...(admission.errors[0] === undefined ? {} : { refusal: admission.errors[0].text }),
     ...(beyond === undefined ? {} : { beyondOperating: beyond }),
@@ -145,13 +154,36 @@ const isDated = (difference: string): boolean => /\d{4}-\d\d-\d\dT/.test(differe
 const isRestart = (draft: Draft): boolean =>
   'lines' in draft && draft.lines.every((line) => /^\s*resource\s+restart\s/.test(line));
 
-/** Returns the CIB with the draft applied. Durations in the draft start at `known.now`. */
-function afterDraft(draft: Draft, { cib, present, earlier }: PlanInput, known: LineFacts): Cib {
+/** Whether the draft begins an operation that the cluster finishes and, for a move, how to move back. */
+function temporaryOf(
+  before: Configuration,
+  after: Configuration,
+  status: OperationStatus,
+): Pick<Plan, 'isTemporary' | 'back'> {
+  const earlier = new Set(pendingOperations(before).map((operation) => JSON.stringify(operation)));
+  const [begun, other] = pendingOperations(after).filter((operation) => !earlier.has(JSON.stringify(operation)));
+  if (begun === undefined) return {};
+  const [id = ''] = begun.resources;
+  const [from, ...more] = begun.kind === 'move' && other === undefined ? placesOf(status.resources, id) : [];
+  const back = from === undefined || more.length > 0 ? {} : { back: { lines: [sh`resource move ${id} ${from}`] } };
+  return { isTemporary: true, ...back };
+}
+
+/** Applies the draft. Durations in it start at `now`. */
+function outcomeOf(
+  draft: Draft,
+  input: PlanInput,
+  now: number,
+): { readonly after: Cib; readonly attributes: readonly AttributeUpdate[] } {
+  if (!('lines' in draft)) return { after: afterAction(draft, input), attributes: [] };
+  const { cib, status } = input;
+  const { draft: edited, attributes } = editByLines(cib, draft.lines, factsOf(status, now));
+  const configuration = withKnownSecrets(cib.configuration, edited.finish());
+  return { after: attributes.reduce(withAttributeUpdate, { ...cib, configuration }), attributes };
+}
+
+function afterAction(draft: Exclude<Draft, { lines: unknown }>, { cib, present, earlier, status }: PlanInput): Cib {
   if ('undo' in draft) return earlier === undefined ? cib : { ...cib, configuration: earlier };
-  if ('lines' in draft) {
-    const edited = editByLines(cib.configuration, draft.lines, known).finish();
-    return { ...cib, configuration: withKnownSecrets(cib.configuration, edited) };
-  }
   if ('whatIf' in draft) return injected(cib, draft.whatIf, present);
   switch (draft.act) {
     case 'fence':
@@ -159,7 +191,7 @@ function afterDraft(draft: Draft, { cib, present, earlier }: PlanInput, known: L
     case 'confirmDown':
       return injected(cib, { nodesDown: [draft.node] }, present);
     case 'cleanUp':
-      return withoutFailures(cib, draft.resource, draft.node);
+      return cleanUpTargets(status.resources, draft).reduce(withoutFailures, cib);
     default:
       return cib;
   }
@@ -172,8 +204,8 @@ function injected(cib: Cib, injections: Parameters<typeof inject>[1], { now }: P
 }
 
 /** Simulates a cleanup: removes the resource's fail counts and failed operations. */
-function withoutFailures(cib: Cib, resource: string, node: string | undefined): Cib {
-  const isOf = (name: string): boolean => name === resource || name.replace(/:\d+$/, '') === resource;
+function withoutFailures(cib: Cib, { resource, node }: CleanUpTarget): Cib {
+  const isOf = (name: string): boolean => name === resource || baseOf(name) === resource;
   const nodes = cib.status.nodes.map((state) => {
     if (node !== undefined && state.name !== node) return state;
     return {
@@ -191,25 +223,6 @@ function withoutFailures(cib: Cib, resource: string, node: string | undefined): 
     };
   });
   return { ...cib, status: { ...cib.status, nodes } };
-}
-
-/** Builds the facts for editing commands. The cluster state is computed lazily and at most once. */
-function lineFacts(cib: Cib, present: Present): LineFacts {
-  let state: ReturnType<typeof readClusterState> | undefined;
-  const read = (): ReturnType<typeof readClusterState> => (state ??= readClusterState(cib, present.now, present));
-  return {
-    now: present.now,
-    nodes: () => read().nodes.map(({ name }) => name),
-    stopMs: (resource) => durationsIn(cib)(resource, 'stop'),
-    placesOf: (resource) => {
-      const found = read().instances.filter((instance) => {
-        for (let at: typeof instance | undefined = instance; at !== undefined; at = at.parent)
-          if (at.configId === resource) return instance.kind === 'primitive' && instance.role !== 'Unpromoted';
-        return false;
-      });
-      return [...new Set(found.flatMap(({ activeNodes }) => activeNodes.map(({ name }) => name)))];
-    },
-  };
 }
 
 /** Returns a lookup of how long a resource's most recent operation of each kind took, on any node. */

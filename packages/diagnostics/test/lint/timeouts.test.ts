@@ -1,4 +1,4 @@
-import { allPrimitives, emptyConfiguration } from '@systole/cib';
+import { allPrimitives, emptyCib } from '@systole/cib';
 import { editByLines } from '@systole/language/edits/line';
 import { parseDescription } from '@systole/ra';
 import { expect, test } from 'vitest';
@@ -9,9 +9,9 @@ const metadata = `<resource-agent name="db"><parameters/><actions>
   <action name="monitor" timeout="30s" interval="10s"/></actions></resource-agent>`;
 
 function timeouts(operations: string, implied: readonly string[] = []): readonly string[] {
-  const known = { now: 0, nodes: () => [], stopMs: () => undefined, placesOf: () => [] };
+  const known = { now: 0, node: 'n1', nodes: [], resources: [] };
   const lines = [`configure primitive db ocf:test:db ${operations}`];
-  const [primitive] = allPrimitives(editByLines(emptyConfiguration, lines, known).finish().resources);
+  const [primitive] = allPrimitives(editByLines(emptyCib, lines, known).draft.finish().resources);
   const description = parseDescription(metadata);
   if (primitive === undefined || !description.ok) throw new Error('invalid test input');
   return withRecommendedTimeouts(primitive, description.value, implied).map((one) => `${one.name} ${one.timeout}`);

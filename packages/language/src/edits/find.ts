@@ -1,9 +1,10 @@
 /** Looks up nodes and resources in a draft by the names used in commands. */
-import { isRemoteAgent } from '@systole/cib';
+import { isRemoteAgent, resourceIdOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft.ts';
 import { type Item, type ItemOf, membersOf } from '../items.ts';
 import { didYouMean } from '../suggest.ts';
+import type { ResourceRow } from '@systole/api';
 
 export type Find = (draft: Draft, name: string) => Item;
 
@@ -51,3 +52,12 @@ export function namesWithin(draft: Draft, ids: readonly string[]): readonly stri
     return item === undefined ? [id] : [id, ...namesWithin(draft, membersOf(item))];
   });
 }
+
+/**
+ * Returns the rows that a name refers to: the resource itself, the members of a group, clone or bundle, or the replicas
+ * that contain it.
+ */
+export const rowsNamed = (rows: readonly ResourceRow[], name: string): readonly ResourceRow[] =>
+  rows.filter(({ id, within, group, inside, parts = [] }) =>
+    [id, resourceIdOf(id), within, group, inside, ...parts].includes(name),
+  );

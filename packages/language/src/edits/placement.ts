@@ -1,5 +1,14 @@
 /** Temporary placement with location constraints: `resource move`, `ban` and `clear`. */
-import { type Constraint, INFINITY, optionValue, resourceMeta, type Rule } from '@systole/cib';
+import {
+  type Constraint,
+  type DateExpression,
+  INFINITY,
+  moveMarker,
+  optionValue,
+  resourceMeta,
+  restartId,
+  type Rule,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft.ts';
 import type { Item } from '../items.ts';
@@ -15,6 +24,8 @@ export interface Placement {
   readonly until?: number | undefined;
   /** The role that the constraint applies to. If it is given, the resource may also be a member of a group or clone. */
   readonly role?: 'Started' | 'Promoted';
+  /** The cluster removes the constraint when the move has finished, unless the resource would move back. */
+  readonly isTemporary?: boolean;
 }
 
 /**
@@ -124,24 +135,46 @@ const roleOf = (item: Item): { readonly role?: 'Promoted' } =>
  * A preference or a ban. One that expires has a rule, whose ids are those that Pacemaker's `crm_resource --clear` looks
  * for.
  */
-function locationOf(item: Item, node: string, score: number, { until, role }: Placement): Constraint {
+function locationOf(
+  item: Item,
+  node: string,
+  score: number,
+  { until, role, isTemporary = false }: Placement,
+  id = score > 0 ? preferId(item.id) : banId(item.id, node),
+): Constraint {
   const resource = item.id;
-  const id = score > 0 ? preferId(resource) : banId(resource, node);
-  const location = { kind: 'location', id, resource, ...(role === undefined ? roleOf(item) : { role }) } as const;
+  const location = {
+    kind: 'location',
+    id,
+    resource,
+    ...(role === undefined ? roleOf(item) : { role }),
+    ...(isTemporary ? { comments: [moveMarker] } : {}),
+  } as const;
   if (until === undefined) return { ...location, node, score, rules: [] };
   const [ruleId, expressionId, lifetimeId] =
     score > 0
       ? ([preferId(`rule-${resource}`), preferId(`expr-${resource}`), preferId(`lifetime-end-${resource}`)] as const)
       : ([`${id}-rule`, `${id}-expr`, `${id}-lifetime`] as const);
-  const end = new Date(until).toISOString().replace(/\.\d+Z$/, 'Z');
   const rule: Rule = {
     id: ruleId,
     score,
     booleanOp: 'and',
     expressions: [
       { type: 'attribute', id: expressionId, attribute: '#uname', operation: 'eq', value: node, valueType: 'string' },
-      { type: 'date', id: lifetimeId, operation: 'lt', end },
+      beforeTime(lifetimeId, until),
     ],
   };
   return { ...location, rules: [rule] };
 }
+
+/** The ban that stops one instance for a restart. It has an id of its own, so that it replaces no ban of the operator. */
+export const restartBan = (item: Item, node: string, placement: Placement): Constraint =>
+  locationOf(item, node, -INFINITY, placement, restartId(item.id, node));
+
+/** True before `until`, a Unix time in milliseconds. */
+export const beforeTime = (id: string, until: number): DateExpression => ({
+  type: 'date',
+  id,
+  operation: 'lt',
+  end: new Date(until).toISOString().replace(/\.\d+Z$/, 'Z'),
+});

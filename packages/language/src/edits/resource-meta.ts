@@ -9,6 +9,8 @@ import type { Draft } from '../draft.ts';
 import type { Item } from '../items.ts';
 import { hasSharedSet, readValue, valuesByRule, withValue } from '../values.ts';
 import { findResource, namesWithin, untagged } from './find.ts';
+import { ArgumentError } from './operation.ts';
+import { endRestarts } from './restart.ts';
 
 export type ResourceRole = 'Started' | 'Stopped' | 'Promoted' | 'Unpromoted';
 
@@ -32,7 +34,16 @@ type Attribute = keyof typeof attributes;
 export function setRole(draft: Draft, ids: readonly string[], role: ResourceRole): void {
   if (role === 'Promoted' || role === 'Unpromoted')
     for (const id of untagged(draft, ids)) needPromotable(findResource(draft, id));
+  if (role === 'Started') endRestarts(draft, untagged(draft, ids));
   setResourceMeta(draft, ids, 'target-role', role);
+}
+
+/** `RESOURCE [on|off]` */
+export function setResourceMaintenance(draft: Draft, [id = '', state = 'on']: readonly string[]): void {
+  const isOn = /^(?:on|true|yes)$/i.test(state);
+  if (!isOn && !/^(?:off|false|no)$/i.test(state))
+    throw new ArgumentError(`maintenance: expected on or off, found "${state}"`);
+  setResourceMeta(draft, [id], 'maintenance', String(isOn));
 }
 
 function needPromotable(item: Item): void {

@@ -1,31 +1,117 @@
-/** A restart by a client that waits: one edit stops the resources, and a second edit undoes the first. */
+/**
+ * Begins restarts and relocations, which the cluster then finishes (`pending-operations.ts` in `cib`). What they add
+ * also expires, so that no service stays stopped in a partition that has no quorum and cannot remove it.
+ */
+import {
+  type AttributeSet,
+  type Cib,
+  INFINITY,
+  relocateId,
+  resourceIdOf,
+  restartId,
+  temporaryRuleId,
+} from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft.ts';
-import { readValue, withValue } from '../values.ts';
-import { findResource, namesWithin } from './find.ts';
-import { banId, banResource, type Placement } from './placement.ts';
-import { setRole } from './resource-meta.ts';
+import { type Item, isResource } from '../items.ts';
+import { readValue, setsOf, withSets } from '../values.ts';
+import { findResource, namesWithin, rowsNamed, untagged } from './find.ts';
+import type { OperationFacts } from './operation.ts';
+import { beforeTime, restartBan } from './placement.ts';
 
-/** Restores what the first edit replaced. It is applied to a later draft. */
-export type EndRestart = (draft: Draft) => void;
+/** The time that the stop phase of a restart, or a relocation, may take unless the operator allows more. */
+export const operationTimeoutMs = 600_000;
 
-/** Stops the resources on all nodes. */
-export function beginRestart(draft: Draft, ids: readonly string[]): EndRestart {
-  const roles = namesWithin(draft, ids).map(
-    (id) => [id, readValue(findResource(draft, id), 'meta', 'target-role')] as const,
+type Status = Cib['status'];
+type Facts = Pick<OperationFacts, 'now' | 'timeoutMs'>;
+
+const expiryOf = ({ now, timeoutMs = 0 }: Facts): number => now + Math.max(timeoutMs, operationTimeoutMs);
+
+/** Stops the resources on all nodes. They start again when all of them have stopped. */
+export function restartResources(
+  draft: Draft,
+  given: readonly string[],
+  facts: Facts & Pick<OperationFacts, 'resources'>,
+): void {
+  const ids = untagged(draft, given);
+  const [first = ''] = ids;
+  for (const id of ids) {
+    if (readValue(findResource(draft, id), 'meta', 'target-role')?.toLowerCase() === 'stopped')
+      throw new SystoleError('refused', `${id} is stopped; start it with: systole resource start ${id}`);
+  }
+  if (!ids.some((id) => rowsNamed(facts.resources, id).some(({ nodes }) => nodes.length > 0)))
+    throw new SystoleError('refused', `${given.join(', ')} is not running; to find out why: systole explain ${first}`);
+  for (const id of namesWithin(draft, ids)) {
+    const item = findResource(draft, id);
+    if (ids.includes(id) || mayOverride(item, 'target-role'))
+      override(draft, item, expiring(restartId(id), first, 'target-role', 'Stopped', expiryOf(facts)));
+  }
+}
+
+/** Stops the instance of a clone or bundle on one node or, with the role `Promoted`, only demotes it. */
+export function restartInstance(
+  draft: Draft,
+  id: string,
+  node: string,
+  role: 'Started' | 'Promoted',
+  facts: Facts,
+): void {
+  const value = restartBan(findResource(draft, id), node, { role, until: expiryOf(facts) });
+  draft.update({ kind: 'constraint', id: value.id, value });
+}
+
+/** Ends the stop phase of any restart of these resources. */
+export function endRestarts(draft: Draft, ids: readonly string[]): void {
+  for (const id of namesWithin(draft, ids)) {
+    const item = findResource(draft, id);
+    const sets = setsOf(item, 'meta').filter((set) => set.id !== restartId(id));
+    if (sets.length < setsOf(item, 'meta').length) draft.update(withSets(item, 'meta', sets));
+  }
+}
+
+/** The primitives among `ids` that were running before a restart, and have not been stopped or started since. */
+export function notRestarted(
+  before: Status,
+  after: Status,
+  ids: readonly string[],
+): readonly { readonly id: string; readonly node: string }[] {
+  const running = ({ nodes }: Status) =>
+    nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
+      history.flatMap(({ id, operations }) => {
+        const once = ids.includes(resourceIdOf(id)) ? operations.filter(({ intervalMs }) => intervalMs === 0) : [];
+        const last = once.toSorted((a, b) => a.callId - b.callId).at(-1);
+        // A probe returns 8 for the promoted role.
+        const isRunning = last !== undefined && last.operation !== 'stop' && [0, 8].includes(last.exitCode);
+        return isRunning ? [{ id, node, key: `${node} ${id} ${last.callId} ${last.transitionKey}` }] : [];
+      }),
+    );
+  const earlier = new Set(running(before).map(({ key }) => key));
+  return running(after).filter(({ key }) => earlier.has(key));
+}
+
+/** Suspends all stickiness, so that resources move to their preferred nodes. */
+export function relocateResources(draft: Draft, facts: Facts): void {
+  const unsticky = (id: string): AttributeSet => expiring(id, 'all', 'resource-stickiness', '0', expiryOf(facts));
+  for (const item of draft.items.filter(isResource))
+    if (mayOverride(item, 'resource-stickiness')) override(draft, item, unsticky(relocateId(item.id)));
+  // Clones are sticky by default, so this is needed even if no default is configured.
+  draft.update({ kind: 'resourceDefaults', id: relocateId(), value: unsticky(relocateId()), hasId: true });
+}
+
+/** Whether a resource may have a value of its own, which takes precedence over one that it would inherit. */
+const mayOverride = (item: Item, name: string): boolean =>
+  (item.kind === 'primitive' && item.value.template !== undefined) ||
+  setsOf(item, 'meta').some(
+    ({ idRef, pairs }) => idRef !== undefined || pairs.some((pair) => (pair.name ?? name) === name),
   );
-  setRole(draft, ids, 'Stopped');
-  return (later) => {
-    for (const [id, role] of roles) later.update(withValue(findResource(later, id), 'meta', 'target-role', role));
-  };
+
+function override(draft: Draft, item: Item, set: AttributeSet): void {
+  draft.update(withSets(item, 'meta', [set, ...setsOf(item, 'meta').filter(({ id }) => id !== set.id)]));
 }
 
-/** Stops the instance of a clone or bundle on one node, by a ban. */
-export function beginRestartOn(draft: Draft, id: string, ban: Placement & { readonly node: string }): EndRestart {
-  const constraintId = banId(id, ban.node);
-  const replaced = draft.find(constraintId);
-  banResource(draft, id, ban);
-  return (later) => {
-    if (replaced !== undefined) later.update(replaced);
-    else if (later.find(constraintId) !== undefined) later.remove([constraintId]);
-  };
-}
+const expiring = (id: string, batch: string, name: string, value: string, until: number): AttributeSet => ({
+  id,
+  score: INFINITY,
+  rule: { id: temporaryRuleId(id, batch), booleanOp: 'and', expressions: [beforeTime(`${id}-until`, until)] },
+  pairs: [{ id: `${id}-${name}`, name, value }],
+});

@@ -1,14 +1,14 @@
-import { emptyConfiguration } from '@systole/cib';
+import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { editByLines } from '../../src/edits/line.ts';
 import { beyondOperating } from '../../src/edits/operating.ts';
 
-const facts = { now: 0, nodes: () => [], stopMs: () => undefined, placesOf: () => [] };
+const facts = { now: 0, node: 'n1', nodes: [], resources: [] };
 const base = editByLines(
-  emptyConfiguration,
+  emptyCib,
   ['configure primitive lb ocf:systole:ipvs params file=/etc/rules', 'configure primitive other ocf:systole:dummy'],
   facts,
-).finish();
+).draft.finish();
 
 test.for([
   ["resource param lb set drain '10.0.0.11:80 [fd00::11]:80'", undefined],
@@ -16,5 +16,7 @@ test.for([
   ['resource param lb set file /etc/other', 'lb'],
   ['resource param other set drain 10.0.0.11', 'other'],
 ] as const)('only a list of addresses to drain counts as operating: %s', ([line, beyond]) => {
-  expect(beyondOperating(base, editByLines(base, [line], facts).finish())).toBe(beyond);
+  expect(beyondOperating(base, editByLines({ ...emptyCib, configuration: base }, [line], facts).draft.finish())).toBe(
+    beyond,
+  );
 });

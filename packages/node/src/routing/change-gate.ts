@@ -1,6 +1,9 @@
 /**
  * Passes every change of the CIB through admission control before the controller sees it. A change that touches agent
  * parameters first waits, for a bounded time, for the metadata of those agents.
+ *
+ * Two changes that are each valid can be invalid together. A configuration change therefore applies only to the epoch
+ * that it was checked against. If another change is ordered first, it is checked and sent again.
  */
 import {
   type Admission,
@@ -11,12 +14,19 @@ import {
 import { limited, refusalOf } from '@systole/diagnostics/admission/refusal';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import type { Finding } from '@systole/api';
-import { type AgentName, applyChange, type Cib } from '@systole/cib';
+import {
+  type AgentName,
+  applyChange,
+  type Cib,
+  type Configuration,
+  type Conflict,
+  touchesConfiguration,
+} from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import type { ProcessEnded } from '@systole/kernel';
+import { elapsed, type Instant, later, type ProcessEnded, type Result } from '@systole/kernel';
 import { Descriptions } from '@systole/lrm';
 import { type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
-import type { ChangeRequest, NodeEffect, NodeRequest } from '../context/contract.ts';
+import type { ChangeRequest, NodeRequest } from '../context/contract.ts';
 import type { NodePorts } from '../context/node-start.ts';
 import type { NodeContext } from './node-context.ts';
 
@@ -29,8 +39,15 @@ const metadataProcessesMax = 4;
 /** Maximum number of changes that wait for metadata; further ones proceed without it. */
 const waitingMax = 100;
 
+/** Maximum number of changes that wait for their turn; further ones are refused. */
+const queuedMax = 1000;
+
+/** How long a change may be checked and sent again. Clients wait for 30 s. */
+const attemptsTimeoutMs = 25_000;
+
 interface GateParts {
   readonly cib: () => Cib;
+  readonly configurationAt: (epoch: number) => Result<Configuration, string>;
   readonly messageBytesMax: number;
   readonly places: AgentPlaces;
   readonly ports: Pick<NodePorts, 'wallClock' | 'firstExisting' | 'isBesidePacemaker' | 'agentNames'>;
@@ -38,7 +55,12 @@ interface GateParts {
 
 interface Waiting {
   readonly request: ChangeRequest;
-  readonly agents: readonly AgentName[];
+  readonly deadline: Instant;
+  /** The agents whose metadata it waits for. */
+  agents: readonly AgentName[];
+  readonly needsTurn: boolean;
+  /** Set while the controller has the change. */
+  isSent?: boolean;
 }
 
 export class ChangeGate {
@@ -49,6 +71,10 @@ export class ChangeGate {
   #isCacheExpiring = false;
   /** By request id, in order of arrival. */
   readonly #waiting = new Map<string, Waiting>();
+  /** The last configuration change that was sent. Another one for the same epoch could not succeed as well. */
+  #turn: { readonly requestId: string; readonly epoch: number } | undefined;
+  /** Whether a waiting change may have become ready, other than by the end of the turn. */
+  #isDirty = false;
   /** Warnings of admitted changes that the controller has not answered yet, by request id. */
   readonly #warnings = new Map<string, readonly Finding[]>();
 
@@ -63,18 +89,29 @@ export class ChangeGate {
 
   change(requestId: string, request: ChangeRequest): void {
     if (request.isUnchecked === true) return this.#forward(requestId, request);
+    if (this.#waiting.size >= queuedMax) {
+      const message = `too many pending changes (${queuedMax}); try again later`;
+      return this.#answer(requestId, { ok: false, code: 'unavailable', message });
+    }
     this.#guarded(requestId, () => {
       const before = this.#parts.cib();
       const after = applyChange(before, request.change);
       const needed = after.ok && this.#waiting.size < waitingMax ? agentsToDescribe(before, after.value) : [];
       const agents = [...new Map(needed.map((agent) => [formatAgentName(agent), agent])).values()];
-      this.#waiting.set(requestId, { request, agents });
+      const deadline = later(this.#context.now(), attemptsTimeoutMs);
+      const waiting: Waiting = { request, agents, deadline, needsTurn: touchesConfiguration(request.change) };
+      this.#waiting.set(requestId, waiting);
       this.#context.startTimer(timerOf(requestId), metadataTimeoutMs, () => {
-        this.#decide(requestId, request);
-        this.#proceed();
+        waiting.agents = [];
+        this.#isDirty = true;
+        this.#context.startTimer(
+          timerOf(requestId),
+          attemptsTimeoutMs - metadataTimeoutMs,
+          () => (this.#isDirty = true),
+        );
       });
     });
-    this.#proceed();
+    this.#isDirty = true;
   }
 
   setAttributes(requestId: string, request: Extract<NodeRequest, { type: 'setAttributes' }>): void {
@@ -88,26 +125,46 @@ export class ChangeGate {
     this.#processes -= 1;
     this.#metadata.ended(input);
     this.#expireCacheLater();
-    this.#proceed();
+    this.#isDirty = true;
   }
 
-  /** Adds the warnings of an admitted change to the controller's answer. */
-  withWarnings(effect: AnswerEffect): AnswerEffect {
-    const { requestId, answer } = effect;
+  /** Returns what to tell the client, with the warnings, or undefined if the change will be sent again. */
+  answered(requestId: string, answer: Answer): Answer | undefined {
+    const waiting = this.#waiting.get(requestId);
     const warnings = this.#warnings.get(requestId);
     this.#warnings.delete(requestId);
-    if (warnings === undefined || !answer.ok) return effect;
-    return { ...effect, answer: { ok: true, value: { ...(answer.value as object), warnings } } };
+    if (this.#turn?.requestId === requestId) this.#turn = undefined;
+    if (waiting !== undefined) {
+      this.#isDirty = true;
+      if (waiting.isSent === true && waiting.request.ifEpoch === undefined && isOvertaken(answer)) {
+        waiting.isSent = false;
+        return undefined;
+      }
+      this.#waiting.delete(requestId);
+      this.#context.stopTimer(timerOf(requestId));
+    }
+    return warnings === undefined || !answer.ok
+      ? answer
+      : { ok: true, value: { ...(answer.value as object), warnings } };
   }
 
-  /** Decides every change that has its metadata. */
-  #proceed(): void {
+  /** Decides every change that is ready. Called after each step. */
+  proceed(): void {
+    // The turn ends at the delivery, because the answer may wait for slow disks.
+    if (this.#turn !== undefined && this.#turn.epoch !== this.#parts.cib().version.epoch) this.#turn = undefined;
+    else if (!this.#isDirty) return;
+    this.#isDirty = false;
     let isFirst = true;
-    for (const [requestId, { request, agents }] of this.#waiting) {
-      // Clients use an empty change as a barrier, so it must not overtake an earlier change.
-      const isBlocked = request.change.edits.length === 0 && !isFirst;
-      if (isBlocked || agents.filter((agent) => this.#load(agent)).length > 0) isFirst = false;
-      else this.#decide(requestId, request);
+    for (const [requestId, waiting] of this.#waiting) {
+      const { request, agents, deadline, needsTurn, isSent } = waiting;
+      // Clients use an empty change as a barrier, so it must not overtake a change that may still be sent.
+      const isBlocked = request.change.edits.length === 0 ? !isFirst : needsTurn && this.#turn !== undefined;
+      if (isSent !== true) {
+        if (elapsed(this.#context.now(), deadline) <= 0) this.#answer(requestId, tooBusy);
+        else if (!isBlocked && agents.filter((agent) => this.#load(agent)).length === 0)
+          this.#decide(requestId, waiting);
+      }
+      if (this.#waiting.has(requestId) && (waiting.isSent !== true || needsTurn)) isFirst = false;
     }
   }
 
@@ -123,10 +180,9 @@ export class ChangeGate {
     return true;
   }
 
-  #decide(requestId: string, request: ChangeRequest): void {
+  #decide(requestId: string, waiting: Waiting): void {
     const { cib, messageBytesMax, ports } = this.#parts;
-    this.#waiting.delete(requestId);
-    this.#context.stopTimer(timerOf(requestId));
+    const { request } = waiting;
     this.#guarded(requestId, () => {
       const before = cib();
       const after = applyChange(before, request.change);
@@ -134,15 +190,26 @@ export class ChangeGate {
         const message = `the configuration has changed in the meantime: ${after.error[0]?.path ?? '?'} is not what the change expects`;
         return this.#answer(requestId, { ok: false, code: 'conflict', message, details: { conflicts: after.error } });
       }
+      if (waiting.needsTurn) this.#turn = { requestId, epoch: before.version.epoch };
+      waiting.isSent = true;
       const admission = admitChange(before, after.value, {
         now: ports.wallClock(),
         messageBytesMax,
         isBesidePacemaker: ports.isBesidePacemaker?.() ?? false,
         agents: (agent) => this.#metadataOf(agent),
+        ...(request.change.base.epoch < before.version.epoch ? { intended: () => this.#intended(request) } : {}),
         ...(request.override === undefined ? {} : { override: request.override }),
       });
-      this.#conclude(requestId, request, admission);
+      const condition = waiting.needsTurn ? { ifEpoch: request.ifEpoch ?? before.version.epoch } : {};
+      this.#conclude(requestId, { ...request, ...condition }, admission);
     });
+  }
+
+  /** The result of a change on the configuration that it was based on, if that is still in the history. */
+  #intended({ change }: ChangeRequest): Configuration | undefined {
+    const base = this.#parts.configurationAt(change.base.epoch);
+    const result = base.ok ? applyChange({ ...this.#parts.cib(), configuration: base.value }, change) : undefined;
+    return result?.ok === true ? result.value.configuration : undefined;
   }
 
   #expireCacheLater(): void {
@@ -198,7 +265,18 @@ export class ChangeGate {
   }
 }
 
-type AnswerEffect = Extract<NodeEffect, { type: 'answer' }>;
 type GatedRequest = Extract<NodeRequest, { type: 'change' | 'setAttributes' }>;
 
 const timerOf = (requestId: string): string => `admission.${requestId}`;
+
+const tooBusy: Answer = {
+  ok: false,
+  code: 'conflict',
+  message: `other changes kept this one waiting for ${attemptsTimeoutMs / 1000} s, and nothing was changed; try again`,
+};
+
+/** Whether a change was rejected only because another one was ordered first. */
+const isOvertaken = (answer: Answer): boolean =>
+  !answer.ok &&
+  answer.code === 'conflict' &&
+  (answer.details?.['conflicts'] as readonly Conflict[] | undefined)?.[0]?.path === 'version.epoch';

@@ -1,4 +1,4 @@
-import { diff, type Primitive } from '@systole/cib';
+import { type Configuration, diff, type Primitive } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { beforeEach, expect, test } from 'vitest';
 import type { ChangeRequest } from '../../src/context/contract.ts';
@@ -102,4 +102,41 @@ test('a cluster whose stored CIB exceeds message_max has a DC after a restart, a
   expect(set(stored.slice(1)).ok).toBe(true);
   nodes.run(100);
   expect(idsOn('n3')).toEqual(['b', 'c', 'd', 'e']);
+});
+
+/** Sends changes through several nodes in the same instant. Each is based on the same CIB. */
+function atOnce(changes: readonly (readonly [node: string, edit: Partial<Configuration>])[]): readonly Answer[] {
+  const { cib } = nodes.node('n1');
+  const answers = changes.map(([node, edit]) =>
+    nodes.send(node, {
+      type: 'change',
+      change: diff(cib, { ...cib, configuration: { ...cib.configuration, ...edit } }),
+      user: 'root',
+    }),
+  );
+  nodes.run(10_000);
+  return answers.map((answer) => answer() ?? { ok: false, code: 'timedOut', message: 'no answer' });
+}
+
+test.for([
+  ['n1', 'n2'],
+  ['n3', 'n3'],
+] as const)('of two changes through %s and %s that are invalid together, one is refused', ([one, other]) => {
+  expect(set([primitive('a', 'vip', 'ip')]).ok).toBe(true);
+  const location = { kind: 'location', id: 'home', resource: 'a', node: 'n1', score: 1, rules: [] } as const;
+  const answers = atOnce([
+    [one, { resources: [] }],
+    [other, { constraints: [location] }],
+  ]);
+  expect(answers.map((answer) => (answer.ok ? 'ok' : answer.code)).toSorted()).toEqual(['invalid', 'ok']);
+  const { resources, constraints } = nodes.node('n2').cib.configuration;
+  expect(resources.length).toBe(constraints.length);
+});
+
+test('unrelated simultaneous changes are all committed', () => {
+  const changes = Array.from({ length: 60 }, (_, index) => {
+    return [names[index % 3] ?? '', { resources: [primitive(`r${index}`, 'vip', 'ip')] }] as const;
+  });
+  expect(atOnce(changes).filter(({ ok }) => !ok)).toEqual([]);
+  expect(idsOn('n3')).toHaveLength(60);
 });

@@ -123,8 +123,10 @@ export function encodeHeader(header: DiskHeader): Uint8Array {
   return bytes;
 }
 
+export const isInitialized = (bytes: Uint8Array): boolean => readText(bytes, 0, magic.length) === magic;
+
 export function decodeHeader(bytes: Uint8Array): Result<DiskHeader, string> {
-  if (readText(bytes, 0, magic.length) !== magic) return fail('the disk has not been initialised');
+  if (!isInitialized(bytes)) return fail('the disk has not been initialised');
   if (bytes[8] !== headerVersion)
     return fail(`the disk has format version ${bytes[8]}, but only version ${headerVersion} is supported`);
   const fields = view(bytes);

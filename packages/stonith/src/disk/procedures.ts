@@ -15,6 +15,7 @@ import {
   encodeMailbox,
   encodeSlot,
   headerBytesMax,
+  isInitialized,
   type MailboxContent,
   mailboxOffset,
   nameBytesMax,
@@ -60,8 +61,9 @@ export function* createSlots(
 }
 
 export function* readHeader(): DiskProcedure<DiskHeader> {
-  const header = decodeHeader(yield read(0, headerBytesMax));
-  if (!header.ok) throw new DiskError(header.error);
+  const bytes = yield read(0, headerBytesMax);
+  const header = decodeHeader(bytes);
+  if (!header.ok) throw new DiskError(header.error, { cause: isInitialized(bytes) ? undefined : 'uninitialized' });
   return header.value;
 }
 

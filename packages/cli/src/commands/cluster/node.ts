@@ -1,13 +1,13 @@
 /** `systole node`: node status, standby, maintenance and fencing. */
 import type { NodeRow } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { factsOf, namedNodes, noNode } from '@systole/language/edits/operation';
 import { table } from '../../render/table.ts';
-import { changeConfiguration } from '../../shell/change.ts';
+import { changeConfiguration, type Edit } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { emptied, type WantedState } from '../../shell/wanted-state.ts';
-import { setNodeAttribute } from '@systole/language/edits/edits';
+import { beginStandby, endStandby, setNodeAttribute, standbyArguments } from '@systole/language/edits/edits';
 import { readValues } from '@systole/language/values';
 
 export async function show(context: Context, args: readonly string[]): Promise<void> {
@@ -49,69 +49,63 @@ const stateOf = (node: NodeRow): string =>
     .filter((word) => word !== '')
     .join(', ');
 
-export const noNode = (name: string, names: readonly string[]): SystoleError =>
-  new SystoleError('notFound', `there is no node "${name}"${didYouMean(name, names)}`);
+export { noNode };
 
-/** With a final `reboot` argument, sets a transient attribute, which is cleared when the node leaves the cluster. */
 export async function standby(context: Context, args: readonly string[]): Promise<void> {
-  const last = args.at(-1);
-  const given = last === 'reboot' || last === 'forever' ? args.slice(0, -1) : args;
-  if (last !== 'reboot') {
-    await setAttribute(context, given, 'standby', 'on');
-    return;
-  }
-  const nodes = await namedNodes(context, given);
-  for (const node of nodes) {
-    await context.client.setAttributes({ node, values: { standby: 'on' } });
+  const { names, isTransient } = standbyArguments(args);
+  const nodes = await nodesOf(context, names);
+  await changeNodes(context, 'standby', nodes, (draft) => beginStandby(draft, nodes, isTransient), emptied(nodes));
+  for (const node of isTransient && !context.options.isDryRun ? nodes : [])
     context.remark(`${node} is in standby until it leaves the cluster or you run: systole node online ${node}`);
-  }
-  await waitIfAsked(context, emptied(nodes));
 }
 
 export async function online(context: Context, args: readonly string[]): Promise<void> {
-  const nodes = await namedNodes(context, args);
-  const { status } = await context.client.cib();
-  for (const node of nodes) {
-    const state = status.nodes.find((each) => each.name === node || each.id === node);
-    const pairs = (state?.transientAttributes ?? []).flatMap((set) => set.pairs);
-    if (pairs.some(({ name }) => name === 'standby'))
-      await context.client.setAttributes({ node, values: { standby: null } });
-  }
-  await setAttribute(context, nodes, 'standby', undefined);
-}
-export const maintenance = (context: Context, args: readonly string[]): Promise<void> =>
-  setAttribute(context, args, 'maintenance', 'true');
-export const ready = (context: Context, args: readonly string[]): Promise<void> =>
-  setAttribute(context, args, 'maintenance', undefined);
-
-/** Validates node names; defaults to the local node. @throws SystoleError `notFound` */
-async function namedNodes(context: Context, args: readonly string[]): Promise<readonly string[]> {
-  const status = await context.client.status();
-  const nodes = args.length > 0 ? args : [status.node];
-  const known = status.nodes.map((node) => node.name);
-  for (const node of nodes) if (!known.includes(node)) throw noNode(node, known);
-  return nodes;
+  const nodes = await nodesOf(context, args);
+  await changeNodes(
+    context,
+    'online',
+    nodes,
+    (draft, { status }) => endStandby(draft, nodes, status),
+    outOfStandby(nodes),
+  );
 }
 
-async function setAttribute(
+export async function maintenance(context: Context, args: readonly string[]): Promise<void> {
+  const nodes = await nodesOf(context, args);
+  await changeNodes(context, 'maintenance', nodes, (draft) => setNodeAttribute(draft, nodes, 'maintenance', 'true'));
+}
+
+export async function ready(context: Context, args: readonly string[]): Promise<void> {
+  const nodes = await nodesOf(context, args);
+  await changeNodes(context, 'ready', nodes, (draft) => setNodeAttribute(draft, nodes, 'maintenance', undefined));
+}
+
+const nodesOf = async (context: Context, args: readonly string[]): Promise<readonly string[]> =>
+  namedNodes(args, factsOf(await context.client.status(), Date.now()));
+
+/** The attribute that each command sets, for its JSON result. */
+const results = {
+  standby: { standby: 'on' },
+  online: { standby: null },
+  maintenance: { maintenance: 'true' },
+  ready: { maintenance: null },
+} as const;
+
+async function changeNodes(
   context: Context,
-  args: readonly string[],
-  name: 'standby' | 'maintenance',
-  value: string | undefined,
+  word: keyof typeof results,
+  nodes: readonly string[],
+  edit: Edit,
+  wanted?: WantedState,
 ): Promise<void> {
-  const nodes = await namedNodes(context, args);
-  const word = value === undefined ? (name === 'standby' ? 'online' : 'ready') : name;
-  const wanted = name === 'maintenance' ? undefined : value === undefined ? outOfStandby(nodes) : emptied(nodes);
   const committed = await changeConfiguration(
     context,
     `node ${word} ${nodes.join(' ')}`,
-    (draft) => {
-      setNodeAttribute(draft, nodes, name, value);
-    },
+    edit,
     [],
     wanted && (() => wanted),
   );
-  if (committed !== undefined) context.answer({ nodes, [name]: value ?? null, version: committed.version }, '');
+  if (committed !== undefined) context.answer({ nodes, ...results[word], version: committed.version }, '');
 }
 
 const outOfStandby = (nodes: readonly string[]): WantedState => ({
@@ -166,7 +160,7 @@ export async function clearState(context: Context, args: readonly string[]): Pro
 }
 
 export async function readmit(context: Context, args: readonly string[]): Promise<void> {
-  const [target] = await namedNodes(context, args);
+  const [target] = await nodesOf(context, args);
   if (target === undefined) return;
   await context.client.readmit(target);
   context.answer({ node: target, readmitted: true }, `${target} can now rejoin`);

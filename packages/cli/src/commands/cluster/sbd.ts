@@ -40,6 +40,7 @@ interface Found {
   readonly header?: Times & { readonly uuid: string };
   readonly slots?: readonly Slot[];
   readonly problem?: string;
+  readonly isUninitialized?: true;
 }
 
 // --- disk access -------------------------------------------------------------------------------------------------
@@ -52,6 +53,9 @@ function diskCommandProgram(): string {
     throw new SystoleError('notFound', 'the systoled programs are not installed on this machine');
   return found;
 }
+
+/** The disk program's exit status for a disk without a header. */
+const uninitializedStatus = 3;
 
 /** Runs one disk command on several disks concurrently. */
 function runOnDisks(disks: readonly string[], command: object): Promise<readonly Found[]> {
@@ -67,6 +71,7 @@ function runOnDisks(disks: readonly string[], command: object): Promise<readonly
               resolve({
                 disk,
                 problem: stderr.trim() === '' ? `no response within ${ANSWER_MS} ms` : stderr.trim(),
+                ...(error.code === uninitializedStatus ? { isUninitialized: true } : {}),
               });
           });
         }),
@@ -263,10 +268,10 @@ export async function addDevices(context: Context, words: readonly string[]): Pr
       'warning: msgwait-timeout is less than twice watchdog-timeout; fencing waits long enough only for nodes that record their own watchdog timeout on the disk',
     );
   }
-  for (const { disk, header, problem } of await runOnDisks(added, { type: 'describe' })) {
+  for (const { disk, header, problem, isUninitialized } of await runOnDisks(added, { type: 'describe' })) {
     if (header !== undefined) {
       context.remark(`${disk} is already initialized; keeping its slots and timeouts`);
-    } else if (problem?.includes('has not been initialised') !== true) {
+    } else if (isUninitialized !== true) {
       throw new SystoleError('failed', `${disk}: ${problem ?? 'unknown'}`);
     } else if (
       await context.confirm(`This overwrites the beginning of ${disk} and destroys any data on it. Continue?`)

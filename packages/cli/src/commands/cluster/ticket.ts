@@ -15,7 +15,6 @@ import {
   ticketExpiry,
   ticketGuardName,
   type TicketState,
-  withoutTicketExpiry,
 } from '@systole/cib';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
@@ -29,6 +28,7 @@ import { interruptible } from '../../shell/interrupt.ts';
 import { statusNow, waitIfAsked } from '../../shell/wait.ts';
 import { warnOfTickets } from '../../shell/ticket-warnings.ts';
 import { present } from '../../shell/time-zone.ts';
+import { type TicketEdit, ticketEdits, withoutTicket, withTicketEdits } from '@systole/language/edits/tickets';
 
 export type TicketAction =
   | 'grant'
@@ -149,8 +149,10 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
     const names = site.voters.map(({ name }) => name);
     if (!names.includes(to)) throw new SystoleError('notFound', `unknown site "${to}"${didYouMean(to, names)}`);
   }
-  const tickets = changed(before.status.tickets, action, id, isOrder);
-  const after: Cib = { ...before, status: { ...before.status, tickets } };
+  const after =
+    action === 'delete'
+      ? withoutTicket(before, id)
+      : withTicketEdits(before, id, editsOf(action, isOrder), Math.floor(Date.now() / 1000));
   const change = diff(before, after);
   if (change.edits.length === 0) {
     context.remark('nothing to change');
@@ -165,7 +167,7 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
   const question = isOrder && action === 'grant' ? undefined : questions[action];
   if (question !== undefined && !(await context.confirm(`${action} ${id}: ${question}`))) return exitStatus.failed;
   await context.client.change(change, { command: `site ticket ${action} ${id}` });
-  if (isOrder) await untilCarriedOut(context, id);
+  if (isOrder) await untilCarriedOut(context, id, action === 'grant' || action === 'seize');
   if (context.copy === undefined) await warnOfTickets(context, before);
   await waitIfAsked(context);
   return exitStatus.done;
@@ -180,60 +182,31 @@ const pollIntervalMs = 300;
 /**
  * Waits until the DC has executed the pending request. @throws SystoleError with the reason if the grant was denied.
  */
-async function untilCarriedOut(context: Context, id: string): Promise<void> {
+async function untilCarriedOut(context: Context, id: string, isGrant: boolean): Promise<void> {
   const end = Date.now() + requestTimeoutMs;
-  const watch = async (): Promise<string | undefined> => {
+  const watch = async (): Promise<TicketState | undefined> => {
     for (;;) {
-      const { other = {} } = (await context.client.cib()).status.tickets.find((ticket) => ticket.id === id) ?? {};
-      if (other[siteTicketNames.order] === undefined) return other[siteTicketNames.note];
+      const ticket = (await context.client.cib()).status.tickets.find((one) => one.id === id) ?? { id };
+      if (ticket.other?.[siteTicketNames.order] === undefined) return ticket;
       if (Date.now() > end) return undefined;
       await sleep(pollIntervalMs);
     }
   };
-  const note = await interruptible(
+  const done = await interruptible(
     watch(),
     `interrupted; the request is still pending. Check its progress with: systole site ticket show ${id}`,
   );
-  if (note?.startsWith('not granted') === true) throw new SystoleError('refused', `${id} was ${note}`);
-  if (Date.now() > end)
+  if (isGrant && done !== undefined && done.isGranted !== true)
+    throw new SystoleError('refused', `${id} was ${done.other?.[siteTicketNames.note] ?? 'not granted'}`);
+  if (done === undefined)
     context.remark(`the request for ${id} is still in progress; check it with: systole site ticket show ${id}`);
 }
 
-function changed(
-  tickets: readonly TicketState[],
-  action: TicketAction,
-  id: string,
-  isOrder: boolean,
-): readonly TicketState[] {
-  if (action === 'delete') return tickets.filter((ticket) => ticket.id !== id);
-  const before = tickets.find((ticket) => ticket.id === id) ?? { id };
-  const after = isOrder ? ordered(before, action) : afterAction(before, action);
-  return tickets.includes(before) ? tickets.map((ticket) => (ticket === before ? after : ticket)) : [...tickets, after];
-}
-
-function ordered(before: TicketState, action: TicketAction): TicketState {
-  const { [siteTicketNames.note]: _note, ...other } = before.other ?? {};
-  return { ...before, other: { ...other, [siteTicketNames.order]: action } };
-}
-
-function afterAction(before: TicketState, action: Exclude<TicketAction, 'delete'>): TicketState {
-  switch (action) {
-    case 'grant': {
-      const lastGranted = String(Math.floor(Date.now() / 1000));
-      return { ...withoutTicketExpiry(before), isGranted: true, lastGranted };
-    }
-    case 'revoke':
-      return { ...before, isGranted: false };
-    case 'standby':
-    case 'activate':
-      return { ...before, isStandby: action === 'standby' };
-    case 'guard off':
-      return { ...before, other: { ...before.other, [ticketGuardName]: 'off' } };
-    case 'guard on': {
-      const { [ticketGuardName]: _guard, ...other } = before.other ?? {};
-      return { ...before, other };
-    }
-    default:
-      return before; // move and seize are always requests to the DC
-  }
+function editsOf(action: Exclude<TicketAction, 'delete'>, isOrder: boolean): readonly TicketEdit[] {
+  if (isOrder) return [{ name: siteTicketNames.note }, { name: siteTicketNames.order, value: action }];
+  if (action === 'guard on') return [{ name: ticketGuardName }];
+  if (action === 'guard off') return [{ name: ticketGuardName, value: 'off' }];
+  // An operator's grant is permanent, even if a ticket manager had set an expiry.
+  if (action === 'grant') return [{ name: siteTicketNames.expires }, ticketEdits.grant];
+  return [ticketEdits[action as keyof typeof ticketEdits]]; // move and seize are always requests to the DC
 }

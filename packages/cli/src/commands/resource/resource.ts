@@ -9,15 +9,20 @@ import { didYouMean } from '@systole/language/suggest';
 import { baseOf, rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
-import { type ResourceRole, setResourceMeta, setRole } from '@systole/language/edits/resource-meta';
-import { findResource, namesWithin, untagged } from '@systole/language/edits/find';
+import {
+  type ResourceRole,
+  setResourceMaintenance,
+  setResourceMeta,
+  setRole,
+} from '@systole/language/edits/resource-meta';
+import { namesWithin, untagged } from '@systole/language/edits/find';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
-import { beginRestart, type EndRestart } from '@systole/language/edits/restart';
+import { notRestarted, restartResources } from '@systole/language/edits/restart';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readValue } from '@systole/language/values';
-import { waitIfAsked, waitUntilIdle, waitUntilReached } from '../../shell/wait.ts';
+import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
+import { unreached, waitIfAsked } from '../../shell/wait.ts';
 import {
   promoted,
   started,
@@ -28,9 +33,6 @@ import {
   withoutFailures,
 } from '../../shell/wanted-state.ts';
 import { present } from '../../shell/time-zone.ts';
-
-/** Default timeout for each half of a restart; `--wait` overrides it. */
-const RESTART_WAIT_MS = 600_000;
 
 // --- queries ---------------------------------------------------------------------------------------------------
 
@@ -170,74 +172,45 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
   await stop(context, ids);
 }
 
-/**
- * Stops the resources, waits, restores their target roles and waits until they run again. The roles are restored even
- * after an error or Ctrl-C.
- */
-export async function restart(context: Context, given: readonly string[]): Promise<void> {
-  const cib = await context.client.cib();
-  const draft = new Draft(cib.configuration);
-  const ids = untagged(draft, given);
-  for (const id of ids) {
-    if (readValue(findResource(draft, id), 'meta', 'target-role')?.toLowerCase() === 'stopped')
-      throw new SystoleError('refused', `${id} is stopped; start it with: systole resource start ${id}`);
-  }
+export async function restart(context: Context, ids: readonly string[]): Promise<void> {
   const before = await context.client.status();
-  const subjects = subjectsOf(draft, ids);
-  // This function does the waiting for both halves, so `changeConfiguration` must not wait.
-  const { waitMs = RESTART_WAIT_MS, ...options } = context.options;
-  const immediate = context.withOptions(options);
-  let endRestart: EndRestart | undefined;
-  const halfway = await changeConfiguration(
-    immediate,
-    `resource restart ${ids.join(' ')} (stop)`,
-    (edit) => {
-      endRestart = beginRestart(edit, ids);
-    },
+  const begun = await changeConfiguration(
+    withoutWaiting(context),
+    `resource restart ${ids.join(' ')}`,
+    (draft) => restartResources(draft, ids, operationFacts(context, before)),
     ids,
   );
-  if (halfway === undefined) return;
-  try {
-    // The service is down now, so its start must not wait for an unrelated long operation.
-    await waitUntilReached(context, waitMs, stopped(subjects));
-  } catch (error) {
-    context.remark(`${ids.join(', ')} was not restarted; restoring the previous target role`);
-    throw error;
-  } finally {
-    const done = await changeConfiguration(immediate, `resource restart ${ids.join(' ')} (start)`, (edit) => {
-      endRestart?.(edit);
-    });
-    context.committed = done?.version;
-  }
-  await waitUntilIdle(context, waitMs, started(subjects, before, true));
+  if (begun === undefined) return;
+  context.committed = begun.version;
+  const draft = new Draft(begun.cib.configuration);
+  const resources = untagged(draft, ids);
+  await untilFinished(context, started(subjectsOf(draft, resources), before, true));
+  const left = notRestarted(begun.cib.status, (await context.client.cib()).status, namesWithin(draft, resources));
+  if (left.length > 0)
+    throw await unreached(
+      context,
+      left.map(({ id, node }) => `${id} was not stopped on ${node}`),
+    );
 }
 
 // --- managing --------------------------------------------------------------------------------------------------
 
 export const manage = (context: Context, ids: readonly string[]): Promise<void> =>
-  setMeta(context, 'manage', ids, 'is-managed', 'true');
+  setManaged(context, 'manage', ids, 'true');
 export const unmanage = (context: Context, ids: readonly string[]): Promise<void> =>
-  setMeta(context, 'unmanage', ids, 'is-managed', 'false');
+  setManaged(context, 'unmanage', ids, 'false');
 
-export const maintenance = (context: Context, args: readonly string[]): Promise<void> => {
-  const [id = '', state = 'on'] = args;
-  const isOn = /^(?:on|true|yes)$/i.test(state);
-  if (!isOn && !/^(?:off|false|no)$/i.test(state))
-    throw new UsageError(`maintenance: expected on or off, found "${state}"`);
-  return setMeta(context, `maintenance ${isOn ? 'on' : 'off'}`, [id], 'maintenance', String(isOn));
-};
+export async function maintenance(context: Context, args: readonly string[]): Promise<void> {
+  await changeConfiguration(context, `resource maintenance ${args.join(' ')}`, (draft) =>
+    setResourceMaintenance(draft, args),
+  );
+}
 
-const setMeta = async (
-  context: Context,
-  word: string,
-  ids: readonly string[],
-  name: 'is-managed' | 'maintenance',
-  value: string,
-): Promise<void> => {
-  await changeConfiguration(context, `resource ${word} ${ids.join(' ')}`, (draft) => {
-    setResourceMeta(draft, ids, name, value);
-  });
-};
+async function setManaged(context: Context, word: string, ids: readonly string[], value: string): Promise<void> {
+  await changeConfiguration(context, `resource ${word} ${ids.join(' ')}`, (draft) =>
+    setResourceMeta(draft, ids, 'is-managed', value),
+  );
+}
 
 // --- failures --------------------------------------------------------------------------------------------------
 
@@ -263,11 +236,8 @@ async function clearHistory(context: Context, args: readonly string[], isWhole: 
   const where = isNode ? given : node;
   const rows = resource === undefined ? resources : isGuest ? [] : rowsOf(resources, resource);
   const ids = resource === undefined || isGuest ? [resource] : [...new Set(rows.map((row) => row.id))];
-  const targets =
-    resource === undefined || isGuest
-      ? [{ ...(resource === undefined ? {} : { resource }), ...(where === undefined ? {} : { node: where }) }]
-      : cleanUpTargets(rows, where);
-  for (const target of targets) await context.client.cleanUp({ isWhole, ...target });
+  for (const target of cleanUpTargets(resources, { resource, node: where }))
+    await context.client.cleanUp({ isWhole, ...target });
   for (const { name } of nodes.filter(({ state }) => state === 'offline')) {
     const kept = rows.filter((row) => row.nodes.includes(name) && (where ?? name) === name).map((row) => row.id);
     if (kept.length === 0) continue;

@@ -7,8 +7,9 @@ import { changeConfiguration, needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { hasField, readValue, readValues, type ValueField, withValue } from '@systole/language/values';
+import { readValues, type ValueField } from '@systole/language/values';
 import { type Find, findNode, findResource } from '@systole/language/edits/find';
+import { assignValue } from '@systole/language/edits/edits';
 
 export const nodeAttribute = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'node attribute', 'attributes', args, findNode);
@@ -32,17 +33,9 @@ async function valueOf(
   if (action === 'show') return await showValues(context, field, subject, name, find);
   if (name === undefined) throw new UsageError(`${command} ${action}: missing argument NAME`);
   if (action === 'set' && value === undefined) throw new UsageError(`${command} set: missing value for ${name}`);
-  await changeConfiguration(context, [command, ...args].join(' '), (draft) => {
-    const item = find(draft, subject);
-    if (!hasField(item, field)) throw new SystoleError('refused', `${subject} is a ${item.kind}; it has no ${field}`);
-    if (action === 'delete' && readValue(item, field, name) === undefined) {
-      throw new SystoleError(
-        'notFound',
-        `${subject} has no ${name}${didYouMean(name, readValues(item, field).keys())}`,
-      );
-    }
-    draft.update(withValue(item, field, name, action === 'set' ? value : undefined));
-  });
+  await changeConfiguration(context, [command, ...args].join(' '), (draft) =>
+    assignValue(draft, find(draft, subject), field, name, action === 'set' ? value : undefined),
+  );
 }
 
 async function showValues(

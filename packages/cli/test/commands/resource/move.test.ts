@@ -1,6 +1,6 @@
 import type { StatusReport } from '@systole/api';
 import { expect, test } from 'vitest';
-import { placesOf } from '../../../src/commands/resource/move.ts';
+import { placesOf } from '@systole/language/edits/move';
 import { resource } from '../../../../diagnostics/test/status-report.ts';
 
 test('a move applies to the promoted instance of a promotable clone, and to all instances of other clones', () => {

@@ -1,4 +1,7 @@
-/** A process that runs one command on one disk and prints the result as JSON: `disk-command-process DISK COMMAND`. */
+/**
+ * A process that runs one command on one disk and prints the result as JSON: `disk-command-process DISK COMMAND`. It exits
+ * with status 3 if the disk can be read but has not been initialized, and with 1 after any other error.
+ */
 import process from 'node:process';
 import { DiskError, type DiskCommand, runDiskCommand } from '@systole/stonith/disk';
 import { Sectors } from './sectors.ts';
@@ -14,5 +17,5 @@ try {
 } catch (error) {
   if (!(error instanceof DiskError)) throw error;
   process.stderr.write(`${error.message}\n`);
-  process.exitCode = 1;
+  process.exitCode = error.cause === 'uninitialized' ? 3 : 1;
 }

@@ -12,7 +12,7 @@ import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { type SiteEffect, type SiteInput, type SiteTicket, SiteTickets, type TicketMessage } from '@systole/quorum';
-import { ticketsMax } from '@systole/compat/tickets';
+import { ticketsMax } from '@systole/diagnostics/admission/tickets';
 import type { SiteSettings } from '../../configuration/configuration.ts';
 import { type ClusterNode, type NodeRequest, siteTickets, ticketTimes, withTicketChange } from '@systole/node';
 import { familyOf, knownAddress } from '../names/known-addresses.ts';

@@ -5,7 +5,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
 import { quorumFacts } from '@systole/diagnostics/lint/split';
-import type { ConsoleCeiling, Done, DoRequest, Draft, Plan } from '@systole/api';
+import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, ResourceRow } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
@@ -14,6 +14,7 @@ import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { presentOf } from './present.ts';
 import { withoutNames } from './without-names.ts';
+import { cleanUpTargets } from '@systole/language/edits/clean-up';
 
 type Refusal = Extract<Answer, { ok: false }>;
 
@@ -33,7 +34,10 @@ export interface DraftPermissions {
   readonly refusal?: Refusal;
 }
 
-type Planned = { readonly ok: true; readonly planned: DraftPlan; readonly plan: Plan } | Refusal;
+/** `requests` follow the change of the configuration, if there is one. */
+type Planned =
+  | { readonly ok: true; readonly planned: DraftPlan; readonly plan: Plan; readonly requests: readonly NodeRequest[] }
+  | Refusal;
 
 export class DraftActions {
   readonly #backend: Backend;
@@ -95,15 +99,20 @@ export class DraftActions {
       access.recordRefusal(`${historyText(plan.command)}: ${plan.refusal}`);
       return { ok: false, code: 'refused', message: plan.refusal };
     }
-    if ('act' in draft) return await this.#execute(requestOf(draft, access.caller.user), access);
-    const { change } = planned.planned;
-    if (change === undefined) return { ok: true, value: { version: this.#version } satisfies Done };
     const { user } = access.caller;
-    const command = historyText(plan.command);
-    const answer = await access.request({ type: 'change', change, user, command });
-    if (!answer.ok) return answer;
-    const { text } = answer.value as { readonly text: string };
-    return { ok: true, value: madeAs(text) };
+    const { change } = planned.planned;
+    let done: Done | undefined;
+    if (change !== undefined) {
+      const answer = await access.request({ type: 'change', change, user, command: historyText(plan.command) });
+      if (!answer.ok) return answer;
+      done = madeAs((answer.value as { readonly text: string }).text);
+    }
+    let last: Answer = { ok: true, value: done ?? { version: this.#version } };
+    for (const request of planned.requests) {
+      last = await this.#execute(request, access);
+      if (!last.ok) break;
+    }
+    return last;
   }
 
   /**
@@ -153,6 +162,7 @@ export class DraftActions {
         type: 'plan',
         draft,
         facts: quorumFacts(report),
+        status: { node: report.node, nodes: report.nodes, resources: report.resources },
         asksAgents: may === 'configure',
         ...(access.readsAll ? {} : { reader: access.caller }),
         ...(earlier === undefined ? {} : { earlier: earlier.value }),
@@ -195,7 +205,11 @@ export class DraftActions {
       ].join('.'),
       ...(why === undefined ? {} : { refusal: why }),
     };
-    return { ok: true, planned, plan };
+    const requests =
+      'act' in draft
+        ? requestsOf(draft, access.caller.user, report.resources)
+        : planned.attributes.map((update) => ({ type: 'setAttributes', ...update }) as const);
+    return { ok: true, planned, plan, requests };
   }
 
   #refusedByRoles(draft: Draft, { change }: DraftPlan, access: CallerAccess): string | undefined {
@@ -235,19 +249,17 @@ function beyondCeiling(draft: Draft, { beyondOperating }: DraftPlan, may: Consol
 
 type Act = Extract<Draft, { readonly act: string }>;
 
-function requestOf(draft: Act, user: string): NodeRequest {
+function requestsOf(draft: Act, user: string, resources: readonly ResourceRow[]): readonly NodeRequest[] {
   switch (draft.act) {
-    case 'cleanUp': {
-      const { resource, node } = draft;
-      return { type: 'cleanUp', isWhole: false, resource, ...(node === undefined ? {} : { node }) };
-    }
+    case 'cleanUp':
+      return cleanUpTargets(resources, draft).map((target) => ({ type: 'cleanUp', isWhole: false, ...target }));
     case 'testDevice':
-      return { type: 'askDevice', device: draft.device, action: 'monitor', timeoutMs: deviceTimeoutMs };
+      return [{ type: 'askDevice', device: draft.device, action: 'monitor', timeoutMs: deviceTimeoutMs }];
     case 'fence':
-      return { type: 'fence', target: draft.node, action: draft.action, user };
+      return [{ type: 'fence', target: draft.node, action: draft.action, user }];
     case 'confirmDown':
-      return { type: 'confirmDown', target: draft.node, user };
+      return [{ type: 'confirmDown', target: draft.node, user }];
     case 'forgetFencing':
-      return { type: 'cleanFencingHistory', target: draft.node };
+      return [{ type: 'cleanFencingHistory', target: draft.node }];
   }
 }

@@ -7,10 +7,10 @@ export async function untilIdle(
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (node.controller.state.isSettled) return true;
+  if (node.isClusterIdle) return true;
   const done = Promise.withResolvers<boolean>();
   const stop = afterTurn(() => {
-    if (node.controller.state.isSettled) done.resolve(true);
+    if (node.isClusterIdle) done.resolve(true);
   });
   const timer = setTimeout(() => done.resolve(false), timeoutMs);
   signal.addEventListener('abort', () => done.resolve(false));

@@ -1,0 +1,64 @@
+/** The commands `resource move` and `resource ban`: their arguments, defaults and refusals. */
+import type { ResourceRow } from '@systole/api';
+import { parseDuration, SystoleError } from '@systole/kernel';
+import type { Draft } from '../draft.ts';
+import { rowsNamed } from './find.ts';
+import { ArgumentError, noNode, type OperationFacts } from './operation.ts';
+import { banResource, moveResource } from './placement.ts';
+
+export interface Target {
+  readonly id: string;
+  readonly node?: string;
+  /** The expiry as Unix time in milliseconds. */
+  readonly until?: number;
+  /** The nodes that the command moves the resource away from. */
+  readonly at: readonly string[];
+  /** Whether the cluster removes the constraints of a move when it has finished. */
+  readonly isTemporary: boolean;
+}
+
+/** Reads `RESOURCE [NODE] [DURATION|keep]`. */
+export function readTarget([id = '', ...args]: readonly string[], facts: OperationFacts): Target {
+  const found: { node?: string; until?: number } = {};
+  let isKept = false;
+  for (const arg of args) {
+    const duration = parseDuration(arg);
+    if (arg === 'keep' || arg === 'force') isKept = arg === 'keep';
+    else if (facts.nodes.includes(arg)) found.node = arg;
+    else if (duration.ok) found.until = facts.now + duration.value;
+    else throw noNode(arg, facts.nodes);
+  }
+  const isTemporary = !isKept && found.until === undefined && facts.isCopy !== true;
+  return { id, ...found, at: placesOf(facts.resources, id), isTemporary };
+}
+
+/** The nodes of the promoted instances for a promotable clone, and otherwise all that run the resource. */
+export const placesOf = (rows: readonly ResourceRow[], id: string): readonly string[] => [
+  ...new Set(rowsNamed(rows, id).flatMap(({ role, nodes }) => (role === 'Unpromoted' ? [] : nodes))),
+];
+
+/** Whether a move has nothing to do. */
+export const isThereAlready = ({ node, at, until }: Target): boolean =>
+  until === undefined && at.length > 0 && at.every((each) => each === node);
+
+/** Returns the IDs of the new constraints. */
+export function move(draft: Draft, target: Target): readonly string[] {
+  const { id, ...placement } = target;
+  if (isThereAlready(target)) return [];
+  if (target.node === undefined && target.at.length === 0)
+    throw new SystoleError('refused', `${id} is not running or not promoted on any node; specify the target node`);
+  return moveResource(draft, id, placement);
+}
+
+/** The node that a ban applies to. */
+export function bannedNode({ id, node, at }: Target): string {
+  const [only, other] = node === undefined ? at : [node];
+  if (only !== undefined && other === undefined) return only;
+  throw new ArgumentError(
+    `specify a node: ${id} is ${at.length === 0 ? 'not running' : `running on ${at.join(', ')}`}`,
+  );
+}
+
+export function ban(draft: Draft, target: Target): void {
+  banResource(draft, target.id, { node: bannedNode(target), until: target.until });
+}

@@ -1,0 +1,155 @@
+/**
+ * Finishes the restarts, moves and relocations that the configuration records (`pending-operations.ts` in `cib`). A
+ * restart ends its stop phase as soon as its resources have stopped. Everything ends when the cluster is idle, whether
+ * or not it succeeded, so nothing temporary outlives the work that it caused.
+ *
+ * The DC does this. The other members step in after a delay, which matters when the DC runs an earlier release.
+ */
+import {
+  type Cib,
+  type Configuration,
+  diff,
+  type PendingOperation,
+  pendingOperations,
+  resourceIdOf,
+  resourcesWithin,
+  withClusterFacts,
+  withMoveKept,
+  withoutOperations,
+  withQuorum,
+} from '@systole/cib';
+import { type Answer, clusterAuthor, type Controller, isActive } from '@systole/crm';
+import type { Epoch } from '@systole/kernel';
+import type { NodeInput } from '../context/contract.ts';
+import type { NodeContext } from './node-context.ts';
+
+/** How long a member leaves an operation to the DC. */
+const dcGraceMs = 3000;
+/** The pause after a change that was refused. */
+const retryMs = 1000;
+/** Longer than a change or a decision can take. The policy engine drops a request when a newer one arrives. */
+const lostAfterMs = 35_000;
+
+const timer = 'node/operations';
+const requestId = 'node/operations';
+
+/** Operations that a service's clients would notice. */
+const interrupting: ReadonlySet<string> = new Set(['stop', 'demote', 'migrate_to']);
+
+export class OperationFinisher {
+  readonly #self: string;
+  readonly #crm: Controller;
+  readonly #wallClock: () => Epoch;
+  readonly #context: NodeContext;
+  #read: { readonly configuration: Configuration; readonly operations: readonly PendingOperation[] } | undefined;
+  /** The CIB in which no operation was due, although the cluster was busy. */
+  #nothingDueIn: Cib | undefined;
+  #state: 'watching' | 'leftToDc' | 'overdue' | 'sending' = 'watching';
+  /** The move whose constraints the policy engine is deciding without. */
+  #trial: { readonly scheduleId: number; readonly cib: Cib; readonly move: PendingOperation } | undefined;
+  /** Negative, unlike the ids of the controller. The daemon uses -1. */
+  #scheduleId = -1;
+
+  constructor(self: string, crm: Controller, wallClock: () => Epoch, context: NodeContext) {
+    this.#self = self;
+    this.#crm = crm;
+    this.#wallClock = wallClock;
+    this.#context = context;
+  }
+
+  /** Whether the cluster is about to finish an operation. It cannot without quorum. */
+  get hasWork(): boolean {
+    return this.#operations.length > 0 && this.#crm.state.quorum === 'held';
+  }
+
+  get #operations(): readonly PendingOperation[] {
+    const { configuration } = this.#crm.cib;
+    if (this.#read?.configuration !== configuration)
+      this.#read = { configuration, operations: pendingOperations(configuration) };
+    return this.#read.operations;
+  }
+
+  /** Called after each step. */
+  check(): void {
+    if (this.#trial !== undefined && this.#trial.cib !== this.#crm.cib) this.#resume();
+    if (this.#state === 'sending') return;
+    const due = this.#due();
+    if (due === undefined) return this.#state === 'watching' ? undefined : this.#resume();
+    if (this.#crm.state.dc !== this.#self && this.#state !== 'overdue') {
+      if (this.#state === 'watching') this.#context.startTimer(timer, dcGraceMs, () => (this.#state = 'overdue'));
+      this.#state = 'leftToDc';
+      return;
+    }
+    this.#state = 'sending';
+    this.#context.startTimer(timer, lostAfterMs, () => this.#resume());
+    const { cib } = this.#crm;
+    const configuration = withoutOperations(cib.configuration, [due]);
+    if (due.kind !== 'move') return this.#send(due, configuration);
+    const scheduleId = (this.#scheduleId -= 1);
+    this.#trial = { scheduleId, cib, move: due };
+    const trial = withClusterFacts(withQuorum({ ...cib, configuration }, true));
+    this.#context.emit({ type: 'schedule', scheduleId, cib: trial, at: this.#wallClock() });
+  }
+
+  /** Returns false if the decision belongs to the controller. */
+  scheduled({ scheduleId, outcome }: Extract<NodeInput, { type: 'scheduled' }>): boolean {
+    if (this.#trial?.scheduleId !== scheduleId || this.#trial.cib !== this.#crm.cib) return scheduleId < 0;
+    const { cib, move } = this.#trial;
+    this.#trial = undefined;
+    const wouldStay =
+      outcome.type === 'transition' && !outcome.transition.actions.some(({ operation }) => interrupting.has(operation));
+    this.#send(move, wouldStay ? withoutOperations(cib.configuration, [move]) : withMoveKept(cib.configuration, move));
+    return true;
+  }
+
+  /** Returns false if the answer belongs to a client. */
+  answered(id: string, answer: Answer): boolean {
+    if (id !== requestId) return false;
+    if (answer.ok) this.#resume();
+    else this.#context.startTimer(timer, retryMs, () => this.#resume());
+    return true;
+  }
+
+  #resume(): void {
+    this.#context.stopTimer(timer);
+    this.#state = 'watching';
+    this.#trial = undefined;
+  }
+
+  #due(): PendingOperation | undefined {
+    if (!this.hasWork) return undefined;
+    const { cib, state } = this.#crm;
+    // A DC that is planning again must not have its request to the policy engine replaced by a trial.
+    if (state.isSettled && (state.state === 'dc.idle' || state.dc !== this.#self))
+      return this.#operations.find(({ kind }) => kind !== 'move') ?? this.#operations[0];
+    if (cib === this.#nothingDueIn || !state.isAgreed) return undefined;
+    const due = this.#operations.find((operation) => hasStopped(cib, operation));
+    if (due === undefined) this.#nothingDueIn = cib;
+    return due;
+  }
+
+  /** Removing these elements restores a configuration that was admitted, so it bypasses admission control. */
+  #send({ kind, resources }: PendingOperation, configuration: Configuration): void {
+    const { cib } = this.#crm;
+    const command = ['resource', kind, ...resources.slice(0, 1), '(done)'].join(' ');
+    const change = diff(cib, { ...cib, configuration });
+    const request = { type: 'change', change, user: clusterAuthor, command } as const;
+    this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId, request } });
+  }
+}
+
+/** Whether this is a restart, and all that it stops is known to be stopped. */
+function hasStopped({ configuration, status }: Cib, { kind, resources, node }: PendingOperation): boolean {
+  if (kind !== 'restart') return false;
+  const stopping = configuration.resources
+    .flatMap(resourcesWithin)
+    .flatMap((resource) => (resources.includes(resource.id) ? resourcesWithin(resource) : []));
+  const ids = new Set(stopping.map(({ id }) => id));
+  // The containers, addresses and connections of a bundle are named after it.
+  const prefixes = stopping.flatMap((resource) => (resource.kind === 'bundle' ? [`${resource.id}-`] : []));
+  const isStopping = (id: string): boolean => ids.has(resourceIdOf(id)) || prefixes.some((one) => id.startsWith(one));
+  return !status.nodes
+    .filter(({ id, name = id }) => (node ?? name) === name)
+    .flatMap(({ history }) => history)
+    .some((history) => isStopping(history.id) && isActive(history));
+}

@@ -1,0 +1,130 @@
+/** Three complete nodes in virtual time, whose n1 takes commands from the shell, the console and Pacemaker's tools. */
+import { Client, consoleRoutes, type Draft, type Plan, routes } from '@systole/api';
+import { fromConfiguration } from '@systole/language/items';
+import { printItems } from '@systole/language/print';
+import { vi } from 'vitest';
+import { topOf } from '../../packages/cli/src/interpreter/command-tree.ts';
+import { runWords } from '../../packages/cli/src/interpreter/run.ts';
+import { Context } from '../../packages/cli/src/shell/context.ts';
+import { describeFailure } from '../../packages/cli/src/shell/failure.ts';
+import { readOptions } from '../../packages/cli/src/shell/options.ts';
+import { root } from '../../packages/cli/src/tree/root.ts';
+import { quietTerminal } from '../../packages/cli/test/support.ts';
+import { createApp } from '../../packages/daemon/src/http/app.ts';
+import type { Backend } from '../../packages/daemon/src/http/request/backend.ts';
+import { OneNode, pagesOf } from '../../packages/daemon/test/http/one-node.ts';
+import { VirtualNodes } from '../../packages/node/test/virtual-nodes.ts';
+import { SharedStatus } from '../../packages/status/src/shared-status.ts';
+
+/** The message of a refusal, or undefined for success. */
+type Refusal = string | undefined;
+
+export class OperatedCluster {
+  readonly nodes = new VirtualNodes(['n1', 'n2', 'n3']);
+  /** `RESOURCE on NODE` for what is running. */
+  readonly running = new Set<string>();
+  /** The starts and stops so far. */
+  readonly actions: string[] = [];
+  /** What the shell has printed. */
+  readonly output = { out: '', error: '' };
+  readonly #api: ReturnType<typeof createApp>;
+  readonly #pages: ReturnType<typeof pagesOf>;
+  readonly #listeners = new Set<() => void>();
+
+  constructor() {
+    const { nodes, running } = this;
+    nodes.startedAt = Date.now();
+    nodes.runAgent = (node, action, instance) => {
+      const service = `${instance.replace(/:\d+$/, '')} on ${node}`;
+      if (action === 'monitor') return running.has(service) ? 0 : 7;
+      this.actions.push(`${action} ${service}`);
+      if (action === 'start') running.add(service);
+      if (action === 'stop') running.delete(service);
+      return 0;
+    };
+    const { backend: template, events } = new OneNode();
+    const backend: Backend = {
+      ...template,
+      node: nodes.node('n1'),
+      get status() {
+        return status;
+      },
+      now: () => nodes.now(),
+      wall: () => nodes.wall(),
+      request: (request) => Promise.resolve(nodes.ask('n1', request)),
+      afterTurn: (listener) => {
+        this.#listeners.add(listener);
+        return () => this.#listeners.delete(listener);
+      },
+    };
+    const status = new SharedStatus(backend, events);
+    this.#api = createApp(backend);
+    this.#pages = pagesOf(backend);
+    nodes.run(3000);
+  }
+
+  /** `input` is the shell's standard input. */
+  shell(line: string, input = ''): Promise<Refusal> {
+    const client = new Client({
+      request: async ({ method, path, body }) => {
+        const headers = { 'content-type': 'application/json', 'x-systole-user': 'root' };
+        const response = await this.#api.request(path, { method, headers, ...(body === undefined ? {} : { body }) });
+        return { status: response.status, body: await response.text() };
+      },
+      lines: async function* () {},
+    });
+    const spy = vi.spyOn(Context.prototype, 'client', 'get').mockReturnValue(client);
+    const { options, words } = readOptions(['--force', ...line.split(' ')].slice(line.startsWith('site') ? 0 : 1));
+    Object.assign(this.output, { out: '', error: '' });
+    const terminal = {
+      ...quietTerminal,
+      out: (text: string) => void (this.output.out += text),
+      error: (text: string) => void (this.output.error += text),
+      readInput: () => input,
+    };
+    const run = runWords(new Context(options, terminal, '/nowhere'), topOf(root), words).then(
+      (status) => (status === 0 ? undefined : `exit status ${status}`),
+      (error: unknown) => describeFailure(error)?.message ?? Promise.reject(error as Error),
+    );
+    return this.#whileTimePasses(run.finally(() => spy.mockRestore()));
+  }
+
+  /** Previews a draft and applies it, and does nothing afterwards, as if the page were closed. */
+  async console(draft: Draft): Promise<Refusal> {
+    const post = async <Body>(path: string, body: object) => {
+      const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+      const response = await this.#whileTimePasses(Promise.resolve(this.#pages.request(path, request)));
+      return (await response.json()) as Body & { readonly error?: { readonly message: string } };
+    };
+    const { shown, error } = await post<Plan>(consoleRoutes.plan, draft);
+    return (error ?? (await post(consoleRoutes.do, { draft, shown })).error)?.message;
+  }
+
+  /** Runs one of Pacemaker's tools; `instance` is set for a call by an agent. */
+  async tool(line: string | readonly string[], instance = ''): Promise<Refusal> {
+    const [program = '', ...argv] = typeof line === 'string' ? line.split(' ') : line;
+    const body = [program, instance, ...argv].map((word) => `${word.length}:${word},`).join('');
+    const request = { method: 'POST', headers: { 'x-systole-user': 'root' }, body };
+    const response = await this.#whileTimePasses(Promise.resolve(this.#api.request(routes.agentCommand, request)));
+    const text = await response.text();
+    return /^x 0$/m.test(text) ? undefined : text;
+  }
+
+  get configuration(): string {
+    const items = fromConfiguration(this.nodes.node('n1').cib.configuration);
+    return printItems(items, items);
+  }
+
+  async #whileTimePasses<Value>(work: Promise<Value>): Promise<Value> {
+    const ticking = setInterval(() => {
+      this.nodes.run(50);
+      for (const listener of this.#listeners) listener();
+    }, 10);
+    try {
+      return await work;
+    } finally {
+      clearInterval(ticking);
+      this.nodes.run(1000);
+    }
+  }
+}
