@@ -1,32 +1,51 @@
-// One project a level of test; the levels and what belongs where are in CONTRIBUTING.md.
+// One project for each kind of test. CONTRIBUTING.md describes them.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 const seconds = 1000;
 
 /**
- * Only rooted tests are retried, once, and only in CI: they run in real time on a shared machine. The report names each
+ * Only tests that need root are retried, once, and only in CI: they run in real time on a shared machine. The report names each
  * test that needed the retry. Everywhere else a retry could only hide nondeterminism or state shared between tests.
  */
 const rootedRetry = process.env['CI'] === 'true' ? 1 : 0;
 
-/** One more than there are processors: tests of disks, agents and terminals mostly wait. */
+/** One more than the number of CPUs, because tests of disks, agents and terminals mostly wait. */
 const maxWorkers = availableParallelism() + 1;
+
+/** Tests that wait for real timeouts, or simulate for a long time. `npm test` skips them, and `npm run test:all` runs them too. */
+const slow = [
+  'packages/cli/test/commands/cluster/join.test.ts',
+  'packages/compat/test/differential/**',
+  'packages/daemon/test/host/disk/watch.test.ts',
+  'packages/daemon/test/host/self-fencing/**',
+  'packages/pe/test/decision.property.ts',
+  'packages/ra/contract/shells.test.ts',
+  'test/conformance/{executor,fencing-disk}.test.ts',
+  'test/simulation/!(sample).test.ts',
+  'test/terminal/**',
+  'test/tidy/unused.test.ts',
+];
+
+const isQuick = process.argv.includes('--mode=quick');
 
 const project = (name: string, include: readonly string[], testTimeout = 30 * seconds) => ({
   test: {
     name,
-    // Files share a process, and with it what they import: loading that again for each took longer than the tests.
+    // Files share a process and its module cache. Loading the modules for each file takes longer than the tests.
     isolate: false,
+    // Node.js runs the TypeScript sources itself, which is faster than transforming them with Vite.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     maxWorkers,
     include: [...include],
+    exclude: isQuick ? slow : [],
     setupFiles: ['test/support/fixed-seed.ts'],
     testTimeout,
     hookTimeout: testTimeout,
   },
 });
 
-/** Rooted tests that load every processor, or bring kernels that need them; the others mostly wait, and three of them go at once. */
+/** Tests that use all CPUs or boot a guest kernel run alone. The others mostly wait, so three run concurrently. */
 const alone = [
   'booth',
   'cluster-file-system',

@@ -1,4 +1,4 @@
-/** Nothing is exported that nobody imports, no file lies about unused, no dependency is left over: `npm run knip`. */
+/** There are no unused exports, files or dependencies, according to `npm run knip`. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -10,10 +10,10 @@ interface Finding {
   readonly name: string;
 }
 
-/** What is found in one file, by kind: `exports`, `types`, `files`, `devDependencies`, … */
+/** The findings for one file, by kind: `exports`, `types`, `files`, `devDependencies`, … */
 type Row = { readonly file: string } & Readonly<Record<string, readonly Finding[]>>;
 
-test('everything that is exported, installed or there is used', async () => {
+test('every export, dependency and file is used', async () => {
   const knip = join(root, 'node_modules/knip/bin/knip.js');
   const { stdout } = await promisify(execFile)(
     process.execPath,

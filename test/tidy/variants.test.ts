@@ -1,4 +1,4 @@
-/** The list of broken variants follows the code: a variant whose text is gone breaks nothing, and proves nothing. */
+/** A deliberately broken variant patches source text. If that text has changed, the variant tests nothing. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -7,10 +7,13 @@ import { defects } from '../soak/broken/defects.ts';
 
 const packages = join(import.meta.dirname, '../../packages');
 
-describe('a variant of the shipped code that is broken on purpose', () => {
-  test.for([...variants, ...Object.values(defects)])('stands once in its file: $name', ({ file, find, replace }) => {
-    const source = readFileSync(join(packages, file), 'utf8');
-    expect(source.split(find)).toHaveLength(2);
-    expect(replace).not.toBe(find);
-  });
+describe('a deliberately broken variant', () => {
+  test.for([...variants, ...Object.values(defects)])(
+    'matches its file exactly once: $name',
+    ({ file, find, replace }) => {
+      const source = readFileSync(join(packages, file), 'utf8');
+      expect(source.split(find)).toHaveLength(2);
+      expect(replace).not.toBe(find);
+    },
+  );
 });

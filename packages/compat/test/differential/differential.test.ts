@@ -2,7 +2,7 @@
  * Gives generated command lines to the installed Pacemaker and to Systole, on the same CIB file, and compares the exit status, the
  * resulting CIB and the output that programs parse. For a longer run:
  *
- *     DIFFERENTIAL_SEED=7 DIFFERENTIAL_COUNT=2000 npm test -- differential -t crm_resource
+ *     DIFFERENTIAL_SEED=7 DIFFERENTIAL_COUNT=2000 npm run test:all -- differential -t crm_resource
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,10 +1,6 @@
-/** Runs are reproducible byte for byte, and plans that once violated a law now pass. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { type FaultPlan, planFor, run, shipped } from '@systole/simulator';
+/** A quick sample of simulated clusters: runs are reproducible byte for byte, and keep the laws. */
+import { mixedLimits, planFor, quickLimits, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
-
-const folder = join(import.meta.dirname, 'scenarios');
 
 describe('a seed', () => {
   test.for([3, 8, 11])('%i produces the same transcript twice', (seed) => {
@@ -24,10 +20,8 @@ describe('a seed', () => {
   });
 });
 
-describe('a plan that once violated a law', () => {
-  test.for(readdirSync(folder))('%s', (file) => {
-    const plan = JSON.parse(readFileSync(join(folder, file), 'utf8')) as FaultPlan;
-
-    expect(run(plan, shipped).violation).toBeUndefined();
+describe('a cluster with a random combination of features', () => {
+  test.for([1, 2, 3, 4, 5, 6])('keeps every law with seed %i', (seed) => {
+    expect(run(planFor(seed, mixedLimits(seed, quickLimits)), shipped).violation).toBeUndefined();
   });
 });

@@ -1,0 +1,3 @@
+import { replaySavedPlans } from './saved-plans.ts';
+
+replaySavedPlans(3);
