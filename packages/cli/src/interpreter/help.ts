@@ -37,17 +37,57 @@ function commandSections(command: Command, path: readonly string[], columns: num
   ];
 }
 
+/** The top-level commands by task. Any other is listed with the last group. */
+const tasks: Readonly<Record<string, readonly string[]>> = {
+  'See what is happening:': ['status', 'explain', 'history', 'resilience', 'availability', 'report'],
+  'Operate the cluster:': ['resource', 'node', 'maintenance', 'site'],
+  'Set up the cluster:': ['cluster', 'stonith', 'sbd', 'quorum', 'net', 'remote', 'key'],
+  'Configure services:': ['script', 'configure', 'apply', 'diff', 'verify', 'simulate', 'rule', 'ra', 'cib'],
+  'Monitor:': ['console', 'metrics', 'alert'],
+  'Back up and migrate:': ['backup', 'restore', 'takeover', 'import'],
+  'Other commands:': [],
+};
+
+const interactiveOnly: readonly string[] = ['ls', 'cd', 'up', 'pwd', 'quit'];
+
 function levelSections(level: Level, path: readonly string[], columns: number | undefined): readonly string[] {
-  const isRoot = path.length === 0;
   const commands = level.children.filter(isOffered).map(({ word, summary }) => [word, summary] as const);
-  const footer = isRoot
-    ? 'Run systole without a command to start the interactive shell. Run "systole help COMMAND" for details.'
-    : `Run "systole help ${path.join(' ')} COMMAND" for details.`;
+  if (path.length === 0) return rootSections(commands, columns);
   return [
-    wrap(isRoot ? 'usage: systole [OPTIONS] COMMAND …' : `${path.join(' ')}: ${level.summary}`, columns),
+    wrap(`${path.join(' ')}: ${level.summary}`, columns),
     definitionList('Commands:', commands, columns),
-    definitionList('Options:', isRoot ? optionHelp : (level.options ?? []), columns),
-    wrap(footer, columns),
+    definitionList('Options:', level.options ?? [], columns),
+    wrap(`Run "systole help ${path.join(' ')} COMMAND" for details.`, columns),
+  ];
+}
+
+function rootSections(commands: readonly Option[], columns: number | undefined): readonly string[] {
+  const width = Math.max(...commands.map(([word]) => word.length));
+  const listed = new Set([...Object.values(tasks).flat(), ...interactiveOnly]);
+  const groups = Object.entries(tasks).map(([title, words]) => {
+    const rows =
+      words.length === 0
+        ? commands.filter(([word]) => !listed.has(word))
+        : words.flatMap((wanted) => commands.filter(([word]) => word === wanted));
+    return definitionList(
+      title,
+      rows.map(([word, summary]) => [word.padEnd(width), summary]),
+      columns,
+    );
+  });
+  return [
+    'usage: systole [OPTIONS] COMMAND …',
+    wrap(
+      'To create a cluster, start with "systole cluster init". If something is wrong, run "systole status".',
+      columns,
+    ),
+    ...groups,
+    definitionList('Options:', optionHelp, columns),
+    wrap(
+      'Run "systole help COMMAND" for details. Run systole without a command to start the interactive shell, ' +
+        `which also has ${interactiveOnly.join(', ')}.`,
+      columns,
+    ),
   ];
 }
 
