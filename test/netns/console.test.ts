@@ -154,10 +154,10 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
       await root.sees(/www is running on n[23] after a failure/);
       await root.sees('unknown directive "lisen"');
       expect(await root.page.getByRole('article').filter({ hasText: 'www' }).count()).toBe(1);
-      expect(await lab.systole('n3', 'status')).toContain('| webserver: [emerg] unknown directive "lisen"');
+      expect(await lab.systole('n3', 'status')).toContain('  webserver: [emerg] unknown directive "lisen"');
       await isAccessible('overview');
       await lab.machine('n1').run('rm', mistake);
-      await root.preview('Clean up www on n1');
+      await root.preview('Clean up www');
       await root.apply();
       await root.close();
       await root.sees(healthy);
@@ -188,7 +188,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
     flow('explains why a service is not running, and removes the ban', async () => {
       await root.navigate('Overview');
       for (const node of nodes) await cluster.lab.systole('n1', 'resource', 'ban', 'www', node);
-      await root.sees('www is not running on any node');
+      await root.sees('www is not running');
       await root.follow('Details of www');
       await root.sees(/cli-ban-www-on-n1/);
       await isAccessible('resource');

@@ -80,7 +80,7 @@ describe.skipIf(notHere !== undefined)('a floating address that allows duplicate
     await lab.settled(nodes);
     expect(changes.filter((line) => line.startsWith('Deleted'))).toEqual([]);
     expect(logged('resource.failed')).toBe(0);
-    expect(await lab.systole('n1', 'status')).not.toMatch(/^ERROR/mu);
+    expect(await lab.systole('n1', 'status')).not.toMatch(/^(?:DOWN|ERROR)/mu);
 
     for (const node of nodes) await lab.signalDaemon(node, 'TERM');
     await Promise.all(nodes.map((node) => lab.daemon(node).ended));

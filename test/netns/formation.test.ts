@@ -39,7 +39,7 @@ describe.skipIf(notHere !== undefined)('a cluster that does not form', () => {
     withLab({}, async (lab) => {
       await drop(lab, 'n2', 'input', 'udp dport 5405');
       await startAll(lab);
-      await reports(lab, 'n1', /open UDP port 5405 in the firewall of n2/u);
+      await reports(lab, 'n1', /Open UDP port 5405 in the firewall of n2/u);
       await reports(lab, 'n2', /no packets from n1.*UDP port 5405.*filters multicast/u);
       expect(await lab.systole('n2', 'quorum', 'status')).toContain('missing: n1');
       await drop(lab, 'n2', 'output', 'udp dport 5405');

@@ -107,7 +107,7 @@ describe.skipIf(notHere !== undefined)('an operator', () => {
     await lab.machine('n3').run('rm', '/run/state/filler');
     await lab.until('two disks have room', async () => (await told()).changesRefused === undefined, 20_000);
     expect(await setOption('8')).toMatchObject({ code: 0 });
-    expect(await lab.systole('n2', 'status')).toMatch(/warning node n1 cannot store configuration changes/);
+    expect(await lab.systole('n2', 'status')).toMatch(/WARN +node n1 cannot store configuration changes/);
     await lab.machine('n1').run('rm', '/run/state/filler');
 
     // Without fencing, a frozen daemon leaves its service running.

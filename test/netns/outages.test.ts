@@ -34,11 +34,11 @@ describe.skipIf(notHere !== undefined)('a service that runs nowhere', () => {
 
     await machine.run('rm', '/run/writer.web', '/run/writer.db'); // web is recovered, which is no outage
     expect(await alerts(1)).toEqual(['db 7']);
-    expect(await status()).toContain('db has failed on n1 and is not being recovered because of on-fail=ignore');
+    expect(await status()).toMatch(/DOWN +db is not working.* on n1.*not restarted, because of on-fail=ignore/su);
 
     await machine.run('touch', '/run/writer.db');
     expect(await alerts(2)).toEqual(['db 7', 'db 0']);
-    expect(await status()).not.toContain('db has failed');
+    expect(await status()).not.toContain('db is not working');
 
     await lab.systole('n1', 'resource', 'ban', 'web', 'n1');
     await alerts(3);

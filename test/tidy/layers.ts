@@ -10,7 +10,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   pe: ['kernel', 'cib'],
   te: ['kernel', 'cib', 'pe'], // the graph is pe's public result
   lrm: ['kernel', 'cib', 'ra'],
-  stonith: ['kernel', 'cib', 'ra'], // fence plugins describe themselves as agents do
+  stonith: ['kernel', 'cib', 'ra'], // fence agents have the same metadata as resource agents
   crm: ['kernel', 'cib', 'quorum', 'pe', 'te'],
   api: ['kernel', 'cib'],
   dlm: ['kernel'],
@@ -62,7 +62,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'configuration',
     'host/policy host/replica host/storage',
   ],
-  diagnostics: ['questions', 'admission decision findings history', 'lint', 'text'],
+  diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
   language: ['edits', '.'],
   linux: ['native', 'processes', 'system'],
   messaging: [

@@ -2,6 +2,7 @@
  * State shared by the parts of the alert subsystem: options, the current time, pending effects, and the last delivery
  * result for each recipient.
  */
+import type { Incident } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { CrmEffect, CrmInput, Report } from '@systole/crm';
 import type { Epoch, Instant, StartProcess, StartTimer } from '@systole/kernel';
@@ -25,6 +26,8 @@ export interface AlertsOptions {
   readonly places: Pick<AgentPlaces, 'socket' | 'node' | 'alertSender' | 'inherited'>;
   readonly wallClock: () => Epoch;
   readonly cib: () => Cib;
+  /** The incident that explains why a resource is down, as the status shows it. */
+  readonly incidentOf?: (resource: string) => Incident | undefined;
   readonly isDc: () => boolean;
   readonly hasQuorum: () => boolean;
   /** Whether this node is leaving the cluster. */

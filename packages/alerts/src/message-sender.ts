@@ -183,6 +183,7 @@ export class MessageSender {
       hasQuorum: options.hasQuorum(),
       omittedCount,
       cib: options.cib(),
+      incidentOf: options.incidentOf,
     });
     outbox.sending = { process, events };
     this.#context.emit(messageProgram(process, recipient, message, options));

@@ -5,7 +5,8 @@
 import { diskHealthAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
-import { describeOutcome, printable, sh } from '@systole/kernel';
+import { defined, describeOutcome, printable, sh } from '@systole/kernel';
+import type { AlertsOptions } from './context.ts';
 import { describeEvent } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
@@ -51,6 +52,7 @@ export interface MessageContext {
   /** Number of events that were dropped from the queue. */
   readonly omittedCount: number;
   readonly cib: Cib;
+  readonly incidentOf?: AlertsOptions['incidentOf'] | undefined;
 }
 
 /** Maximum number of lines in the text. The most severe are kept. */
@@ -159,7 +161,7 @@ function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' |
   }
 }
 
-function lineOf(event: NotifiableEvent, { cib, hasQuorum }: MessageContext): Line {
+function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageContext): Line {
   const { node } = event;
   switch (event.kind) {
     case 'node': {
@@ -207,10 +209,22 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum }: MessageContext): Lin
         advice: `for details: ${sh`systole explain ${resource}`}; after fixing the cause: ${sh`systole resource cleanup ${resource} ${node}`}`,
       };
     }
-    case 'outage':
-      return event.isOver
-        ? { level: 'info', text: describeEvent(event) }
-        : { level: 'error', text: describeEvent(event), advice: `for details: systole explain ${event.resource}` };
+    case 'outage': {
+      const text = describeEvent(event);
+      if (event.isOver) return { level: 'info', text };
+      const incident = incidentOf?.(event.resource);
+      if (incident === undefined)
+        return { level: 'error', text, advice: `for details: ${sh`systole explain ${event.resource}`}` };
+      const { title, reason, details, next, resources } = incident;
+      // The incident may be about another resource, on which this one depends.
+      const why = resources[0] === event.resource ? [reason] : [[title, reason].filter(Boolean).join(': ')];
+      const cause = [...why, ...details].filter((part) => part !== undefined).join('; ');
+      return {
+        level: 'error',
+        text: cause === '' ? text : `${text}: ${cause}`,
+        ...defined({ advice: next === undefined ? next : printable(next) }),
+      };
+    }
     case 'attribute':
       if (event.name === resilienceAttribute && event.value !== null)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };

@@ -2,6 +2,7 @@
  * The web console's API under `/v1/console/`, identical in the browser and on `console.sock`. This file imports only
  * types, so that it can be bundled into the page.
  */
+import type { Incident } from './incident.ts';
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
 import type { Availability, ConfigurationRow, Failover, NodeOutages, TimelineRow } from './history.ts';
 import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
@@ -108,6 +109,7 @@ export interface Handover {
 /** The status as sent to the console, where findings are always present. */
 export interface ConsoleStatus extends StatusReport {
   readonly troubles: readonly StatusFinding[];
+  readonly incidents: readonly Incident[];
 }
 
 /** Server-sent events: each key is an `event` name, and its type is that of the event's `data`. */
@@ -316,6 +318,12 @@ export interface ParameterField {
 }
 
 export interface NodeFacts {
+  /** The IP addresses that the cluster uses for the node. */
+  readonly addresses?: readonly string[];
+  /** The version of its daemon. Absent, like `bootedAt`, if the node does not respond. */
+  readonly version?: string;
+  /** When the machine booted, in milliseconds since the Unix epoch. */
+  readonly bootedAt?: number;
   /** Link states as seen by the queried node. */
   readonly links: readonly LinkFacts[];
   /** Properties that differ between nodes, such as kernel, release and agents. */

@@ -36,7 +36,8 @@ export interface Failover {
   readonly cause: string;
   /** Consecutive phases, without gaps. */
   readonly phases: readonly FailoverPhase[];
-  readonly outages: readonly { readonly resource: string; readonly ms: number }[];
+  /** How long each resource was down. `isOngoing` is set if it still is. */
+  readonly outages: readonly { readonly resource: string; readonly ms: number; readonly isOngoing?: true }[];
 }
 
 export interface FailoverPhase {

@@ -8,6 +8,7 @@ export type * from './dependencies.ts';
 export type * from './explanation.ts';
 export type * from './history.ts';
 export * from './console-settings.ts';
+export type * from './incident.ts';
 export type * from './inputs.ts';
 export type * from './load-balancers.ts';
 export * from './requests.ts';

@@ -1,6 +1,7 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
 import type { Procedure } from '@systole/cib';
 import type { ConsoleNotice } from './console-notice.ts';
+import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
 import type { TakeoverFacts } from './takeover.ts';
@@ -84,6 +85,8 @@ export interface StatusReport {
   readonly isPartial?: true;
   /** All findings, most severe first. Absent in reports from earlier releases. */
   readonly troubles?: readonly StatusFinding[];
+  /** The findings, grouped by cause, most severe first. Absent in reports from earlier releases. */
+  readonly incidents?: readonly Incident[];
 }
 
 export interface SiteReport {
@@ -432,6 +435,8 @@ export interface GatheredPart {
   /** Properties that should be identical on all nodes, by name. */
   readonly likeness?: Readonly<Record<string, string>>;
   readonly standby?: StandbyReport;
+  /** Sent with `likeness`: how long the machine has been running. */
+  readonly uptimeMs?: number;
   readonly takeover?: TakeoverFacts;
   readonly remote?: RemoteReach;
   readonly directors?: readonly DirectorReport[];

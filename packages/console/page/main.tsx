@@ -80,7 +80,7 @@ function Console({ state, status, hello }: ConsoleProps): JSX.Element {
     return { status, instances, names, eventCount, now: Date.now() };
   }, [status, instances, eventCount, tick]);
   useEffect(() => {
-    const errors = status.troubles.filter(({ level }) => level === 'error').length;
+    const errors = status.incidents.filter(({ level }) => level === 'down' || level === 'error').length;
     const prefix = isStale ? 'Disconnected · ' : errors === 0 ? '' : `✖ ${errors} · `;
     document.title = `${prefix}${titleOf(route)} · ${status.cluster} · Systole`;
     if (isOutdated === true && flow === undefined && route.page !== 'edit') location.reload();

@@ -1,5 +1,5 @@
 /** A fictional web shop cluster for the mock daemon, with a month of history. Used for screenshots and accessibility checks. */
-import type { Dependency, RealServerRow, ResourceRow } from '@systole/api';
+import type { Dependency, FailureRow, RealServerRow, ResourceRow } from '@systole/api';
 import { changeRow, eventRow, failover, type FakeDaemon, finding, plan, resource, status } from './fake-daemon.ts';
 
 const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000];
@@ -34,10 +34,23 @@ export const nginxFailure = (at: number) => {
   ];
 };
 
+export const nginxFailureRows = (at: number): readonly FailureRow[] => [
+  {
+    resource: 'nginx',
+    node: 'n1',
+    operation: 'start',
+    intervalMs: 0,
+    count: 1_000_000,
+    last: at / 1000,
+    reason: 'error',
+  },
+];
+
 const nodeFailure = (at: number) =>
   finding('node.offline', 'warning', 'node n3 is offline', {
     since: at,
     cause: 'it was fenced by ipmi',
+    advice: 'power it on, or start its daemon: systole cluster start',
     about: { node: 'n3' },
     cures: [
       { label: 'Power on n3', command: 'systole node fence n3 on', draft: { act: 'fence', node: 'n3', action: 'on' } },
@@ -103,6 +116,7 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
     resources,
     nodes: status().nodes.map((node) => (isBroken && node.name === 'n3' ? { ...node, state: 'offline' } : node)),
     quorum: { state: 'held', reason: `${isBroken ? 2 : 3} of 3 votes` },
+    failures: isBroken ? nginxFailureRows(failedAt) : [],
     troubles: isBroken ? [...nginxFailure(failedAt), nodeFailure(lostAt)] : [],
   });
   const problem = { kind: 'quorum', text: 'the remaining node would lose quorum', fix: 'power on n3' } as const;

@@ -11,6 +11,8 @@ import type {
   TimelineRow,
   StatusFinding,
 } from '@systole/api';
+import { noFacts } from '../../diagnostics/src/findings/facts.ts';
+import { incidentsOf } from '../../diagnostics/src/incidents/incidents.ts';
 import {
   type Availabilities,
   type ConfigurationText,
@@ -41,7 +43,7 @@ export const resource = (id: string, nodes: readonly string[], more: Partial<Res
 });
 
 export function status(more: Partial<ConsoleStatus> = {}): ConsoleStatus {
-  return {
+  const report: Omit<ConsoleStatus, 'incidents'> = {
     format: 'systole-status/1',
     cluster: 'shop',
     node: 'n2',
@@ -63,6 +65,8 @@ export function status(more: Partial<ConsoleStatus> = {}): ConsoleStatus {
     troubles: [],
     ...more,
   };
+  const outputOf = () => report.troubles.find(({ output }) => output !== undefined)?.output?.join('\n');
+  return { ...report, incidents: incidentsOf(report, Date.now(), { ...noFacts, outputOf }) };
 }
 
 export const finding = (
@@ -243,7 +247,13 @@ export class FakeDaemon {
     });
     app.get(consoleRoutes.why, ({ json }) => json(this.why));
     app.get(consoleRoutes.node, ({ json }) =>
-      json({ links: [{ peer: 'n1', link: 0, isUp: true, rttMs: 0.2, loss: 0 }], unlike: [] }),
+      json({
+        addresses: ['10.0.0.1'],
+        version: '0.4.0',
+        bootedAt: Date.now() - 86_400_000,
+        links: [{ peer: 'n1', link: 0, isUp: true, rttMs: 0.2, loss: 0 }],
+        unlike: [],
+      }),
     );
     app.get(consoleRoutes.now, () => {
       let read: (message: Message) => void;

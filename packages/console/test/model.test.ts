@@ -6,12 +6,10 @@ import { layOut } from '../page/model/graph-layout.ts';
 import { connectedParts, graphOf, neighbourhood } from '../page/model/graph.ts';
 import { lanesOf, rangeFor } from '../page/model/lanes.ts';
 import { periodsOf, rate } from '../page/model/periods.ts';
-import { problemsOf } from '../page/model/problems.ts';
 import { servicesOf, toggleDrainLine } from '../page/model/real-servers.ts';
 import { branchesOf, filterInstances, groupOf } from '../page/model/resource-tree.ts';
 import { classify } from '../page/model/states.ts';
-import { nginxFailure } from './example-cluster.ts';
-import { finding, resource } from './fake-daemon.ts';
+import { resource } from './fake-daemon.ts';
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 
@@ -60,46 +58,6 @@ describe('the resource list', () => {
   test('tells a group from a clone', () => {
     expect(groupOf(instances, 'www')).toEqual({ name: 'web', members: ['ip', 'www'] });
     expect([groupOf(instances, 'ping'), groupOf(instances, 'mail')]).toEqual([undefined, undefined]);
-  });
-});
-
-describe('problems', () => {
-  test('all findings of one failed resource are one problem, with each remedy once', () => {
-    const problems = problemsOf(nginxFailure(0), classify([resource('nginx', ['n2'])]), true);
-    expect(problems).toMatchObject([{ impact: { isUp: true, text: 'nginx is running on n2' }, remedies: [{}] }]);
-  });
-
-  test.for([
-    resource('nginx', []),
-    resource('nginx', ['n1'], { failed: true }),
-    resource('nginx', ['n2'], { flags: ['unclean'] }),
-  ])('a service is not reported as up in the state %j', (row) =>
-    expect(problemsOf(nginxFailure(0), classify([row]), true)[0]?.impact?.isUp).toBe(false),
-  );
-
-  test('an outage is listed before a failure that the service has recovered from', () => {
-    const down = finding('resource.nowhere', 'warning', 'db is not running', { about: { resource: 'db' } });
-    const problems = problemsOf(
-      [...nginxFailure(0), down],
-      classify([resource('nginx', ['n2']), resource('db', [])]),
-      true,
-    );
-    expect(problems.map(({ key }) => key)).toEqual(['resource db', 'resource nginx']);
-  });
-
-  test('a node without quorum makes no claim about whether a service is up', () => {
-    expect(problemsOf(nginxFailure(0), classify([resource('nginx', [])]), false)[0]?.impact).toBeUndefined();
-  });
-
-  test('a lost node and its fencing are one problem that names the affected services', () => {
-    const findings = ['node.unclean', 'fencing.failed', 'link.down'].map((code) =>
-      finding(code, 'error', code, { about: { node: 'n1' } }),
-    );
-    const problems = problemsOf(findings, classify([resource('db', ['n1'], { flags: ['unclean'] })]), true);
-    expect(problems.map((one) => [one.findings.length, one.impact?.text])).toEqual([
-      [2, 'Not running normally: db'],
-      [1, undefined],
-    ]);
   });
 });
 

@@ -4,8 +4,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { needs } from '../../../test/support/needs.ts';
 import { PageFixture } from './browser.ts';
 import { accessibilityProblems, tabTo } from './chromium.ts';
-import { loadExample, nginxFailure } from './example-cluster.ts';
-import { finding, plan, status } from './fake-daemon.ts';
+import { loadExample, nginxFailure, nginxFailureRows } from './example-cluster.ts';
+import { finding, plan, resource, status } from './fake-daemon.ts';
 
 const { areMissing, note } = needs('chromium', 'openssl');
 
@@ -51,23 +51,28 @@ describe.skipIf(areMissing)(`the console${note}`, { timeout }, () => {
   test('shows a failure as one card: first whether the service is up, then the output and the remedy', async () => {
     const page = await fixture.signedIn();
     await page.getByText(healthy).waitFor();
-    fixture.daemon.send('rows', { head: { troubles: nginxFailure(Date.now()) } });
+    const { troubles, incidents } = status({
+      resources: [resource('nginx', ['n2'])],
+      failures: nginxFailureRows(Date.now()),
+      troubles: nginxFailure(Date.now()),
+    });
+    fixture.daemon.send('rows', { head: { troubles, incidents } });
     const card = page.getByRole('article');
-    await card.getByText('unknown directive "lisen"').waitFor();
+    await card.getByText(/^nginx: \[emerg\] unknown directive "lisen"/u).waitFor();
     expect(await card.getByRole('heading').textContent()).toContain('nginx is running on n2');
     expect(await card.getByRole('button', { name: 'Clean up' }).count()).toBe(1);
-    expect(await card.locator('code').textContent()).toBe('journalctl -u nginx');
+    expect(await card.locator('code').textContent()).toBe('systole resource cleanup nginx');
     await page.getByRole('alert').getByText('start of nginx failed on n1').waitFor({ state: 'attached' });
-    expect(await page.title()).toBe('✖ 1 · Overview · shop · Systole');
+    expect(await page.title()).toBe('Overview · shop · Systole');
   });
 
   test('previews an action, applies exactly what was shown, and reports the outcome', async () => {
     loadExample(fixture.daemon, { now: Date.now(), isBroken: true });
     const page = await fixture.signedIn();
-    await page.getByRole('button', { name: 'Clean up nginx on n1' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Clean up nginx on n1' });
+    await page.getByRole('button', { name: 'Clean up nginx' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Clean up nginx' });
     await dialog.getByText('Expected downtime: about 1.1 s').waitFor();
-    expect(await page.locator(':focus').textContent()).toBe('Clean up nginx on n1');
+    expect(await page.locator(':focus').textContent()).toBe('Clean up nginx');
     await page.keyboard.press('Escape');
     await dialog.getByText('Press Escape again').waitFor();
 
@@ -85,7 +90,7 @@ describe.skipIf(areMissing)(`the console${note}`, { timeout }, () => {
       ['second', undefined],
       ['second', true],
     ]);
-    fixture.daemon.send('rows', { head: { cibVersion: '0.42.0', troubles: [] } });
+    fixture.daemon.send('rows', { head: { cibVersion: '0.42.0', troubles: [], incidents: [] } });
     await dialog.getByText(/Done in [\d.]+ s/).waitFor();
     await dialog.getByRole('button', { name: 'Undo' }).click();
     await page.getByRole('dialog', { name: 'Undo' }).getByRole('button', { name: 'Cancel' }).click();

@@ -5,7 +5,7 @@
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { baseOf } from '@systole/diagnostics/findings/names';
-import type { EventRow } from '@systole/api';
+import type { EventRow, FailureRow } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
 const resourcesMax = 10_000;
@@ -20,13 +20,19 @@ export interface EventSource {
   readonly listen: (listener: (row: EventRow) => void) => () => void;
 }
 
+interface RecordedFailure {
+  readonly at: number;
+  readonly output: string;
+  readonly reason: string;
+}
+
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 export class ChangeTimes {
   readonly #departures = new Map<string, Departure>();
   readonly #endings = new Map<string, number>();
   /** By `outputKey`; the most recent failure is last. */
-  readonly #outputs = new Map<string, { readonly at: number; readonly text: string }>();
+  readonly #outputs = new Map<string, RecordedFailure>();
   #quorumLostAt: number | undefined;
 
   constructor(events: EventSource) {
@@ -34,17 +40,21 @@ export class ChangeTimes {
     events.listen((row) => this.#handle(row));
   }
 
-  get facts(): Pick<FindingFacts, 'departures' | 'endings' | 'outputOf' | 'quorumLostAt'> {
+  get facts(): Pick<FindingFacts, 'departures' | 'endings' | 'outputOf' | 'reasonOf' | 'quorumLostAt'> {
     return {
       departures: this.#departures,
       endings: this.#endings,
-      outputOf: (failure) => {
-        const output = this.#outputs.get(outputKey(failure));
-        // This node may have been down during a later failure.
-        return output !== undefined && output.at > failure.last * 1000 - clockSkewMaxMs ? output.text : undefined;
-      },
+      outputOf: (failure) => this.#recorded(failure, 'output'),
+      reasonOf: (failure) => this.#recorded(failure, 'reason'),
       ...(this.#quorumLostAt === undefined ? {} : { quorumLostAt: this.#quorumLostAt }),
     };
+  }
+
+  #recorded(failure: FailureRow, part: 'output' | 'reason'): string | undefined {
+    const recorded = this.#outputs.get(outputKey(failure));
+    // This node may have been down during a later failure.
+    if (recorded === undefined || recorded.at <= failure.last * 1000 - clockSkewMaxMs) return undefined;
+    return recorded[part] === '' ? undefined : recorded[part];
   }
 
   #handle(row: EventRow): void {
@@ -100,7 +110,7 @@ export class ChangeTimes {
   #recordOutput({ at, fields }: EventRow): void {
     const key = outputKey(fields);
     this.#outputs.delete(key);
-    if (typeof fields['output'] === 'string') this.#outputs.set(key, { at, text: fields['output'] });
+    this.#outputs.set(key, { at, output: word(fields['output']), reason: word(fields['reason']) });
     const [oldest] = this.#outputs.keys();
     if (this.#outputs.size > outputsMax && oldest !== undefined) this.#outputs.delete(oldest);
   }

@@ -3,6 +3,7 @@
  * down.
  */
 import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
+import { needsIn } from '@systole/diagnostics/decision/dependencies';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
 import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
@@ -12,7 +13,10 @@ import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';
 import type { StatusSources } from './status-sources.ts';
 
-type ConfigurationFacts = Pick<FindingFacts, 'authorOf' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'>;
+type ConfigurationFacts = Pick<
+  FindingFacts,
+  'authorOf' | 'needs' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'
+>;
 
 /** Caches the facts from the configuration until it changes or a date rule changes its meaning. */
 export class ConfigurationReader {
@@ -32,6 +36,7 @@ export class ConfigurationReader {
         violations: configurationViolations(state.cib.configuration).filter(({ level }) => level === 'error'),
         ...(size === undefined ? {} : { cibSize: size }),
         authorOf: remembered(authorsIn(state)),
+        needs: needsIn(state.cib.configuration),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
         leftovers: leftoversIn(state.cib.configuration),
       };

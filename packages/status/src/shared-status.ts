@@ -8,6 +8,7 @@
  */
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
 import { troubles } from '@systole/diagnostics/findings/findings';
+import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { ChangeTimes, type EventSource } from './change-times.ts';
@@ -76,8 +77,7 @@ export class SharedStatus {
 
   /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
   report(): StatusReport {
-    const report = this.#bare();
-    return { ...report, troubles: troubles(report, this.#sources.wall(), this.#facts()) };
+    return this.#explained(this.#bare(), this.#facts());
   }
 
   /**
@@ -109,7 +109,17 @@ export class SharedStatus {
     const report = choose(this.#bare());
     const { departures, leftovers } = this.#facts();
     const facts = { ...noFacts, departures, leftovers: leftovers.filter(({ resource }) => isKnown(resource)) };
-    return { ...report, troubles: troubles(report, this.#sources.wall(), facts) };
+    return this.#explained(report, facts);
+  }
+
+  #explained(bare: StatusReport, facts: FindingFacts): StatusReport {
+    const now = this.#sources.wall();
+    const failures = bare.failures.map((row) => {
+      const reason = row.reason ?? facts.reasonOf?.(row);
+      return reason === undefined ? row : { ...row, reason };
+    });
+    const report = { ...bare, failures, troubles: troubles({ ...bare, failures }, now, facts) };
+    return { ...report, incidents: incidentsOf(report, now, facts) };
   }
 
   #bare(): StatusReport {

@@ -1,4 +1,5 @@
 /** `systole status` and its views. */
+import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Resilience, StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
@@ -99,6 +100,8 @@ function viewOf(context: Context, words: readonly string[]): StatusView {
     showsInactive: words.includes('full') || words.includes('inactive'),
     isByNode: words.includes('bynode'),
     showsFailures: words.includes('failcounts') || words.includes('full'),
+    showsFindings: words.some((word) => ['full', 'verbose', 'detail'].includes(word)),
+    columns: context.terminal.isTerminal ? process.stdout.columns : undefined,
     isBrief: words.includes('brief') || words.includes('quiet'),
     now: Date.now(),
   };

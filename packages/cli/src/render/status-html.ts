@@ -14,8 +14,8 @@ export function statusHtml(rawReport: StatusReport, text: string): string {
     .split('\n')
     .map((line) => {
       const html = escapeXml(line);
-      if (/^ERROR\b|UNCLEAN/.test(line)) return `<span class="error">${html}</span>`;
-      return line.startsWith('warning') ? `<span class="warning">${html}</span>` : html;
+      if (/^(?:DOWN|ERROR)\b|UNCLEAN/.test(line)) return `<span class="error">${html}</span>`;
+      return /^(?:WARN|warning)/.test(line) ? `<span class="warning">${html}</span>` : html;
     });
   return `<!doctype html>
 <html lang="en">

@@ -2,10 +2,13 @@
  * Renders the status as text: problems and their remedies first, then nodes, then resources. A healthy cluster needs
  * one line for the first part.
  */
-import type { NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
+import type { Incident, NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { counted, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { table } from './table.ts';
+import { wrap } from './wrap.ts';
+import { incidentHeadline } from '@systole/diagnostics/incidents/format';
+import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { formatSpan } from '@systole/diagnostics/text/time';
 import { remedies, sinceText, findingText } from '@systole/diagnostics/findings/format';
 import { failCountInfinity } from '@systole/diagnostics/findings/resources';
@@ -19,6 +22,10 @@ export interface StatusView {
   readonly isByNode?: boolean;
   readonly showsFailures?: boolean;
   readonly isBrief?: boolean;
+  /** List every finding instead of the incidents that summarize them. */
+  readonly showsFindings?: boolean;
+  /** The width at which incidents are wrapped. */
+  readonly columns?: number | undefined;
   /** Unix time in milliseconds. */
   readonly now: number;
 }
@@ -26,8 +33,17 @@ export interface StatusView {
 export function renderStatus(rawReport: StatusReport, view: StatusView, resilience?: Resilience): string {
   const report = printableValues(rawReport);
   const paint = painter(view.hasColours);
-  const found = statusFindings(report, view.now);
-  const health = [findingLines(found, paint, view.now), ...resilienceLines(report, resilience, paint)];
+  const incidents = statusIncidents(report, view.now);
+  const problems =
+    view.showsFindings === true
+      ? findingLines(statusFindings(report, view.now), paint, view.now)
+      : incidentLines(incidents, paint, view);
+  // During an outage, what else could go wrong is a distraction.
+  const isDown = view.showsFindings !== true && incidents[0]?.level === 'down';
+  const health = [
+    problems === '' ? paint('green', 'Cluster is healthy.') : problems,
+    ...(isDown ? [] : resilienceLines(report, resilience, paint)),
+  ];
   const parts = [headline(report, paint), health.join('\n'), nodeLines(report, paint)];
   // Playbooks wait for this exact phrase from `crm status`.
   if (report.modes?.includes('maintenance') === true) parts.push(paint('yellow', 'Resource management is DISABLED'));
@@ -55,8 +71,26 @@ function headline(report: StatusReport, paint: Paint): string {
   return `${paint('bold', `Cluster ${report.cluster}`)}, ${quorum}, ${dc}, configuration ${report.cibVersion}, ${state === 'idle' ? 'idle' : paint('yellow', busy)}`;
 }
 
+const marks: Readonly<Record<Incident['level'], readonly [string, Parameters<Paint>[0]]>> = {
+  down: ['DOWN ', 'red'],
+  error: ['ERROR', 'red'],
+  warning: ['WARN ', 'yellow'],
+  note: ['NOTE ', 'dim'],
+};
+const margin = ' '.repeat('ERROR '.length);
+
+const incidentLines = (incidents: readonly Incident[], paint: Paint, { now, columns }: StatusView): string =>
+  incidents
+    .map((incident) => {
+      const { level, details, next } = incident;
+      const [mark, style] = marks[level];
+      const lines = [incidentHeadline(incident, now), ...details, ...(next === undefined ? [] : [next])];
+      const text = wrap(lines.map((line) => margin + line).join('\n'), columns);
+      return paint(style, mark) + text.slice(mark.length);
+    })
+    .join('\n');
+
 function findingLines(found: readonly StatusFinding[], paint: Paint, now: number): string {
-  if (found.length === 0) return paint('green', 'Cluster is healthy.');
   return found
     .map((finding) => {
       const { level } = finding;
@@ -143,7 +177,8 @@ const isHidden = (resource: ResourceRow, view: StatusView): boolean =>
   view.showsInactive !== true && resource.role === 'Stopped' && resource.flags.includes('disabled') && !resource.failed;
 
 function roleText(resource: ResourceRow, paint: Paint): string {
-  if (resource.failed) return paint('red', resource.role);
+  if (resource.flags.includes('unclean')) return paint('red', 'Unknown');
+  if (resource.failed) return paint('red', resource.role === 'Started' ? 'Failed' : resource.role);
   if (resource.role === 'Stopped') return paint('yellow', resource.role);
   return resource.role.endsWith('ing') ? paint('yellow', resource.role) : paint('green', resource.role);
 }

@@ -48,7 +48,7 @@ export const root: Level = {
       details:
         '"status wait" returns when the cluster is idle. "status query" is for scripts: it exits with status 0 ' +
         'for yes and 1 for no. The views are:\n\n' +
-        '  full        include inactive resources, fail counts and the operation history\n' +
+        '  full        list every finding, inactive resources, fail counts and the operation history\n' +
         '  brief       show a short summary\n' +
         '  bynode      group resources by node\n' +
         '  inactive    include inactive resources\n' +

@@ -60,7 +60,7 @@ test.each([
 
 test('our own colour codes are kept, and foreign ones are escaped', () => {
   const text = renderStatus(report, { ...view, hasColours: true });
-  expect(text).toContain('\u001b[31mERROR');
+  expect(text).toContain('\u001b[31mDOWN');
   expect(forTerminal(text, true)).toBe(text);
   expect(forTerminal('\u001b[31mred')).toBe('\\x1b[31mred');
 });

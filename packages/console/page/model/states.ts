@@ -59,6 +59,9 @@ function labelOf({ role, failed, flags }: ResourceRow, state: ResourceState): st
 
 export const isProblem = ({ tone }: Instance): boolean => tone === 'error';
 
+/** Fence devices are resources, but nobody uses them as a service. */
+export const isService = ({ row }: Instance): boolean => row.agent?.startsWith('stonith:') !== true;
+
 export const isUp = ({ state }: Instance): boolean => state === 'running' || state === 'unmanaged';
 
 /** For sorting: lower is more urgent. */

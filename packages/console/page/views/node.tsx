@@ -8,10 +8,9 @@ import { Action } from '../components/action.tsx';
 import { Card, PageHeader, Pending, ShortList, TableHead } from '../components/layout.tsx';
 import { Problems } from '../components/problems.tsx';
 import { Badge } from '../components/status.tsx';
-import { countOf } from '../format.ts';
+import { countOf, durationOf } from '../format.ts';
 import { useQuery, useStateVersion } from '../hooks.ts';
 import { quoted } from '../model/form-lines.ts';
-import { problemsOf } from '../model/problems.ts';
 import { baseName, nodeState, urgencyOf } from '../model/states.ts';
 import { pathTo, urlOf } from '../router.ts';
 import { InstanceRow, RelatedLinks } from './related.tsx';
@@ -28,10 +27,11 @@ function KnownNode({ row }: { readonly row: NodeRow }): JSX.Element {
   const { tone, label } = nodeState(row);
   const here = instances.filter((one) => one.row.nodes.includes(name)).toSorted((a, b) => urgencyOf(a) - urgencyOf(b));
   const namesHere = new Set(here.map((one) => one.name));
-  const findings = status.troubles.filter(({ about }) => about.node === name);
+  const problems = status.incidents.filter(({ nodes }) => nodes.includes(name));
   const version = useStateVersion();
   const why = useQuery<Why>(urlOf(consoleRoutes.why, { about: name }), version);
-  const { links = [], unlike = [] } = useQuery<NodeFacts>(urlOf(consoleRoutes.node, { name }), version).data ?? {};
+  const facts = useQuery<NodeFacts>(urlOf(consoleRoutes.node, { name }), version).data;
+  const { links = [], unlike = [] } = facts ?? {};
   const elsewhere = (why.data?.node?.resources ?? []).filter(([resource = '']) => !namesHere.has(baseName(resource)));
   const role = kind === 'member' ? `Cluster member${isDc ? ' · designated controller (DC)' : ''}` : `A ${kind} node`;
   return (
@@ -39,7 +39,7 @@ function KnownNode({ row }: { readonly row: NodeRow }): JSX.Element {
       <PageHeader title={name} badge={<Badge tone={tone}>{label}</Badge>} description={role}>
         <Actions row={row} />
       </PageHeader>
-      <Problems problems={problemsOf(findings, instances, status.quorate)} subject={name} />
+      <Problems problems={problems} subject={name} />
       <div class="columns">
         <div class="stack">
           <Card title="Resources on this node" aside={<span class="muted">{countOf(here.length, 'resource')}</span>}>
@@ -65,6 +65,7 @@ function KnownNode({ row }: { readonly row: NodeRow }): JSX.Element {
           )}
         </div>
         <div class="stack">
+          {facts !== undefined && kind === 'member' && <Machine facts={facts} />}
           {links.length > 0 && <Links links={links} name={name} servingNode={status.node} />}
           {unlike.length > 0 && (
             <Card title="Differences from other nodes">
@@ -81,6 +82,29 @@ function KnownNode({ row }: { readonly row: NodeRow }): JSX.Element {
         </div>
       </div>
     </>
+  );
+}
+
+function Machine({ facts: { addresses = [], bootedAt, version } }: { readonly facts: NodeFacts }): JSX.Element {
+  const { now } = useCluster();
+  const rows = [
+    ['Addresses', addresses.length === 0 ? undefined : addresses.join(', ')],
+    ['Uptime', bootedAt === undefined ? undefined : durationOf(now - bootedAt)],
+    ['Systole version', version],
+  ];
+  return (
+    <Card title="Machine">
+      <table>
+        <tbody>
+          {rows.map(([label, value = 'Unknown']) => (
+            <tr key={label}>
+              <th scope="row">{label}</th>
+              <td>{value}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Card>
   );
 }
 

@@ -1,5 +1,5 @@
 /** The first page: problems, counts by state, the nodes with their services, fault tolerance and recent activity. */
-import type { NodeRow } from '@systole/api';
+import type { Incident, NodeRow } from '@systole/api';
 import { consoleRoutes, type Failovers, type Timeline } from '@systole/api/console';
 import { Boxes, type IconNode, Server, Timer, Vote } from 'lucide';
 import type { ComponentChildren, JSX } from 'preact';
@@ -12,8 +12,7 @@ import { Problems } from '../components/problems.tsx';
 import { Badge, Meter, StateMeter, StatusIcon, StatusLine } from '../components/status.tsx';
 import { ageOf, countOf, durationOf, exactTimeOf, listOf } from '../format.ts';
 import { useHistoryVersion, useQuery } from '../hooks.ts';
-import { type Problem, problemsOf } from '../model/problems.ts';
-import { countByState, type Instance, isUp, nodeState, resourceStates, urgencyOf } from '../model/states.ts';
+import { countByState, type Instance, isService, isUp, nodeState, resourceStates, urgencyOf } from '../model/states.ts';
 import { pathTo, urlOf } from '../router.ts';
 import { Resilience } from './resilience.tsx';
 
@@ -22,8 +21,8 @@ const historyEveryMs = 5000;
 const chipsMax = 9;
 
 export function Overview(): JSX.Element {
-  const { status, instances } = useCluster();
-  const problems = problemsOf(status.troubles, instances, status.quorate);
+  const { status } = useCluster();
+  const problems = status.incidents;
   const isStale = useContext(StaleContext);
   const readsHistory = status.isPartial !== true;
   return (
@@ -50,15 +49,15 @@ export function Overview(): JSX.Element {
   );
 }
 
-function Health({ problems }: { readonly problems: readonly Problem[] }): JSX.Element {
+function Health({ problems }: { readonly problems: readonly Incident[] }): JSX.Element {
   const { status, instances } = useCluster();
   const open = problems.filter(({ level }) => level !== 'note');
-  const expected = instances.filter(({ state }) => state !== 'inactive');
+  const expected = instances.filter((one) => isService(one) && one.state !== 'inactive');
   if (useContext(StaleContext)) return <Badge tone="neutral">Status unknown</Badge>;
   if (!status.quorate) return <Badge tone="error">No quorum</Badge>;
   if (expected.length > 0 && !expected.some(isUp)) return <Badge tone="error">No services are running</Badge>;
   if (open.length > 0) {
-    const isSevere = open.some(({ level, impact }) => (impact === undefined ? level === 'error' : !impact.isUp));
+    const isSevere = open.some(({ level }) => level !== 'warning');
     return <Badge tone={isSevere ? 'error' : 'warning'}>{countOf(open.length, 'problem')}</Badge>;
   }
   if (status.transition.state !== 'idle') return <Badge tone="busy">Applying changes</Badge>;
@@ -126,10 +125,10 @@ function NodesTile(): JSX.Element {
 }
 
 function ResourcesTile(): JSX.Element {
-  const { instances } = useCluster();
+  const instances = useCluster().instances.filter(isService);
   const expected = instances.filter(({ state }) => state !== 'inactive');
   return (
-    <Tile title="Resources" icon={Boxes} value={expected.filter(isUp).length} unit={`of ${expected.length} running`}>
+    <Tile title="Services" icon={Boxes} value={expected.filter(isUp).length} unit={`of ${expected.length} running`}>
       <StateMeter instances={instances} />
       <p class="legend">
         {countByState(instances).map(([state, count]) => (
@@ -164,7 +163,10 @@ function FailoverTile(): JSX.Element {
   const { now } = useCluster();
   const { data, error } = useQuery<Failovers>(consoleRoutes.failovers, useHistoryVersion(historyEveryMs));
   const [last] = data?.failovers ?? [];
-  const value = last === undefined ? (data === undefined ? '–' : 'None') : durationOf(last.to - last.from);
+  const isOngoing = last?.outages.some((outage) => outage.isOngoing === true) === true;
+  const downMs = Math.max(0, ...(last?.outages.map(({ ms }) => ms) ?? []));
+  const downtime = isOngoing ? 'Ongoing' : downMs === 0 ? 'No downtime' : `${durationOf(downMs)} down`;
+  const value = last === undefined ? (data === undefined ? '–' : 'None') : downtime;
   return (
     <Tile title="Last incident" icon={Timer} value={value} unit={last === undefined ? '' : ageOf(now - last.from)}>
       <p class="legend clamp">

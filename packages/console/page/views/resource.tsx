@@ -10,7 +10,6 @@ import { Problems } from '../components/problems.tsx';
 import { Badge } from '../components/status.tsx';
 import { listOf } from '../format.ts';
 import { quoted } from '../model/form-lines.ts';
-import { problemsOf } from '../model/problems.ts';
 import { groupOf } from '../model/resource-tree.ts';
 import { baseName, type Instance, instancesNamed, nodesOf, nodeState, worstOf } from '../model/states.ts';
 import { pathTo } from '../router.ts';
@@ -21,11 +20,7 @@ export function Resource({ name }: { readonly name: string }): JSX.Element {
   const instances = instancesNamed(all, name);
   const worst = worstOf(instances);
   const names = new Set([name, ...instances.map((one) => one.name)]);
-  const problems = problemsOf(
-    status.troubles.filter(({ about }) => names.has(about.resource ?? '')),
-    all,
-    status.quorate,
-  );
+  const problems = status.incidents.filter(({ resources }) => resources.some((one) => names.has(one)));
   const { within, agent } = worst?.row ?? {};
   const family = within === undefined ? instances : instancesNamed(all, within);
   const nodes = nodesOf(instances);

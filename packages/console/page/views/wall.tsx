@@ -32,7 +32,7 @@ export function Wall({ staleSince }: { readonly staleSince: number | undefined }
 }
 
 function summaryOf(
-  { node, troubles: findings, nodes }: ConsoleStatus,
+  { node, incidents, nodes }: ConsoleStatus,
   staleSince: number | undefined,
 ): { readonly tone: Tone; readonly text: string; readonly detail: string } {
   if (staleSince !== undefined) {
@@ -40,8 +40,8 @@ function summaryOf(
     return { tone: 'error', text, detail: 'The state of the cluster is unknown.' };
   }
   const online = `${nodes.filter(({ state }) => state === 'online').length} of ${nodes.length} nodes online`;
-  const [worst, ...others] = findings.filter(({ level }) => level !== 'note');
+  const [worst, ...others] = incidents.filter(({ level }) => level !== 'note');
   if (worst === undefined) return { tone: 'ok', text: 'Cluster is healthy', detail: online };
   const detail = others.length === 0 ? online : `${online} · ${others.length} more`;
-  return { tone: worst.level === 'error' ? 'error' : 'warning', text: worst.text, detail };
+  return { tone: worst.level === 'warning' ? 'warning' : 'error', text: worst.title, detail };
 }

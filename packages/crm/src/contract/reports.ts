@@ -61,6 +61,7 @@ export function operationEnded(from: string, message: ResultMessage): Report {
   }
   return report('warn', 'resource.failed', `${name} failed: ${describeOutcome(record)}`, {
     ...fields,
+    reason: describeOutcome(record),
     ...(message.output === undefined ? {} : { output: message.output }),
   });
 }

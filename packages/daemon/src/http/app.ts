@@ -13,7 +13,7 @@ import { agentRoutes } from './routes/agents.ts';
 import { cibRoutes } from './routes/cib.ts';
 import { clusterRoutes } from './routes/cluster.ts';
 import { fencingRoutes } from './routes/fencing.ts';
-import { hitimelineRoutes } from './routes/history.ts';
+import { historyRoutes } from './routes/history.ts';
 import { networkRoutes } from './routes/network.ts';
 import { resiliencePreviewRoutes, resilienceRoutes } from './routes/resilience.ts';
 import { takeoverRoutes } from './routes/takeover.ts';
@@ -43,7 +43,7 @@ export function createApp(backend: Backend): App {
     clusterRoutes,
     cibRoutes,
     fencingRoutes,
-    hitimelineRoutes,
+    historyRoutes,
     agentRoutes,
     takeoverRoutes,
     networkRoutes,

@@ -53,6 +53,22 @@ export function dependenciesOf(configuration: Configuration): Dependencies {
   };
 }
 
+/** Returns a lookup from a top-level resource to those that it cannot run without. The graph is read at the first call. */
+export function needsIn(configuration: Configuration): (resource: string) => readonly string[] {
+  let needs: ReadonlyMap<string, readonly Dependency[]> | undefined;
+  const tops = new Map<string, string>();
+  const topOf = (id: string): string => tops.get(id) ?? id;
+  return (resource) => {
+    if (needs === undefined) {
+      const { resources, constraints } = dependenciesOf(configuration);
+      for (const { id, members } of resources) for (const member of members) tops.set(member, id);
+      const mandatory = constraints.filter(({ kind, isMandatory }) => isMandatory && kind !== 'anti-colocation');
+      needs = Map.groupBy(mandatory, ({ dependent }) => topOf(dependent));
+    }
+    return (needs.get(resource) ?? []).map(({ primary }) => topOf(primary));
+  };
+}
+
 const idsWithin = (resource: Resource): readonly string[] =>
   membersOf(resource).flatMap((member) => [member.id, ...idsWithin(member)]);
 

@@ -18,6 +18,10 @@ export interface FindingFacts {
   readonly endings: ReadonlyMap<string, number>;
   /** The agent's output at the most recent failure of an operation, if this node has recorded it. */
   readonly outputOf?: (failure: FailureRow) => string | undefined;
+  /** The result of that failure. The CIB keeps only the last failed operation of a resource on each node. */
+  readonly reasonOf?: (failure: FailureRow) => string | undefined;
+  /** The top-level resources that one cannot run without, because of mandatory constraints. */
+  readonly needs?: (resource: string) => readonly string[];
   /** Looks up who last changed a setting. */
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */

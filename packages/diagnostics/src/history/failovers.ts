@@ -2,7 +2,7 @@
  * Extracts failovers and their phases from the timeline. A failover starts at a lost node's last heartbeat or at a
  * resource failure, and ends when the last resource has started or the cluster is idle.
  */
-import type { Failover, FailoverPhase, ResourceRow, TimelineRow } from '@systole/api';
+import type { Failover, FailoverPhase, Outage, ResourceRow, TimelineRow } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
 import { measure, silenceOf } from './availability.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
@@ -35,13 +35,22 @@ export function failoversIn(
         // Drop the part of the text that says what must happen next, since that has already happened.
         cause: first.event === 'node.lost' ? first.text.replace(/\): .*/, ')') : first.text,
         phases: phasesOf(group, from, to),
-        outages: outages
-          .filter((outage) => outage.from >= from && outage.from <= to)
-          .map((outage) => ({ resource: outage.resource, ms: outage.to - outage.from })),
+        outages: totals(
+          outages.filter((outage) => outage.from >= from && outage.from <= to),
+          now,
+        ),
       };
     })
     .toReversed();
 }
+
+/** A resource may go down several times during one failover, for example while the cluster tries one node after another. */
+const totals = (outages: readonly (Outage & { readonly resource: string })[], now: number): Failover['outages'] =>
+  [...Map.groupBy(outages, ({ resource }) => resource)].map(([resource, own]) => ({
+    resource,
+    ms: own.reduce((sum, { from, to }) => sum + to - from, 0),
+    ...(own.some(({ to }) => to >= now) ? { isOngoing: true } : {}),
+  }));
 
 /** Groups the events from each triggering failure until the cluster is idle. */
 function groups(rows: readonly TimelineRow[]): readonly (readonly TimelineRow[])[] {

@@ -2,6 +2,7 @@
  * Builds this machine's reply to a cluster query (`node/src/routing/cluster-query.ts`): its events, files for a support
  * report, policy engine inputs, or its profile. Replies are compressed, and truncated to fit into a message.
  */
+import { uptime } from 'node:os';
 import { execFile } from 'node:child_process';
 import { hostname, release } from 'node:os';
 import { promisify } from 'node:util';
@@ -58,7 +59,10 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       return await packNewest(rows.slice(-inputsMax), (inputs) => ({ inputs }));
     }
     case 'likeness':
-      return await pack({ likeness: nodeProfile(parts.profile, parts.node.cib.configuration) });
+      return await pack({
+        likeness: nodeProfile(parts.profile, parts.node.cib.configuration),
+        uptimeMs: Math.round(uptime() * 1000),
+      });
     case 'directors':
       return await pack({ directors: await directorReports(parts.node.cib.configuration, parts.profile.places) });
     case 'standby':

@@ -51,7 +51,9 @@ export class SharedTimeline {
     shell: string,
   ): Promise<QuestionOutcome> {
     const { answers, node, status, wall } = this.#backend;
-    const resources = [...new Set((await status.current()).resources.map(({ id }) => id))];
+    // A stopped fence device is no outage.
+    const services = (await status.current()).resources.filter(({ agent = '' }) => !agent.startsWith('stonith:'));
+    const resources = [...new Set(services.map(({ id }) => id))];
     return await answers.askHistory(question, history, { self: node.self, newer, now: wall(), resources }, shell);
   }
 

@@ -141,5 +141,5 @@ export class StatusStream {
 /** The console's status always has a list of findings, even if it is empty. */
 function asConsoleStatus(access: CallerAccess): ConsoleStatus {
   const status = access.status();
-  return { ...status, troubles: status.troubles ?? [] };
+  return { ...status, troubles: status.troubles ?? [], incidents: status.incidents ?? [] };
 }

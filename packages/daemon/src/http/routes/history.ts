@@ -6,7 +6,7 @@ import { eventStream } from '../request/event-stream.ts';
 import { answerWith, type App, invalid, readers, refuse } from '../request/respond.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 
-export function hitimelineRoutes(app: App, { node, events }: Backend): void {
+export function historyRoutes(app: App, { node, events }: Backend): void {
   app.get(
     routes.transitions,
     readers('read transitions', (context) => context.json({ transitions: node.controller.transitions.records })),

@@ -2,6 +2,7 @@
 import { baseOf } from '@systole/diagnostics/findings/names';
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
+import { networkReport } from '@systole/status/network-report';
 import type { Backend } from '../request/backend.ts';
 import { memberDifferences } from '../request/member-differences.ts';
 import { type App, readers, refuse } from '../request/respond.ts';
@@ -50,7 +51,14 @@ export function questionRoutes(app: App, backend: Backend): void {
       const name = context.req.query('name') ?? node.self;
       if (!(await status.current()).nodes.some((row) => row.name === name))
         throw new SystoleError('notFound', `there is no node "${name}"`);
-      const answer: NodeFacts = { links: linksOf(backend, name), unlike: await memberDifferences(backend, name) };
+      const addresses = Object.values(
+        networkReport(backend).members?.find((one) => one.name === name)?.addresses ?? {},
+      );
+      const answer: NodeFacts = {
+        addresses,
+        links: linksOf(backend, name),
+        ...(await memberDifferences(backend, name)),
+      };
       return context.json(answer);
     }),
   );

@@ -1,0 +1,64 @@
+/** Groups findings into incidents, each with its impact, its first cause and one next step. */
+import type { Incident, StatusFinding, StatusReport } from '@systole/api';
+import { type FindingFacts, noFacts } from '../findings/facts.ts';
+import { statusFindings } from '../findings/findings.ts';
+import { failedResources } from './failed-resources.ts';
+import { lostNodes } from './lost-nodes.ts';
+import { lostQuorum } from './lost-quorum.ts';
+import { instruction, inWords, remedyStep } from './phrases.ts';
+import { Situation, summaryOf } from './situation.ts';
+import { stoppedServices } from './stopped-services.ts';
+
+/** Returns the incidents that the daemon reported, or derives them if it is an older release that reports none. */
+export const statusIncidents = (report: StatusReport, now: number): readonly Incident[] =>
+  report.incidents ?? incidentsOf(report, now);
+
+/** Returns all incidents, most severe first. `now` is Unix time in milliseconds. */
+export function incidentsOf(report: StatusReport, now: number, facts: FindingFacts = noFacts): readonly Incident[] {
+  const findings = statusFindings(report, now);
+  if (findings.length === 0) return [];
+  const situation = new Situation(report, findings, now, facts);
+  // The order matters: an earlier incident claims the findings and stopped services that it explains.
+  const incidents = [lostQuorum, failedResources, lostNodes, stoppedServices, remaining].flatMap((find) =>
+    find(situation),
+  );
+  return incidents.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
+}
+
+const urgency: Readonly<Record<Incident['level'], number>> = { down: 0, error: 1, warning: 2, note: 3 };
+
+/** Findings whose time is that of an event. */
+const pastEvents = /^(?:fencing\.(?:done|failed|setback)|resource\.(?:twice|failures))$/u;
+
+/** Every other finding is an incident of its own, except that one is shown for all nodes that have the same. */
+function remaining(situation: Situation): readonly Incident[] {
+  const signature = ({ code, level, text, cause, about: { node } }: StatusFinding): string =>
+    JSON.stringify([code, level, ...[text, cause].map((part) => (node === undefined ? part : part?.split(node)))]);
+  return [
+    ...Map.groupBy(
+      situation.claimFindings(() => true),
+      signature,
+    ).values(),
+  ].map((alike) => {
+    const [{ code, level, text, cause, advice, output, cures }] = alike as [StatusFinding];
+    const summary = summaryOf(alike);
+    const [, ...others] = summary.nodes;
+    const steps = [
+      ...(advice === undefined ? [] : [instruction(advice)]),
+      ...(advice?.includes('systole ') === true ? [] : cures.slice(0, 1).map(remedyStep)),
+    ];
+    return {
+      ...summary,
+      key: `${code} ${text}`,
+      level,
+      title: text,
+      ...(pastEvents.test(code) ? { isPast: true } : {}),
+      details: [
+        ...(cause === undefined ? [] : [cause]),
+        ...(others.length === 0 ? [] : [`The same applies to ${inWords(others)}.`]),
+      ],
+      ...(output === undefined ? {} : { output }),
+      ...(steps.length === 0 ? {} : { next: steps.join('. ') }),
+    };
+  });
+}

@@ -1,0 +1,129 @@
+/** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
+import type { Incident, NodeRow, StatusFinding } from '@systole/api';
+import { certainlyOff } from '@systole/language/edits/remedies';
+import { findingText } from '../findings/format.ts';
+import { formatTime } from '../text/time.ts';
+import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
+import { isDown, namesOf, type Service } from './services.ts';
+import { type Situation, summaryOf } from './situation.ts';
+
+const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.grace', 'node.offline']);
+const fencingResults: ReadonlySet<string> = new Set(['fencing.failed', 'fencing.done']);
+
+export const lostNodes = (situation: Situation): readonly Incident[] =>
+  situation
+    .claimFindings(({ code }) => absences.has(code))
+    .flatMap((absence) => {
+      const node = situation.report.nodes.find(({ name }) => name === absence.about.node);
+      if (node === undefined) return [];
+      const [result] = situation.claimFindings(
+        ({ code, about }) => fencingResults.has(code) && about.node === node.name,
+      );
+      return absence.code === 'node.offline'
+        ? offline(node, absence, result, situation)
+        : unfenced(node, absence, result, situation);
+    });
+
+function offline(
+  { name }: NodeRow,
+  absence: StatusFinding,
+  result: StatusFinding | undefined,
+  { services }: Situation,
+): Incident {
+  const hasFailed = result?.code === 'fencing.failed';
+  const summary = summaryOf([absence]);
+  const [remedy] = summary.remedies;
+  const hosts = distinct(services.all.flatMap(({ runsOn, isFenceDevice }) => (isFenceDevice ? [] : runsOn)));
+  const isFine = hosts.length > 0 && !services.all.some(isDown);
+  return {
+    ...summary,
+    key: `node ${name}`,
+    level: hasFailed ? 'error' : 'warning',
+    title: `${name} is offline`,
+    ...(absence.cause === undefined ? {} : { reason: absence.cause }),
+    details: [
+      ...(isFine ? [`All services are running on ${inWords(hosts.toSorted())}.`] : []),
+      ...(hasFailed ? [findingText(result)] : []),
+      ...(!hasFailed && result?.cause !== undefined ? [`It was fenced because ${result.cause}.`] : []),
+    ],
+    next: instruction(absence.advice ?? (remedy === undefined ? `start ${name}` : remedyStep(remedy))),
+    codes: distinct([absence.code, result?.code]),
+  };
+}
+
+function unfenced(
+  node: NodeRow,
+  absence: StatusFinding,
+  result: StatusFinding | undefined,
+  situation: Situation,
+): Incident {
+  const { name, state } = node;
+  const { report, services } = situation;
+  const isThere = (service: Service): boolean =>
+    service.rows.some(({ nodes, flags }) => nodes.includes(name) && flags.includes('unclean'));
+  const hosted = services.all.filter((service) => isDown(service) && isThere(service));
+  const down = namesOf([...hosted, ...situation.claimStopped(isDown)]);
+  const failure = result?.code === 'fencing.failed' ? result : undefined;
+  const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
+  const what = state === 'online' ? 'must be fenced' : 'is not responding';
+  const summary = summaryOf(failure === undefined ? [absence] : [absence, failure]);
+  const remedies = absence.cures.length > 0 || state === 'online' ? summary.remedies : [certainlyOff(name)];
+  const confirmation = remedies.find(({ draft }) => 'act' in draft && draft.act === 'confirmDown');
+  const isAutomatic = failure === undefined && (pending !== undefined || node.graceLeftMs !== undefined);
+  const waits = down.length === 0 ? 'Nothing is started' : `${are(down)} started elsewhere only`;
+  const step = failure === undefined ? remedies[0] : (confirmation ?? remedies[0]);
+  return {
+    ...summary,
+    key: `node ${name}`,
+    level: down.length === 0 ? 'error' : 'down',
+    ...(down.length === 0
+      ? { title: `${name} ${what}` }
+      : { title: `${are(down)} probably down`, reason: `${name} ${what}` }),
+    details: [
+      ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
+      failure === undefined ? progressOf(node, absence, situation) : withoutRepeats(failure.text),
+      ...(failure === undefined || down.length === 0 ? [] : [`${waits} when ${name} is known to be off.`]),
+    ],
+    ...(isAutomatic
+      ? { next: automaticStep(node, down, remedies) }
+      : step === undefined
+        ? {}
+        : { next: remedyStep(step) }),
+    remedies,
+    resources: down,
+  };
+}
+
+function progressOf({ name, graceLeftMs }: NodeRow, absence: StatusFinding, { report, now }: Situation): string {
+  const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
+  const clock = (at: number): string => formatTime(at).slice(-'00:00:00'.length);
+  if (pending === undefined)
+    return graceLeftMs === undefined
+      ? instruction(`${absence.cause ?? 'it has not been fenced'}.`)
+      : `It may only be paused, so it has until ${clock(now + graceLeftMs)} to return (fencing-grace).`;
+  const by = pending.devices.length === 0 ? '' : ` by ${inWords(pending.devices)}`;
+  return pending.actsFrom !== undefined && pending.actsFrom > now
+    ? `${name} will be fenced${by} at ${clock(pending.actsFrom)}, after the configured delay.`
+    : `${name} is being fenced${by}.`;
+}
+
+function automaticStep(
+  { name, graceLeftMs }: NodeRow,
+  down: readonly string[],
+  remedies: Incident['remedies'],
+): string {
+  const fence = remedies.find(({ draft }) => 'act' in draft && draft.act === 'fence');
+  if (graceLeftMs !== undefined && fence !== undefined) return `Wait, or fence it now: ${fence.command}`;
+  return down.length === 0
+    ? 'No action is needed unless fencing fails.'
+    : `No action is needed: ${they(down)} will start on another node as soon as ${name} is off.`;
+}
+
+/** A failed fencing lists every attempt. Several nodes usually get the same answer from a device. */
+function withoutRepeats(text: string): string {
+  const attempts = text.split('; ');
+  const answerOf = (attempt: string): string => attempt.replace(/^.*? on \S+: /u, '');
+  return attempts
+    .filter((one, index) => attempts.findIndex((other) => answerOf(other) === answerOf(one)) === index)
+    .join('; ');
+}

@@ -1,0 +1,43 @@
+/** A partition without quorum is one incident, however many nodes are missing and services are stopped. */
+import type { Incident } from '@systole/api';
+import { findingText } from '../findings/format.ts';
+import { are, instruction, inWords } from './phrases.ts';
+import { isDown, namesOf } from './services.ts';
+import { type Situation, summaryOf } from './situation.ts';
+
+const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.offline', 'node.grace', 'resource.nowhere']);
+
+export function lostQuorum(situation: Situation): readonly Incident[] {
+  const [lost] = situation.claimFindings(({ code }) => code === 'quorum.lost');
+  if (lost === undefined) return [];
+  const { node, nodes, quorum } = situation.report;
+  const absent = situation.claimFindings(({ code }) => absences.has(code));
+  const causes = situation.claimFindings(
+    ({ code }) => code.startsWith('peer.') || code === 'link.sendFails' || code === 'corosync.stopped',
+  );
+  situation.claimStopped(() => true);
+  const down = namesOf(situation.services.all.filter(isDown));
+  const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
+  const isExcluded = nodes.some(({ keepsOut }) => keepsOut === true);
+  const why = isExcluded || missing.length === 0 ? lost.cause : `it cannot reach ${inWords(missing)}`;
+  // A specific cause, such as a wrong key, has better advice than the guess that a silent node gets.
+  const { advice } = causes.find(({ code }) => code !== 'peer.silent') ?? causes[0] ?? lost;
+  const impact =
+    down.length === 0
+      ? 'No failed service will be recovered.'
+      : `${are(down)} not running here${missing.length === 0 ? '' : `, but may be on ${inWords(missing)}`}.`;
+  return [
+    {
+      ...summaryOf([lost, ...causes]),
+      key: 'quorum',
+      level: down.length === 0 ? 'error' : 'down',
+      title: `${node} has no quorum`,
+      reason: why === undefined ? quorum.reason : `${why} (${quorum.reason})`,
+      details: [...(causes.length > 0 && down.length === 0 ? [] : [impact]), ...causes.map(findingText)],
+      ...(advice === undefined ? {} : { next: instruction(advice) }),
+      resources: down,
+      nodes: [node, ...missing],
+      codes: summaryOf([lost, ...causes, ...absent]).codes,
+    },
+  ];
+}

@@ -1,0 +1,83 @@
+/** Incidents for services that should be running and have not failed, but that the cluster has not started. */
+import type { Incident, Remedy, StatusFinding } from '@systole/api';
+import { sh } from '@systole/kernel';
+import { endStandby, start } from '@systole/language/edits/remedies';
+import { are, instruction, inWords, remedyStep, they } from './phrases.ts';
+import { isAllInStandby, isDown, namesOf, type Service } from './services.ts';
+import { type Situation, summaryOf } from './situation.ts';
+
+interface Obstacle {
+  readonly reason?: string;
+  readonly remedy?: Remedy | undefined;
+  readonly advice?: string | undefined;
+}
+
+export function stoppedServices(situation: Situation): readonly Incident[] {
+  const findings = situation.claimFindings(({ code }) => code === 'resource.nowhere');
+  // While the cluster is busy, a stopped service may be about to start.
+  if (findings.length === 0) return [];
+  const stopped = situation.claimStopped(() => true);
+  const direct = new Map(stopped.map((one) => [one, obstacleOf(one, findings, situation)]));
+  // A service that has no obstacle of its own shares that of a prerequisite.
+  const obstacles = stopped.map((service) => ({
+    service,
+    ...(direct.get(service) ??
+      situation.services
+        .prerequisitesOf(service)
+        .map((one) => direct.get(one))
+        .find((one) => one !== undefined)),
+  }));
+  return [...Map.groupBy(obstacles, ({ reason }) => reason).values()].map((group): Incident => {
+    const services = group.map(({ service }) => service);
+    const names = namesOf(services);
+    const { reason, remedy, advice }: Obstacle = group[0] ?? {};
+    // A failed check, a link that is down or a missing fence device is reported as a message.
+    const hints = reason === undefined ? situation.claimFindings(isHint) : [];
+    const own = findings.filter(({ about }) => about.resource === undefined || names.includes(about.resource));
+    const [{ name, top, rows }] = services as [Service];
+    const explain = sh`systole explain ${rows[0]?.parts === undefined ? name : top}`;
+    return {
+      ...summaryOf([...own, ...hints]),
+      key: `resource ${name}`,
+      level: services.some(isDown) ? 'down' : 'warning',
+      title: `${are(names)} not running`,
+      reason: reason ?? `no node is eligible to run ${names.length === 1 ? 'it' : 'them'}`,
+      details: hints.map(({ text }) => text),
+      next:
+        remedy === undefined
+          ? instruction(advice ?? `to see why ${they(names)} cannot run, run: ${explain}`)
+          : remedyStep(remedy),
+      remedies: remedy === undefined ? [] : [remedy],
+      resources: names,
+    };
+  });
+}
+
+const isHint = ({ code }: StatusFinding): boolean => code === 'configuration.message';
+
+function obstacleOf(service: Service, findings: readonly StatusFinding[], situation: Situation): Obstacle | undefined {
+  const { report, services } = situation;
+  const finding = findings.find(({ about }) => about.resource === service.name);
+  if (finding?.cause !== undefined) return { reason: finding.cause, remedy: finding.cures[0] };
+  const { flags = [], ticket } = service.rows[0] ?? {};
+  if (flags.includes('unmanaged')) return { reason: `${service.name} is unmanaged`, remedy: finding?.cures[0] };
+  if (flags.includes('maintenance')) return { reason: 'maintenance mode keeps the cluster from starting it' };
+  if (isAllInStandby(report)) {
+    const online = report.nodes.filter(({ state }) => state === 'online');
+    const names = online.map(({ name }) => name);
+    situation.claimFindings(({ code, level }) => code === 'node.standby' && level === 'note');
+    const node = online.find(({ standbyByFailure }) => standbyByFailure !== true)?.name;
+    return { reason: `${are(names)} in standby`, remedy: node === undefined ? undefined : endStandby(node) };
+  }
+  const disabled = services
+    .prerequisitesOf(service)
+    .filter(({ rows }) => rows.every((row) => row.flags.includes('disabled')));
+  const [first] = disabled;
+  if (first !== undefined)
+    return {
+      reason: `a prerequisite was stopped on request: ${inWords(namesOf(disabled))}`,
+      remedy: start(first.name),
+    };
+  if (ticket === undefined) return undefined;
+  return { reason: `this site has lost ticket ${ticket}, or cannot use it`, advice: finding?.advice };
+}

@@ -1,0 +1,150 @@
+import type { FailureRow, FencingRow, StatusReport } from '@systole/api';
+import { describe, expect, test } from 'vitest';
+import { type FindingFacts, noFacts } from '../../src/findings/facts.ts';
+import { troubles } from '../../src/findings/findings.ts';
+import { firstCause } from '../../src/incidents/first-cause.ts';
+import { incidentsOf } from '../../src/incidents/incidents.ts';
+import { node, report, resource } from '../status-report.ts';
+
+const now = 1_000_000;
+
+function incidents(more: Partial<StatusReport>, extra: Partial<FindingFacts> = {}) {
+  const facts = { ...noFacts, ...extra };
+  const found = troubles(report(more), now, facts);
+  const result = incidentsOf(report({ ...more, troubles: found }), now, facts);
+  // No finding may get lost, except the note that nodes are in standby.
+  const codes = new Set([...result.flatMap((one) => one.codes), 'node.standby', 'resource.nowhere']);
+  expect(found.filter(({ code }) => !codes.has(code))).toEqual([]);
+  return result;
+}
+
+const failure = (name: string, on: string, more: Partial<FailureRow> = {}): FailureRow => ({
+  resource: name,
+  node: on,
+  operation: 'start',
+  intervalMs: 0,
+  count: 1_000_000,
+  last: 990,
+  reason: 'error (port 80 is in use)',
+  ...more,
+});
+const stopped = (id: string, more = {}) => resource(id, { role: 'Stopped', nodes: [], ...more });
+
+describe('failed resources', () => {
+  test('equal failures on all nodes are one outage with one command', () => {
+    expect(
+      incidents({ resources: [stopped('www')], failures: [failure('www', 'n2'), failure('www', 'n1')] }),
+    ).toMatchObject([
+      {
+        level: 'down',
+        title: 'www is not running',
+        reason: 'it failed to start on n1 and n2',
+        details: ['port 80 is in use'],
+        next: 'Fix this on the nodes, then run: systole resource cleanup www',
+      },
+    ]);
+  });
+
+  test('different causes name their nodes', () => {
+    const failures = [failure('www', 'n1'), failure('www', 'n2', { reason: 'error (disk is full)' })];
+    expect(incidents({ resources: [stopped('www')], failures })[0]?.details).toEqual([
+      'n1: port 80 is in use',
+      'n2: disk is full',
+    ]);
+  });
+
+  test('a failed stop does not hide why the start failed', () => {
+    const failures = [failure('db', 'n1', { operation: 'stop', reason: 'timed out', last: 995 }), failure('db', 'n1')];
+    const resources = [resource('db', { failed: true, flags: ['failed', 'blocked'] })];
+    expect(incidents({ resources, failures })).toMatchObject([
+      {
+        title: 'db is blocked on n1',
+        details: ['port 80 is in use', 'Its stop failed too, so it may still be running on n1.'],
+      },
+    ]);
+  });
+
+  test('services that depend on a failed one belong to its incident, and unrelated ones do not', () => {
+    const found = incidents(
+      { resources: [stopped('db'), stopped('app'), stopped('mail')], failures: [failure('db', 'n1')] },
+      { needs: (name) => (name === 'app' ? ['db'] : []) },
+    );
+    expect(found.map(({ resources }) => resources)).toEqual([['db', 'app'], ['mail']]);
+  });
+
+  test('an outage comes before a failure from which a service has recovered', () => {
+    const found = incidents({
+      resources: [resource('www', { nodes: ['n2'] }), stopped('db')],
+      failures: [failure('www', 'n1')],
+    });
+    expect(found.map(({ level, title }) => `${level}: ${title}`)).toEqual([
+      'down: db is not running',
+      'warning: www is running on n2 after a failure',
+    ]);
+  });
+
+  test('a fence device that fails is no outage', () => {
+    const resources = [stopped('power', { agent: 'stonith:fence_ipmilan' })];
+    expect(incidents({ resources, failures: [failure('power', 'n1')] })).toMatchObject([{ level: 'error' }]);
+  });
+});
+
+describe('a lost node', () => {
+  const lost = {
+    nodes: [node('n1'), node('n2', { state: 'offline', unclean: true })],
+    resources: [resource('www', { nodes: ['n2'], flags: ['unclean'] })],
+  };
+  const fencing = (more: Partial<FencingRow>): FencingRow => ({
+    id: '1',
+    target: 'n2',
+    action: 'reboot',
+    state: 'pending',
+    devices: ['power'],
+    originator: 'n1',
+    client: 'te',
+    startedAt: now - 5000,
+    reason: '',
+    ...more,
+  });
+
+  test('needs no action while it is being fenced, but offers one', () => {
+    const [incident] = incidents({ ...lost, fencing: [fencing({ actsFrom: now - 1 })] });
+    expect(incident).toMatchObject({
+      level: 'down',
+      title: 'www is probably down',
+      details: ['n2 is being fenced by power.'],
+    });
+    expect(incident?.next).toMatch(/^No action is needed/u);
+    expect(incident?.remedies).not.toEqual([]);
+  });
+
+  test('is confirmed manually only on the condition that it is off', () => {
+    expect(incidents({ ...lost, fencing: [fencing({ state: 'failed', reason: 'timed out' })] })).toMatchObject([
+      { next: 'If you are certain that n2 is powered off, run: systole node clearstate n2' },
+    ]);
+  });
+
+  test('is never offered for confirmation by a node without quorum', () => {
+    const found = incidents({ ...lost, quorate: false, quorum: { state: 'lost', reason: '1 of 2 votes' } });
+    expect(found).toMatchObject([{ title: 'n1 has no quorum', remedies: [] }]);
+    expect(JSON.stringify(found)).not.toContain('clearstate');
+  });
+});
+
+test('a finding that several nodes share is shown once', () => {
+  const nodes = ['n1', 'n2'].map((name) => node(name, { dnsProblem: 'bmc (timeout)' }));
+  expect(incidents({ nodes })).toMatchObject([{ nodes: ['n1', 'n2'], details: ['The same applies to n2.'] }]);
+});
+
+test.for([
+  [
+    'error',
+    ['ERROR: Ipmitool not found or not accessible', "ERROR: Please use '-h' for usage"],
+    'Ipmitool not found or not accessible',
+  ],
+  ['error', ['Dec 01 15:07:20 systemd[1]: Failed to start x.', 'Dec 01 15:07:20 x[41]: cannot bind'], 'cannot bind'],
+  ['error (no socket)', ['connecting', 'FATAL: access denied'], 'no socket: FATAL: access denied'],
+  ['timed out', ['still waiting'], undefined],
+] as const)('the first cause of "%s" with the output %j', ([reason, output, expected]) =>
+  expect(firstCause(reason, output)).toBe(expected),
+);
