@@ -13,6 +13,7 @@ import { LanguageProblem, LanguageProblems, type Place } from './problem.ts';
 import { changedItems, selectItems } from './select.ts';
 import { didYouMean } from './suggest.ts';
 import { placeOf, readText, type Statement, type Word } from './words.ts';
+import { ignoredText, withAgentState } from './agent-state.ts';
 
 export interface SessionHost {
   /** Reads a file, or standard input for `-`. @throws LanguageProblem if it cannot be read. */
@@ -213,7 +214,14 @@ export class Session {
     const path = cursor.next('a file');
     cursor.finish();
     const text = this.#readFile(path.text, placeOf(cursor.statement.source, path));
+    const live = this.#draft.items;
     this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
+    const loaded = new Set(this.#draft.items);
+    const { items, ignored } = withAgentState(live, [...loaded]);
+    for (const item of items) if (!loaded.has(item)) this.#draft.update(item);
+    const left = new Set(items.map(({ id }) => id));
+    this.#draft.remove([...loaded].filter(({ id }) => !left.has(id)).map(({ id }) => id));
+    for (const what of ignored) this.#draft.remark(ignoredText(what));
   }
 
   #readFile(path: string, place: Place): string {

@@ -118,13 +118,6 @@ export class Replica {
     return returned;
   }
 
-  /** The change that rolls the current configuration back to the one at `epoch`. */
-  changeBackTo(epoch: number): Result<Change, string> {
-    const earlier = this.configurationAt(epoch);
-    if (!earlier.ok) return earlier;
-    return ok(diff(this.cib, { ...this.cib, configuration: earlier.value }));
-  }
-
   /** The configuration at `epoch`. Fails if that epoch is in the future or is no longer in the history. */
   configurationAt(epoch: number): Result<Configuration, string> {
     const present = this.cib.version.epoch;

@@ -13,6 +13,7 @@ import type { Context } from '../shell/context.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
 import { present } from '../shell/time-zone.ts';
+import { ignoredText } from '@systole/language/agent-state';
 
 interface Comparison {
   readonly before: Cib;
@@ -27,8 +28,8 @@ async function compare(context: Context, file: string): Promise<Comparison> {
   const session = new Session(before.configuration, host(context));
   session.load(text, file === '-' ? 'standard input' : file, 'replace', /^\s*</.test(text));
   const { items, remarks } = session.draft;
-  const { configuration, preserved } = declaredState(before.configuration, items);
-  for (const remark of remarks) context.remark(remark);
+  const { configuration, preserved, ignored } = declaredState(before.configuration, items);
+  for (const remark of [...remarks, ...ignored.map(ignoredText)]) context.remark(remark);
   const after = configuration === before.configuration ? before : { ...before, configuration };
   return { before, after, preserved, hasResources: items.some(isResource) };
 }

@@ -20,3 +20,10 @@ export const importOptions = [
       'running',
   ],
 ] as const;
+
+export const saveOptions = [
+  [
+    '--definitions',
+    'omit the state of operators and agents, such as standby, target-role and moves; for "systole apply"',
+  ],
+] as const;

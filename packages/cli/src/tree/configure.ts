@@ -1,7 +1,7 @@
 /** The `configure` level: configuration statements, and commands that act on pending edits. */
 import { any, type Command, type Level, many, one, optional } from '../interpreter/command-tree.ts';
 import { examples } from './examples.ts';
-import { configureOptions, getPropertyOptions, showOptions } from '../options/configure.ts';
+import { configureOptions, getPropertyOptions, saveOptions, showOptions } from '../options/configure.ts';
 
 const configureCommands = () => import('../commands/configure/edit.ts');
 const commitCommands = () => import('../editing/commit.ts');
@@ -146,6 +146,7 @@ export const configure: Level = {
     {
       word: 'save',
       summary: 'save the configuration to a file',
+      options: saveOptions,
       arguments: [any('[xml] [ID …] FILE', 'file')],
       run: async (context, args) => (await showCommands()).save(context, args),
     },

@@ -100,7 +100,7 @@ export const root: Level = {
       summary: 'make the configuration match a file, in one atomic change',
       details:
         'Adds, changes and deletes definitions until they match FILE (- is standard input). Maintenance mode, standby, ' +
-        'stopped resources, moves and the properties that agents write are left alone unless the file sets them. ' +
+        'stopped resources and moves are left alone unless the file sets them, and what agents write even then. ' +
         'A second run changes nothing. On a terminal, the plan is shown and must be confirmed.',
       examples: ['systole --wait apply cluster.crm', 'systole --json apply cluster.crm'],
       arguments: [one('FILE', 'file')],

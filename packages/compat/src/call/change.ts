@@ -13,6 +13,7 @@ import {
   success,
   unnamedCaller,
 } from './command-context.ts';
+import { withAgentMarks } from '@systole/language/agent-state';
 
 /** How often a change is attempted if it conflicts with a concurrent one. */
 const attemptsMax = 5;
@@ -22,6 +23,8 @@ export interface ChangeOptions {
   readonly command: string;
   /** Overrides admission control (`--force`). */
   readonly override?: Override | undefined;
+  /** Hooks store their state with this command. They cannot be told from operators. */
+  readonly isUsedByHooks?: true;
 }
 
 /**
@@ -30,15 +33,26 @@ export interface ChangeOptions {
  */
 export async function changeCib(
   context: CommandContext,
-  { command, override }: ChangeOptions,
+  { command, override, isUsedByHooks }: ChangeOptions,
   edit: (cib: Cib) => Cib | CommandOutput,
 ): Promise<CommandOutput> {
   for (let attempt = 1; ; attempt++) {
-    const { cib } = context;
+    const { cib, isAgent = false } = context;
     const after = edit(cib);
     if ('code' in after) return after;
     if (context.saveFile !== undefined) return context.saveFile(after, override);
-    const request = { type: 'change', change: diff(cib, after), user: unnamedCaller, command } as const;
+    // A caller with limited permissions may not be allowed to write the marks.
+    const isMarked =
+      (isAgent || isUsedByHooks === true) && context.refusesFiles !== true && after.configuration !== cib.configuration;
+    const configuration = isMarked
+      ? withAgentMarks(cib.configuration, after.configuration, isAgent)
+      : after.configuration;
+    const request = {
+      type: 'change',
+      change: diff(cib, { ...after, configuration }),
+      user: unnamedCaller,
+      command,
+    } as const;
     const answer = await context.request(override === undefined ? request : { ...request, override });
     if (answer.ok || answer.code !== 'conflict' || attempt === attemptsMax) return outputOf(answer);
   }

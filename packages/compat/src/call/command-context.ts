@@ -15,6 +15,8 @@ export interface CommandContext {
   readonly host?: string;
   /** A getter: each read returns the latest CIB. */
   readonly cib: Cib;
+  /** The caller is a resource agent. */
+  readonly isAgent?: boolean;
   readonly isQuorate: boolean;
   /** The name of the running cluster's DC, if one is elected. */
   readonly dc?: string | undefined;

@@ -2,7 +2,7 @@
  * Computes the configuration that a file declares, for `systole apply` and `systole diff`.
  *
  * The file owns the definitions: whatever it omits is removed. It does not own operational state, which operators and agents
- * change while the cluster runs. That is preserved unless the file sets it explicitly.
+ * change while the cluster runs. That is preserved unless the file sets it explicitly, and the state of agents even then.
  */
 import {
   type AttributeSet,
@@ -14,6 +14,8 @@ import {
   type Json,
   namedResources,
   type Pair,
+  pendingOperations,
+  withoutOperations,
 } from '@systole/cib';
 import { Draft } from '../draft.ts';
 import { inheritIds } from '../ids.ts';
@@ -21,6 +23,7 @@ import { fromConfiguration, isOptions, type Item, type ItemOf, keyOf, type Optio
 import { LanguageProblem } from '../problem.ts';
 import { didYouMean } from '../suggest.ts';
 import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../values.ts';
+import { withAgentState, withoutAgentState } from '../agent-state.ts';
 
 /** The meta attributes that `resource stop`, `unmanage` and `maintenance` set. */
 const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance']);
@@ -39,16 +42,25 @@ export interface DeclaredState {
   readonly configuration: Configuration;
   /** Descriptions of the operational state that was preserved although the file omits it. */
   readonly preserved: readonly string[];
+  /** Descriptions of what the file sets in vain, because agents maintain it. */
+  readonly ignored: readonly string[];
 }
 
 /**
  * @param loaded The items of a draft of `current` after the file has been loaded with `replace`.
  * @throws LanguageProblem or LanguageProblems if the result would be invalid.
  */
-export function declaredState(current: Configuration, loaded: readonly Item[]): DeclaredState {
-  const existing = new Map(fromConfiguration(current).map((item) => [keyOf(item.kind, item.id), item]));
+export function declaredState(live: Configuration, given: readonly Item[]): DeclaredState {
+  // A restart or relocation in progress is not a difference.
+  const current = withoutOperations(
+    live,
+    pendingOperations(live).filter(({ kind }) => kind !== 'move'),
+  );
+  const items = fromConfiguration(current);
+  const { items: loaded, kept, ignored } = withAgentState(items, given);
+  const existing = new Map(items.map((item) => [keyOf(item.kind, item.id), item]));
   const wanted = new Map(loaded.map((item) => [keyOf(item.kind, item.id), item]));
-  const preserved: string[] = [];
+  const preserved = [...kept];
   const merge = (before: Item, item: Item | undefined): Item | undefined => {
     if (item !== undefined && item.kind !== before.kind) return item;
     if (isOptions(before)) return mergeOptions(before, item as ItemOf<OptionsKind> | undefined, loaded, preserved);
@@ -76,14 +88,48 @@ export function declaredState(current: Configuration, loaded: readonly Item[]): 
     result.push(item);
     isChanged = true;
   }
-  if (!isChanged) return { configuration: current, preserved };
+  if (!isChanged) return { configuration: live, preserved, ignored };
   const draft = new Draft(current);
   draft.erase();
   for (const item of result) draft.update(item);
   // A reference can be compared only now that it has been resolved.
   const configuration = draft.finish();
-  return { configuration: satisfies(current, configuration) ? current : configuration, preserved };
+  return { configuration: satisfies(current, configuration) ? live : configuration, preserved, ignored };
 }
+
+/** The part of a configuration that a file should own: everything except what `declaredState` preserves. */
+export function definitionsOf(items: readonly Item[]): readonly Item[] {
+  return withoutAgentState(items).flatMap((item): readonly Item[] => {
+    if (item.kind === 'constraint') return isTemporary(item.id) ? [] : [item];
+    if (isOptions(item)) {
+      const pairs = item.value.pairs.filter(
+        ({ name = '' }) => item.value.rule !== undefined || !isOperational(item.kind, name),
+      );
+      return pairs.length === 0 && item.value.idRef === undefined ? [] : [{ ...item, value: { ...item.value, pairs } }];
+    }
+    let bare: Item = item;
+    for (const field of ['meta', 'attributes', 'utilization'] as const)
+      for (const [name, value] of readValues(item, field))
+        if (isStateOf(item, field, name, value)) bare = withValue(bare, field, name, undefined);
+    const isEmpty = bare.kind === 'node' && [...bare.value.attributes, ...bare.value.utilization].every(isEmptySet);
+    return isEmpty ? [] : [bare];
+  });
+}
+
+/** Whether a value of a resource or node is operational state. */
+function isStateOf(item: Item, field: ValueField, name: string, value: string): boolean {
+  if (field === 'meta') return item.kind !== 'alert' && operationalMeta.has(name);
+  if (field === 'attributes') return item.kind === 'node' && (name === 'standby' || name === 'maintenance');
+  // `resource secret` stores the value on the nodes, and leaves this placeholder.
+  if (field === 'parameters') return value === 'lrm://';
+  const isMachine = item.kind === 'primitive' && ['VirtualDomain', 'Xen'].includes(item.value.agent?.type ?? '');
+  return isMachine && measuredUtilization.has(name);
+}
+
+const isOperational = (kind: OptionsKind, name: string): boolean =>
+  kind === 'options'
+    ? operationalProperties.has(name) || findOption(clusterOptions, name)?.isInternal === true
+    : kind === 'resourceDefaults' && operationalMeta.has(name);
 
 /** A new member changes quorum, so a typo in a node name must not add one. */
 function refuseNewMember(item: ItemOf<'node'>, { nodes }: Configuration): void {
@@ -109,17 +155,10 @@ function mergeNode(before: Item, item: Item): Item {
 }
 
 function mergeResource(before: Item, item: Item, preserved: string[]): Item {
-  const isMachine = before.kind === 'primitive' && ['VirtualDomain', 'Xen'].includes(before.value.agent?.type ?? '');
-  const isPreserved: Partial<Record<ValueField, (name: string, value: string) => boolean>> = {
-    meta: (name) => before.kind !== 'alert' && operationalMeta.has(name),
-    // `resource secret` stores the value on the nodes, and leaves this placeholder.
-    parameters: (_, value) => value === 'lrm://',
-    utilization: (name) => isMachine && measuredUtilization.has(name),
-  };
   let merged = item;
   for (const field of ['meta', 'parameters', 'utilization'] as const) {
     for (const [name, value] of readValues(before, field)) {
-      if (isPreserved[field]?.(name, value) !== true) continue;
+      if (!isStateOf(before, field, name, value)) continue;
       if (readValue(item, field, name) !== undefined || valuesByRule(item, field, name).length > 0) continue;
       merged = withValue(merged, field, name, value);
       preserved.push(`${before.id}: ${name}=${value}`);
@@ -128,7 +167,7 @@ function mergeResource(before: Item, item: Item, preserved: string[]): Item {
   return merged;
 }
 
-/** Preserves the operational values of a set, and the properties that only agents and their hooks know. */
+/** Preserves the operational values of a set, and custom properties, which may belong to an agent of an earlier release. */
 function mergeOptions(
   before: ItemOf<OptionsKind>,
   item: ItemOf<OptionsKind> | undefined,
@@ -141,9 +180,7 @@ function mergeOptions(
   );
   const isPreserved = ({ name = '' }: Pair): boolean => {
     if (declared.has(name) || before.value.rule !== undefined) return false;
-    if (kind !== 'options') return kind === 'resourceDefaults' && operationalMeta.has(name);
-    const option = findOption(clusterOptions, name);
-    return option === undefined || option.isInternal === true || operationalProperties.has(name);
+    return isOperational(kind, name) || (kind === 'options' && findOption(clusterOptions, name) === undefined);
   };
   const pairs = before.value.pairs.filter(isPreserved);
   const keyword = kind === 'options' ? 'property' : 'rsc_defaults';

@@ -13,6 +13,7 @@ import { decidedFrom, namesTransition } from '../history/policy-inputs.ts';
 import { saveShadow } from '../history/transition.ts';
 import { importOptions } from '../../options/configure.ts';
 import { extractOptions } from '../../shell/command-options.ts';
+import { ignoredText, replacementOf } from '@systole/language/agent-state';
 
 /**
  * Given a CIB in Pacemaker XML, replaces the live configuration but keeps the cluster's own status and nodes. Given a
@@ -45,7 +46,7 @@ async function importAdopted(context: Context, [file, more]: readonly string[]):
   if (more !== undefined)
     throw new UsageError(`cib import --adopt: unexpected argument "${more}"; it cannot create a shadow copy`);
   const cib = readXml(context, file, readText(context, file));
-  const after = await configurationAfter(context, cib);
+  const after = await configurationAfter(context, cib, true);
   if (after === undefined) return exitStatus.failed;
   return await (await import('./cib-adopt.ts')).adopt(context, file, cib, after);
 }
@@ -72,13 +73,19 @@ async function takeOver(context: Context, file: string, cib: Cib): Promise<void>
   await commit(context, `cib import ${file}`, after.live, after.cib, undefined, 'import');
 }
 
-/** Builds the CIB that the import would produce. Returns undefined if the user declines the confirmation. */
-export async function configurationAfter(context: Context, cib: Cib): Promise<After | undefined> {
+/**
+ * Builds the CIB that the import would produce. Returns undefined if the user declines the confirmation.
+ * @param isAdopted The CIB comes from the cluster manager that runs the agents, so its state is the newer one.
+ */
+export async function configurationAfter(context: Context, cib: Cib, isAdopted = false): Promise<After | undefined> {
   const configuration = withoutFacts(cib.configuration); // a saved policy engine input also contains runtime facts
   const live = await liveCib(context);
   const known = new Set(configuration.nodes.map((node) => node.name));
   const nodes = [...configuration.nodes, ...live.configuration.nodes.filter((node) => !known.has(node.name))];
-  const after: Cib = { ...live, configuration: { ...configuration, nodes } };
+  const whole = { ...configuration, nodes };
+  const merged = isAdopted ? undefined : replacementOf(live.configuration, whole);
+  for (const what of merged?.ignored ?? []) context.remark(ignoredText(what));
+  const after: Cib = { ...live, configuration: merged?.configuration ?? whole };
   return (await agreeToConnections(context, live.configuration, after.configuration))
     ? { live, cib: after }
     : undefined;

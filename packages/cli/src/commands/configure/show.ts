@@ -13,10 +13,12 @@ import {
   findOption,
   offeredNames,
   parseBoolean,
+  pendingOperations,
+  withoutOperations,
   secretNamePattern,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { type Item, toConfiguration } from '@systole/language/items';
+import { fromConfiguration, type Item, toConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 import { selectItems } from '@systole/language/select';
 import { Session } from '@systole/language/session';
@@ -27,8 +29,9 @@ import { readSettings } from '../../shell/settings.ts';
 import { commitSession } from '../../editing/commit.ts';
 import { readCibFile } from './files.ts';
 import { host, isCollecting, openSession } from '../../editing/editing-session.ts';
-import { getPropertyOptions, showOptions } from '../../options/configure.ts';
+import { getPropertyOptions, saveOptions, showOptions } from '../../options/configure.ts';
 import { extractOptions, readCommandOptions } from '../../shell/command-options.ts';
+import { Draft } from '@systole/language/draft';
 
 /**
  * When invoked as `crm`, prints a complete CIB like crmsh does, because Puppet looks for the configuration inside it.
@@ -99,19 +102,28 @@ function hideSecrets(text: string, selection: readonly string[]): string {
   return text.replace(new RegExp(`(\\s)(${names.join('|')})=("(?:[^"\\\\]|\\\\.)*"|\\S+)`, 'gi'), '$1$2=******');
 }
 
-export async function save(context: Context, args: readonly string[]): Promise<void> {
+export async function save(context: Context, given: readonly string[]): Promise<void> {
+  const { values, positionals: args } = extractOptions(given, saveOptions);
   const isXml = args[0] === 'xml';
   const words = isXml ? args.slice(1) : args;
   const path = words.at(-1);
   if (path === undefined) throw new UsageError('save: missing argument FILE');
   const session = await openSession(context);
-  const items = selectItems(session.draft, words.slice(0, -1), session.baseItems);
-  const all = session.draft.items;
+  const draft = values.definitions === true ? await definitionsIn(session.draft) : session.draft;
+  const items = selectItems(draft, words.slice(0, -1), session.baseItems);
+  const all = draft.items;
   const text = isXml
     ? exportConfiguration(toConfiguration(withMembers(items, all), emptyCib.configuration))
     : printItems(items, all, { showsChosenIds: true });
   if (path === '-') context.out(text);
   else writePrivateFile(path, text);
+}
+
+async function definitionsIn(whole: Draft): Promise<Draft> {
+  const { definitionsOf } = await import('@systole/language/edits/declared-state');
+  const configuration = whole.finish();
+  const items = fromConfiguration(withoutOperations(configuration, pendingOperations(configuration)));
+  return new Draft(toConfiguration(definitionsOf(items), configuration));
 }
 
 export async function edit(context: Context, args: readonly string[]): Promise<void> {

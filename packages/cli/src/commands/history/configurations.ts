@@ -15,6 +15,7 @@ import type { Context } from '../../shell/context.ts';
 import { printWarnings } from '../../shell/admission.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
+import { rolledBack } from '@systole/language/agent-state';
 
 export async function configurations(context: Context): Promise<void> {
   const rows = await context.client.configurations();
@@ -76,7 +77,15 @@ export async function restore(context: Context, args: readonly string[]): Promis
 /** Reverts the last change that is still in effect. Repeating the command reverts the change before that. */
 export async function undo(context: Context): Promise<void> {
   const rows = await context.client.configurations();
-  const last = inForce(rows, rows.length - 1);
+  const live = await context.client.cib();
+  let last = inForce(rows, rows.length - 1);
+  // Changes by agents, and restarts and moves that have finished, leave nothing to undo.
+  for (; last > 0; last = inForce(rows, last - 1)) {
+    const earlier = await context.client.configurationAt(rows[last - 1]?.version.epoch ?? 0);
+    const commands = rows.slice(last).map(({ command }) => command);
+    if (diff(live, { ...live, configuration: rolledBack(live.configuration, earlier, commands) }).edits.length > 0)
+      break;
+  }
   const row = rows[last];
   const before = rows[last - 1];
   if (before === undefined || row === undefined)

@@ -84,10 +84,14 @@ export class LivePort implements Port {
 
   async adopt(): Promise<void> {
     const saved = await this.#savedCib();
-    const after = await configurationAfter(this.#context, {
-      ...saved,
-      configuration: withCorosyncGrace(saved.configuration),
-    });
+    const after = await configurationAfter(
+      this.#context,
+      {
+        ...saved,
+        configuration: withCorosyncGrace(saved.configuration),
+      },
+      true,
+    );
     if (after === undefined) throw new SystoleError('refused', 'resources on remote nodes have not been stopped');
     this.report = await adoptServices(this.#context, 'takeover switch', saved, after);
     this.#hasAdopted = true;

@@ -15,6 +15,7 @@ import type { CallerAccess } from './caller-access.ts';
 import { presentOf } from './present.ts';
 import { withoutNames } from './without-names.ts';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
+import { configurationToRestore } from './rollback.ts';
 
 type Refusal = Extract<Answer, { ok: false }>;
 
@@ -154,7 +155,7 @@ export class DraftActions {
   async #plan(draft: Draft, access: CallerAccess, { may }: DraftPermissions): Promise<Planned> {
     const { answers, node, status } = this.#backend;
     const { cib, present } = presentOf(this.#backend);
-    const earlier = 'undo' in draft ? node.controller.replica.configurationAt(draft.undo) : undefined;
+    const earlier = 'undo' in draft ? configurationToRestore({ node }, draft.undo) : undefined;
     if (earlier?.ok === false) return { ok: false, code: 'notFound', message: earlier.error };
     const report = await status.current();
     const outcome = await answers.ask(

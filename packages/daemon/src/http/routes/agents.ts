@@ -74,6 +74,7 @@ async function answered(
   };
   const contextWith = (request: CommandContext['request']): CommandContext => ({
     ...place,
+    isAgent: instance !== '',
     get cib() {
       return cib();
     },

@@ -13,6 +13,7 @@ import type { Answer } from '@systole/crm';
 import type { Backend } from '../request/backend.ts';
 import type { CallerAccess } from '../request/caller-access.ts';
 import { type App, type AppContext, invalid, readers, refuse, withBody } from '../request/respond.ts';
+import { configurationToRestore } from '../request/rollback.ts';
 
 export function cibRoutes(app: App, backend: Backend): void {
   const { node } = backend;
@@ -44,9 +45,11 @@ export function cibRoutes(app: App, backend: Backend): void {
   );
   app.post(routes.undo, (context) =>
     withBody<UndoRequest>(context, 'undo', async ({ epoch }, access) => {
-      const change = node.controller.replica.changeBackTo(epoch);
-      if (!change.ok) return { ok: false, code: 'notFound', message: change.error };
-      return submit(context, access, change.value, { command: `undo to ${epoch}` });
+      const earlier = configurationToRestore({ node }, epoch);
+      if (!earlier.ok) return { ok: false, code: 'notFound', message: earlier.error };
+      return submit(context, access, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
+        command: `undo to ${epoch}`,
+      });
     }),
   );
   app.post(routes.attributes, (context) =>
