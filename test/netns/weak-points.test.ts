@@ -323,7 +323,7 @@ const weakPoints: readonly WeakPoint[] = [
     nodes: 2,
     options: withArbiter,
     plant: [(lab) => lab.network.block('n2', 'arbiter')],
-    line: /loss of n1: n2 would have no quorum.*\n.*reachable from n2/,
+    line: /loss of n1: n2 would have no quorum.*\n.*usable from n2/,
     fix: [(lab) => lab.network.unblock()],
   },
   {

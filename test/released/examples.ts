@@ -373,6 +373,7 @@ export const arbiter: { readonly report: Whole<ArbiterReport>; readonly verdict:
     isNoted: true,
     newestOn: [1],
     mustExceed: 6,
+    problem: 'x',
   },
 };
 

@@ -28,6 +28,22 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
     expect(untilQuiet.some((line) => line.includes(`web${3 - node}: started →`))).toBe(false);
   });
 
+  test.for(['leave', 'power'] as const)('lets n2 keep quorum after a %s of n1, which has just run alone', (kind) => {
+    const faults = plan(
+      [
+        [2, { kind: 'leave', node: 2, forMs: 3000 }],
+        [9, { kind, node: 1, forMs: 20_000 }],
+        [20, { kind: 'replay' }],
+      ],
+      { ...two, noQuorumPolicy: 'stop' },
+    );
+    const { violation, transcript } = run(faults, shipped);
+
+    expect(violation).toBeUndefined();
+    expect(transcript.lines(9000, 20_000).filter((line) => /n2 .*quorum lost/.test(line))).toEqual([]);
+    expect(transcript.lines(9000, 20_000).some((line) => /n2 .*quorum held/.test(line))).toBe(true);
+  });
+
   /** n1 acknowledges changes alone and then loses power; n2 returns first. */
   const comesBackAlone = plan(
     [

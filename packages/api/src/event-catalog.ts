@@ -18,7 +18,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'announcer.absent': 'The daemon cannot announce floating IP addresses, so their agents do it.',
   'announcer.failed': 'Announcing a floating IP address, or recording the result, failed.',
   'arbiter.granted': 'The arbiter gave its vote to a partition.',
-  'arbiter.notSaved': 'The arbiter could not save a vote, and did not grant it.',
+  'arbiter.notSaved': 'The arbiter cannot write to its state directory, so it cannot give its vote to a new partition.',
   'arbiter.ready': 'The arbiter has started.',
   'arbiter.socket': "The arbiter's socket reported an error.",
   'arbiter.stopped': 'The arbiter has stopped.',

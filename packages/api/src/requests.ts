@@ -134,6 +134,7 @@ export interface QuorumSettingsChange {
     readonly disk?: string;
     readonly http?: string;
     readonly http_token?: string;
+    readonly s3_credentials?: string;
     readonly algorithm?: 'ffsplit' | 'last_man_standing';
     readonly votes?: number;
     readonly tie_breaker?: TieBreakerSetting;
@@ -172,6 +173,7 @@ const quorumSettingsChange = Type.Object(
             disk: optionalName,
             http: optionalName,
             http_token: optionalName,
+            s3_credentials: optionalName,
             algorithm: Type.Optional(Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')])),
             votes: Type.Optional(Type.Integer({ minimum: 1, maximum: 255 })),
             tie_breaker: Type.Optional(tieBreaker),

@@ -131,7 +131,7 @@ export function withSharedSettings(file: FileSettings, self: string, shared: Sha
 function withLocalDevice(shared: Section | undefined, own: Section | undefined): Section | undefined {
   const [device, local] = [shared?.['device'], own?.['device']] as readonly (Section | undefined)[];
   if (device === undefined || local === undefined) return shared;
-  const kept = ['disk', 'http_token', 'heuristics'].filter((name) => name in device);
+  const kept = ['disk', 'http_token', 's3_credentials', 'heuristics'].filter((name) => name in device);
   return { ...shared, device: { ...device, ...pick(local, kept) } };
 }
 

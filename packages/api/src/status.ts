@@ -185,7 +185,12 @@ export interface QuorumReport {
    * The quorum device. `hasVoted` says whether it votes for this partition. A witness is consulted only when its vote
    * is needed.
    */
-  readonly device?: { readonly kind: 'arbiter' | 'disk' | 'http'; readonly hasVoted: boolean };
+  readonly device?: {
+    readonly kind: 'arbiter' | 'disk' | 'http';
+    readonly hasVoted: boolean;
+    /** Why each of these members could not get its vote. */
+    readonly problems?: readonly { readonly node: string; readonly problem: string }[];
+  };
   /** Warnings about settings that are allowed but risky, one sentence each. */
   readonly warnings?: readonly string[];
 }

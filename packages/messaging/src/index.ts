@@ -64,3 +64,4 @@ export {
 } from './wire/limits.ts';
 export { canWait, headerBytes, deferrablePrefix, tagBytes } from './wire/packet.ts';
 export { type ClusterKey, identitySeal, type Seal } from './wire/seal.ts';
+export { checksWitness } from './context/engine-context.ts';

@@ -30,6 +30,7 @@ export function statusOf(
   const { order } = membership;
   const storedOn = quorum.storedOn(membership.view);
   const { entries, bytes } = order.submissions.pending;
+  const departed = quorum.memory.base.deviceVotes === 0 ? [] : departedPeers(peers, membership);
   return {
     node: context.self,
     incarnation: context.incarnation,
@@ -41,6 +42,7 @@ export function statusOf(
     ...(facts.isNameUntold ? { isNameUntold: true } : {}),
     deviceLeaseMs: quorum.deviceLeaseMs(),
     isDeviceNeeded: quorum.isDeviceNeeded,
+    ...(departed.length === 0 ? {} : { departed }),
     storedOn,
     awaitsNote: order.awaitsDisks && storedOn.length === membership.view.members.length && quorum.reliesOnDevice,
     memory: quorum.memory,
@@ -63,6 +65,11 @@ export function statusOf(
     counters: context.counters.snapshot(),
   };
 }
+
+const departedPeers = (peers: Peers, membership: Membership): NonNullable<EngineStatus['departed']> =>
+  peers.all
+    .filter(({ node, incarnation }) => membership.leaving.get(node) === incarnation && !membership.isMember(node))
+    .map(({ node, incarnation }) => ({ node, incarnation }));
 
 function peerStatus(
   context: EngineContext,

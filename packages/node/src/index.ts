@@ -25,6 +25,7 @@ export {
   type HttpAnswer,
   type HttpRequest,
   WitnessConnection,
+  witnessReleaseMs,
   type WitnessConnectionEffect,
   type WitnessCore,
 } from './quorum/witness-connection.ts';

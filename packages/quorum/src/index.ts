@@ -43,6 +43,7 @@ export {
 export { type TicketLease, TicketVoter } from './tickets/voter.ts';
 export type { WitnessVerdict, WitnessView } from './witness/claim.ts';
 export { type DiskEffect, type DiskInput, DiskWitness } from './witness/disk.ts';
+export { checkNewWitness, type HttpCheck } from './witness/http-check.ts';
 export { type HttpEffect, type HttpInput, HttpWitness } from './witness/http.ts';
 export {
   AREA_BYTES,

@@ -37,6 +37,7 @@ type Effect = DiskEffect | HttpEffect;
 interface Witness {
   step(input: Input, now: number): readonly Effect[];
   wakeAt(): number | undefined;
+  readonly problem: string | undefined;
 }
 
 export interface Grant {
@@ -67,6 +68,8 @@ export class WitnessWorld {
   #etags = 0;
   now = 10_000;
   latencyMs = 5;
+  /** Reads succeed, but writes fail or ignore their conditions. */
+  defect: 'readOnly' | 'unconditional' | undefined;
   readonly grants: Grant[] = [];
   readonly verdicts: (WitnessVerdict & { readonly node: NodeId })[] = [];
   readonly #clients = new Map<NodeId, Client>();
@@ -88,6 +91,10 @@ export class WitnessWorld {
 
   #client(id: NodeId): Client {
     return this.#clients.get(id) as Client;
+  }
+
+  problemOf(id: NodeId): string | undefined {
+    return this.#client(id).witness?.problem;
   }
 
   isUp(id: NodeId): boolean {
@@ -194,6 +201,8 @@ export class WitnessWorld {
   }
 
   #answer(id: NodeId, effect: Exclude<Effect, WitnessVerdict>): Input {
+    if (this.defect === 'readOnly' && (effect.type === 'write' || effect.type === 'put'))
+      return { type: 'failed', problem: 'read-only' };
     switch (effect.type) {
       case 'readAll':
         return { type: 'read', nodes: this.nodes, slots: this.slots.map((slot) => Uint8Array.from(slot)) };
@@ -203,7 +212,7 @@ export class WitnessWorld {
       case 'get':
         return { type: 'read', etag: this.object?.etag, body: this.object?.body ?? '' };
       case 'put': {
-        if (this.object?.etag !== effect.ifEtag) return { type: 'changed' };
+        if (this.object?.etag !== effect.ifEtag && this.defect !== 'unconditional') return { type: 'changed' };
         this.object = { etag: `"${(this.#etags += 1)}"`, body: effect.body };
         return { type: 'written', etag: this.object.etag };
       }

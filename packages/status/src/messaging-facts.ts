@@ -2,7 +2,10 @@
 import type { NodeRow, QuorumReport } from '@systole/api';
 import type { EngineStatus } from '@systole/messaging';
 import { isTwoNodeMode, quorumWarnings } from '@systole/quorum';
-import type { NodeConfiguration } from '@systole/node';
+import type { ClusterNode, NodeConfiguration } from '@systole/node';
+import { readinessIn } from './resilience/readiness.ts';
+
+type DeviceProblems = NonNullable<NonNullable<QuorumReport['device']>['problems']>;
 
 /** How long an arbiter may take to vote for a new view. */
 const arbiterVotesWithinMs = 5000;
@@ -20,6 +23,7 @@ export function quorumReport(
   { quorum, memory, deviceLeaseMs, isNameTaken = false, isNameUntold = false }: EngineStatus,
   settings: NodeConfiguration['quorum'],
   now: number,
+  problems: DeviceProblems = [],
 ): QuorumReport {
   const { twoNode, device } = settings;
   const isNew = device?.kind === 'arbiter' && now - quorum.since < arbiterVotesWithinMs;
@@ -29,9 +33,28 @@ export function quorumReport(
     state: known.state,
     reason: isNameUntold ? nameCheckReason : isNameTaken ? nameTakenReason : own,
     isTwoNode: twoNode !== undefined && isTwoNodeMode(memory.base, twoNode),
-    ...(device === undefined ? {} : { device: { kind: device.kind, hasVoted: deviceLeaseMs > 0 || isNew } }),
+    ...(device === undefined
+      ? {}
+      : {
+          device: {
+            kind: device.kind,
+            hasVoted: deviceLeaseMs > 0 || isNew,
+            ...(problems.length === 0 ? {} : { problems }),
+          },
+        }),
     ...(warnings.length === 0 ? {} : { warnings }),
   };
+}
+
+/** The members that cannot use the quorum device, with their reasons. */
+export function deviceProblems(node: ClusterNode, { view }: EngineStatus, own: string | undefined): DeviceProblems {
+  if (node.quorumSettings.device === undefined) return [];
+  const published = readinessIn(node.cib);
+  const members = view.members.flatMap((member) => node.nodeName(member.node) ?? []);
+  return members.toSorted().flatMap((name) => {
+    const problem = name === node.self ? own : published.get(name)?.deviceProblem;
+    return problem === undefined ? [] : [{ node: name, problem }];
+  });
 }
 
 /** Quarantine, release and name conflicts of each peer, by node name. */

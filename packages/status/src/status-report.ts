@@ -24,7 +24,7 @@ import { pendingRestartOf } from './pending-restart.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
-import { peerFacts, quorumReport } from './messaging-facts.ts';
+import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
 import { policyMessages } from './policy-problems.ts';
 import { failureRows, statusRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
@@ -140,7 +140,7 @@ function stoppedDevices({ options, instances }: ClusterState): StatusReport['mes
 
 /** Builds the status without findings, which are derived from the finished report. */
 export function statusReport(
-  { cluster, node, now, wall, timeZone, selfFencing, site, isQuorum }: StatusSources,
+  { cluster, node, now, wall, timeZone, selfFencing, site, isQuorum, deviceProblem }: StatusSources,
   {
     cib,
     cibVersion,
@@ -179,7 +179,13 @@ export function statusReport(
     ...(dc === undefined ? {} : { dc }),
     quorate: quorum === 'held',
     quorum: {
-      ...quorumReport({ state: quorum, reason: quorumReason }, messaging, node.quorumSettings, now()),
+      ...quorumReport(
+        { state: quorum, reason: quorumReason },
+        messaging,
+        node.quorumSettings,
+        now(),
+        deviceProblems(node, messaging, deviceProblem?.()),
+      ),
       ...(loss === undefined ? {} : { loss }),
     },
     cibVersion,

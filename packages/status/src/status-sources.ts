@@ -29,6 +29,8 @@ export interface StatusSources {
   readonly site?: () => SiteReport;
   /** A problem with the TLS certificate of the console and the monitoring port. */
   readonly certificateProblem?: () => string | undefined;
+  /** Why this node cannot use the quorum device. Unlike its published readiness, this is current without quorum. */
+  readonly deviceProblem?: () => string | undefined;
   /** Whether Corosync is the transport. */
   readonly isOverCorosync?: boolean;
   /** This node's address on a link, or undefined while it has none. */

@@ -252,7 +252,7 @@ describe('in a pair', () => {
       { device: { kind: 'http', hasVoted: false } },
     );
     expect(await weakPoints(facts)).toEqual([
-      expect.stringMatching(/loss of n1: n2 would have no quorum.*reachable from n2 \(timeout\)/),
+      expect.stringMatching(/loss of n1: n2 would have no quorum.*usable from n2 \(timeout\)/),
     ]);
   });
 });

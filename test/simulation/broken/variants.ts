@@ -421,6 +421,15 @@ export const variants: readonly Variant[] = [
     with: witnessDisk,
   },
   {
+    name: "an HTTP witness's vote counts although the server accepts a stale write",
+    file: 'quorum/src/witness/http.ts',
+    find: 'if (this.#held !== undefined && this.#held.until > now) return this.#hold(claim, etag, now);',
+    replace: "if (etag !== '') return this.#hold(claim, etag, now);",
+    seeds: 400,
+    took: 1,
+    with: ['--witness', 'http'],
+  },
+  {
     name: 'a running resource is stopped with its new parameters',
     file: 'lrm/src/started-with.ts',
     find: 'if (bringsItsOwn(request)) return request;',

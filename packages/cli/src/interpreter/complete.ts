@@ -66,7 +66,7 @@ const globalOptions: readonly string[] = optionHelp.flatMap(([text]) => text.mat
 
 /** The command's own options, followed by the global ones. */
 const optionsOf = ({ options = [] }: Command): readonly string[] => [
-  ...options.flatMap(([syntax]) => syntax.match(/--[a-z-]+/g) ?? []),
+  ...options.flatMap(([syntax]) => syntax.match(/--[a-z\d-]+/g) ?? []),
   ...globalOptions,
 ];
 

@@ -12,6 +12,10 @@ export const addressOptions = [
 export const addDeviceOptions = [
   ['--token-file FILE', 'file, on every node, that contains the bearer token for an HTTP witness'],
   [
+    '--s3-credentials FILE',
+    'file, on every node, with aws_access_key_id and aws_secret_access_key for a witness in S3',
+  ],
+  [
     '--algorithm NAME',
     'ffsplit (default) votes for one half of an even split; last_man_standing for one partition of any size',
   ],

@@ -35,7 +35,7 @@ interface Parsed<Table extends readonly Option[]> {
 function parserOptions(table: readonly Option[]): ParseArgsOptionsConfig {
   return Object.fromEntries(
     table.map(([syntax, , use]) => {
-      const [, name = '', short, value] = /^--([a-z-]+)(?:, -(\w))?( .+)?$/.exec(syntax) ?? [];
+      const [, name = '', short, value] = /^--([a-z\d-]+)(?:, -(\w))?( .+)?$/.exec(syntax) ?? [];
       const type = value === undefined ? 'boolean' : 'string';
       return [name, { type, multiple: use === 'repeatable', ...(short === undefined ? {} : { short }) }];
     }),

@@ -117,12 +117,17 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
         word: 'add',
         needsCluster: true,
         summary: 'add a quorum device on all nodes',
-        usage: ['arbiter HOST[:PORT] …', 'disk PATH', 'http URL [--token-file FILE]'],
+        usage: ['arbiter HOST[:PORT] …', 'disk PATH', 'http URL [--token-file FILE | --s3-credentials FILE]'],
         details:
           'An arbiter must already be running; the change is rolled back unless it votes within five seconds. ' +
+          'Every node tests a witness first, also with --dry-run. An HTTP server must accept a conditional write and reject a stale one. ' +
+          'A disk must be writable and shared, and is initialized. ' +
           `Two-node mode does not apply while there is a device. To replace a device, remove it first.\n\n${online}`,
         options: addDeviceOptions,
-        examples: ['systole quorum device add arbiter 10.0.0.9'],
+        examples: [
+          'systole quorum device add arbiter 10.0.0.9',
+          'systole quorum device add http https://s3.example.com/quorum/web --s3-credentials /etc/systole/s3',
+        ],
         arguments: [one('arbiter|disk|http', ['arbiter', 'disk', 'http']), many('LOCATION', 'text')],
         isRaw: true,
         run: async (context, args) => (await quorumSettings()).addDevice(context, args),

@@ -84,13 +84,17 @@ const quorumDevice = Type.Object(
     ),
     disk: optional(
       text,
-      'Shared block device, of which 264 KiB are used, starting at the second MiB. Initialize it with `systoled --make-witness`, and again before an added node starts.',
+      'Shared block device, of which 264 KiB are used, starting at the second MiB. `systole quorum device add` initializes it. Otherwise run `systoled --make-witness`, and run that again before an added node starts.',
     ),
     http: optional(
       Type.String({ pattern: '^https?://', maxLength: 4096, description: 'an http:// or https:// URL' }),
       'URL of an object on a server that supports strong ETags, `If-Match` and `If-None-Match`.',
     ),
     http_token: optional(text, 'File that contains the bearer token for `http`.'),
+    s3_credentials: optional(
+      text,
+      'File with `aws_access_key_id` and `aws_secret_access_key`, and optionally `aws_session_token` and `region`. Requests to `http` are then signed for S3.',
+    ),
     algorithm: optional(
       Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')]),
       '`ffsplit` gives the vote to one half of an even split. `last_man_standing` gives it to one partition of any size, down to a single node.',

@@ -251,13 +251,16 @@ function quorumOf(file: File): DaemonConfiguration['quorum'] {
   if ([device.arbiter, device.disk, device.http].filter((kind) => kind !== undefined).length !== 1)
     file.refuse(['quorum', 'device'], 'needs exactly one of arbiter, disk and http');
   checkPeers(file, ['quorum', 'device', 'arbiter'], device.arbiter);
-  const { disk, http_token: token } = device;
+  const { disk, http_token: token, s3_credentials: s3 } = device;
+  if (s3 !== undefined && (device.http === undefined || token !== undefined))
+    file.refuse(['quorum', 'device', 's3_credentials'], 'needs http, and cannot be combined with http_token');
   return {
     ...quorum,
     device: {
       ...device,
       ...(disk === undefined ? {} : { disk: absolute(disk) }),
       ...(token === undefined ? {} : { http_token: absolute(token) }),
+      ...(s3 === undefined ? {} : { s3_credentials: absolute(s3) }),
     },
   };
 }

@@ -117,6 +117,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       consoleAccess: () => consoleHost.consoleAccess(),
       consoles: () => consoleHost.consoles(memberNames(backend)),
     },
+    deviceProblem: () => messaging.deviceProblem,
     certificateProblem: () => consoleHost.certificateProblem,
     sessions: consolePeers,
     signIn: new SignIn({

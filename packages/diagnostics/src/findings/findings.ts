@@ -17,6 +17,7 @@ import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
 import { procedureFindings } from './procedure.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
+import { quorumDeviceFindings } from './quorum-device.ts';
 import { waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
@@ -176,7 +177,7 @@ const multipleActiveFindings = ({ ranTwice = [] }: StatusReport): readonly Statu
  * Reports quorum conditions that would make the next node failure worse, and any delay that the cluster is waiting out.
  */
 function quorumFindings({ quorum, quorate, transition }: StatusReport): readonly StatusFinding[] {
-  const { device, warnings = [] } = quorum;
+  const { warnings = [] } = quorum;
   const rest = { about: {}, cures: [] };
   const found: StatusFinding[] = warnings.map((text) => ({
     ...rest,
@@ -185,16 +186,7 @@ function quorumFindings({ quorum, quorate, transition }: StatusReport): readonly
     text,
     advice: 'remove that setting from `quorum` in /etc/systole/systole.yaml on each node, and restart the daemon',
   }));
-  if (device?.kind === 'arbiter' && !device.hasVoted) {
-    const effect = quorate ? ': if a node fails now, the others may lose quorum and stop all resources' : '';
-    found.push({
-      ...rest,
-      code: 'quorum.arbiter',
-      level: 'warning',
-      text: `the arbiter is not voting${effect}`,
-      advice: 'check that systole-arbiter is running and that the nodes can reach it',
-    });
-  }
+  found.push(...quorumDeviceFindings(quorum, quorate));
   if (transition.waitsFor !== undefined) {
     const { reason, until } = transition.waitsFor;
     const text = `no actions will start before ${formatTime(until)}: ${reason}`;

@@ -338,6 +338,8 @@ export interface EngineStatus {
   readonly deviceLeaseMs: number;
   /** The view is quorate only with the device's vote. */
   readonly isDeviceNeeded: boolean;
+  /** The nodes that have left gracefully and not restarted since. Absent if there are none, or no quorum device. */
+  readonly departed?: readonly { readonly node: NodeId; readonly incarnation: number }[];
   /** The members that have stored this view's application state. Empty if there is no quorum device. */
   readonly storedOn: readonly NodeId[];
   /**

@@ -16,6 +16,8 @@ export const forever = 1e15;
 
 /** Feature bit: the node accepts datagrams marked as deferrable (`wire/packet.ts`). Older releases reject them. */
 export const supportsDeferrable = 1;
+/** Feature bit: the node initializes a new witness disk, checks witnesses periodically, and signs requests to S3. */
+export const checksWitness = 2;
 
 /** Small, because the incarnation also serves as the approximate start time in milliseconds. */
 const incarnationStepMax = 1024;
@@ -34,7 +36,7 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly previousIncarnation: number;
   readonly startedAt: number;
   /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
-  readonly features = supportsDeferrable;
+  readonly features = supportsDeferrable | checksWitness;
   /** When the datagram being processed reached this machine. */
   arrivedAt = never;
   /** Node ids in ascending order. A node's index is its bit in membership masks. */

@@ -6,7 +6,7 @@
 import type { SharedSettings } from '@systole/api';
 import type { Report } from '@systole/crm';
 import { type Instant, later, unreachable } from '@systole/kernel';
-import type { Configuration, EngineStatus } from '@systole/messaging';
+import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
 import { settingsChangeProblem } from '@systole/quorum';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
@@ -242,7 +242,7 @@ export class Network {
 
   /** Why the change in progress must not result in these quorum settings, if it must not. */
   #quorumProblem(id: string, quorum: NodeQuorumSettings): string | undefined {
-    const { memory, deviceLeaseMs } = this.#start.status();
+    const { memory, deviceLeaseMs, view } = this.#start.status();
     const current = this.#files.inProgress(id);
     if (current === undefined) return undefined; // the change was aborted, and the result is ignored
     const { change, isOurs } = current;
@@ -256,6 +256,9 @@ export class Network {
     const voters = votersOf(forAnySize(quorum), [...names]);
     if (!voters.ok) return voters.error;
     if (change.type !== 'setQuorum') return undefined;
+    const { disk, s3_credentials: s3 } = change.settings.device ?? {};
+    if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
+      return 'not all members can test this kind of witness; upgrade all nodes, then try again';
     const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceLeaseMs > 0);
     return settingsChangeProblem({ before: this.#quorum, after: voters.value.quorum, memory, hasDeviceVote });
   }

@@ -52,6 +52,8 @@ export class ArbiterConnection {
   #boxes: ReadonlyMap<number, ArbiterChannel> = new Map();
   /** The id of the key in each arbiter's last reply. */
   readonly #answeredUnder = new Map<number, number>();
+  /** The problem in each arbiter's last reply. */
+  readonly problems = new Map<number, string | undefined>();
   #viewKey = '';
   /** The view that has acknowledged, or is about to acknowledge, changes that no other node has. */
   #alone = '';
@@ -131,6 +133,7 @@ export class ArbiterConnection {
       const verdict = opened.ok && opened.from === arbiterId ? decodeVerdict(opened.body) : undefined;
       if (verdict === undefined) continue;
       this.#answeredUnder.set(arbiter, keyId);
+      this.problems.set(arbiter, verdict.problem);
       return this.#step({ type: 'verdict', arbiter, verdict }, now);
     }
     return [];

@@ -3,7 +3,7 @@
  * witness state machine, forwards its requests, and turns its verdict into an input for the engine.
  */
 import { type Instant, instant } from '@systole/kernel';
-import { type EngineInput, type EngineStatus, lineageOf } from '@systole/messaging';
+import { checksWitness, type EngineInput, type EngineStatus, lineageOf } from '@systole/messaging';
 import {
   type DiskEffect,
   type DiskInput,
@@ -25,7 +25,12 @@ export type HttpAnswer = Exclude<HttpInput, WitnessView | { readonly type: 'tick
 export interface WitnessCore<Request, Answer> {
   step(input: WitnessView | Answer | { readonly type: 'tick' }, now: number): readonly (Request | WitnessVerdict)[];
   wakeAt(): number | undefined;
+  /** What the checks of the witness have found. */
+  readonly problem: string | undefined;
 }
+
+/** How long a daemon that has left the cluster waits for the witness, to release its lease. */
+export const witnessReleaseMs = 3000;
 
 export type WitnessConnectionEffect<Request> =
   | { readonly type: 'ask'; readonly request: Request }
@@ -49,7 +54,8 @@ export class WitnessConnection<Request extends object, Answer> {
 
   /** Call whenever the engine's status may have changed. Returns undefined if nothing relevant to the witness has. */
   update(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
-    const { view, active, memory, isDeviceNeeded: isNeeded, storedOn, awaitsNote } = status;
+    const { view, active, memory, isDeviceNeeded, storedOn, awaitsNote, departed = [] } = status;
+    const hasLeft = status.mode === 'left';
     const members = view.members.map(({ node }) => node);
     // Once a view has acknowledged something alone, the witness must record that for as long as the view lasts.
     if (awaitsNote) this.#alone = viewKey(view.tag);
@@ -60,14 +66,26 @@ export class WitnessConnection<Request extends object, Answer> {
       active,
       base: memory.base,
       lineage: lineageOf(view, memory.lineage),
-      isNeeded,
+      isNeeded: isDeviceNeeded && !hasLeft,
       storedOn,
       acknowledgesAlone: this.#alone === viewKey(view.tag),
       goesOnWithout: memory.goesOnWithout === true,
+      hasLeft,
+      departed,
+      isCheckedByAll: (view.features & checksWitness) !== 0,
     };
     if (this.#view !== undefined && isSame(this.#view, seen)) return undefined;
     this.#view = seen;
     return this.#step(seen, now);
+  }
+
+  get problem(): string | undefined {
+    return this.#core.problem;
+  }
+
+  /** Whether this node has left the cluster, but has yet to release its lease or to update the note. */
+  isReleasing(now: Instant): boolean {
+    return this.#view?.hasLeft === true && (this.#core.wakeAt() ?? now) <= now;
   }
 
   answered(answer: Answer, now: Instant): readonly WitnessConnectionEffect<Request>[] {
@@ -106,5 +124,7 @@ const isSame = (a: WitnessView, b: WitnessView): boolean =>
   a.storedOn.join() === b.storedOn.join() &&
   a.acknowledgesAlone === b.acknowledgesAlone &&
   a.goesOnWithout === b.goesOnWithout &&
+  a.hasLeft === b.hasLeft &&
+  a.departed?.length === b.departed?.length &&
   a.base.generation === b.base.generation &&
   a.base.revision === b.base.revision;

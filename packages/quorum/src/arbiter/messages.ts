@@ -61,6 +61,8 @@ export interface ArbiterVerdict {
   readonly newestOn?: readonly NodeId[];
   /** For `wait`: the same members will get the vote once they form a view with a number above this. */
   readonly mustExceed?: number;
+  /** Why the arbiter could not give its vote to another view, although it still renews the current grant. */
+  readonly problem?: string;
 }
 
 const BYTES_MAX = 4096; // a report with 32 voters and members takes under 2000 bytes
@@ -108,7 +110,7 @@ export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
 export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
   const given = parsed(bytes);
   if (given === undefined) return undefined;
-  const { number, vote, leaseMs, exclusiveAfterMs, grantNumber, reason, isNoted, mustExceed } = given;
+  const { number, vote, leaseMs, exclusiveAfterMs, grantNumber, reason, isNoted, mustExceed, problem } = given;
   const newestOn = given.newestOn === undefined ? undefined : nodesIn(given.newestOn);
   const view = viewIn(given['view']);
   if (view === undefined || !isCount(number) || !isCount(leaseMs) || !isCount(exclusiveAfterMs)) return undefined;
@@ -125,6 +127,7 @@ export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
     ...(typeof isNoted === 'boolean' ? { isNoted } : {}),
     ...(newestOn === undefined ? {} : { newestOn }),
     ...(isCount(mustExceed) ? { mustExceed } : {}),
+    ...(typeof problem === 'string' ? { problem } : {}),
   };
 }
 
@@ -148,6 +151,7 @@ interface Fields {
   readonly exclusiveAfterMs?: unknown;
   readonly grantNumber?: unknown;
   readonly reason?: unknown;
+  readonly problem?: unknown;
 }
 
 function parsed(bytes: Uint8Array): Fields | undefined {

@@ -1,6 +1,6 @@
 /** Inputs and verdicts common to all witnesses, and the rules for which views may claim a witness's vote. */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
-import type { ViewName } from '../base/view-name.ts';
+import { sameView, type ViewName } from '../base/view-name.ts';
 import { nodeVotes, sumOfVotes } from '../base/base.ts';
 import {
   hasMoreToNote,
@@ -33,6 +33,18 @@ export interface WitnessView {
   readonly acknowledgesAlone?: boolean;
   /** The operator has chosen to proceed without state that only absent nodes have. */
   readonly goesOnWithout?: boolean;
+  /** This node has left the cluster gracefully, and this was its last view. */
+  readonly hasLeft?: boolean;
+  /** The runs of other nodes that have left the cluster gracefully. */
+  readonly departed?: readonly Holder[];
+  /** All members check the witness. Releases before 0.4.0 do not. */
+  readonly isCheckedByAll?: boolean;
+}
+
+/** One run of a node's daemon. */
+interface Holder {
+  readonly node: NodeId;
+  readonly incarnation: number;
 }
 
 export interface WitnessVerdict {
@@ -55,13 +67,45 @@ export interface WitnessVerdict {
 const TIE_START_MS = 1000;
 /** Safety factor on the wait for another node's lease, in case the holder's clock runs slower than ours. */
 export const CLOCK_MARGIN = 1.2;
+/** A new view waits this long for the vote before it loses quorum, so meanwhile it looks for a release more often. */
+const NEW_VIEW_MS = 2000;
+const NEW_VIEW_POLL_MS = 250;
+
+/** The delay until the next read while another view holds the vote. */
+export const pollWhileHeldMs = (viewAgeMs: number, intervalMs: number): number =>
+  viewAgeMs < NEW_VIEW_MS ? NEW_VIEW_POLL_MS : intervalMs;
+
+/**
+ * Whether a node must release the lease that it took for the view `leased`. Messaging counts a grant for as long as its
+ * view lasts, so that view must be over.
+ */
+export const mustRelease = (self: NodeId, view: WitnessView, leased: ViewName): boolean =>
+  view.hasLeft === true ||
+  (view.active && !sameView(view.view, leased) && !(view.isNeeded && view.members[0] === self));
+
+/**
+ * Whether a lease's holder has left gracefully. That ends the lease even if the holder could not write its release, or
+ * runs an older version.
+ */
+export const hasDeparted = ({ node, incarnation }: Holder, view: WitnessView | undefined): boolean =>
+  view?.departed?.some((one) => one.node === node && one.incarnation === incarnation) === true;
+
+/**
+ * Whether an absent node may still rely on a lease that has ended early, because it is paused in the holder's view. The
+ * new holder then has the vote, but is not exclusive until that lease would have expired.
+ */
+export const mayStillBeReliedOn = (holder: NodeId, { base, members }: WitnessView): boolean =>
+  base.voters.some(({ node }) => node !== holder && !members.includes(node));
 
 /** Returns how long the view must wait before claiming the vote, or undefined if it is not eligible. */
 export function startAfterMs(view: WitnessView, device: DeviceOptions): number | undefined {
   const votes = sumOfVotes(view.base, view.members);
   const of = nodeVotes(view.base);
   if (votes === 0 || (device.algorithm === 'ffsplit' && 2 * votes < of)) return undefined;
-  if (2 * votes > of) return 0;
+  const isContested = view.base.voters.some(
+    ({ node }) => !view.members.includes(node) && view.departed?.some((one) => one.node === node) !== true,
+  );
+  if (2 * votes > of || !isContested) return 0;
   const tie = tieNode(device.tieBreaker, view.base.voters.map(({ node }) => node).toSorted(byNumber));
   return tie !== undefined && view.members.includes(tie) ? 0 : TIE_START_MS;
 }

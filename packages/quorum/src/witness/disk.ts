@@ -21,6 +21,11 @@
  * It takes effect only if the following read finds no higher ballot, which ensures that any later contender has read
  * it. A view that does not take the vote writes only the note.
  *
+ * A node releases its lease with a flag in its slot. The ballot stays, which shows that all lower ones have ended too.
+ *
+ * While nobody holds the vote, every member periodically rewrites its slot unchanged, which a power failure cannot tear.
+ * That shows whether it can write, and its first write shows the other members that they share one disk.
+ *
  * See Gafni and Lamport, "Disk Paxos" (2003).
  */
 import type { NodeId } from '@systole/kernel';
@@ -35,11 +40,16 @@ import {
   numberToExceed,
 } from '../base/newest-on.ts';
 import { sameView, type ViewName } from '../base/view-name.ts';
+import { CheckSchedule } from './check-schedule.ts';
 import {
   CLOCK_MARGIN,
+  hasDeparted,
   lacksNewest,
+  mayStillBeReliedOn,
+  mustRelease,
   newestWithout,
   notNeeded,
+  pollWhileHeldMs,
   renumbering,
   startAfterMs,
   verdictFor,
@@ -54,6 +64,8 @@ const DISK_INTERVAL_MS = 1000;
  * Backoff after losing a ballot, multiplied by the node's slot position so that two nodes do not collide repeatedly.
  */
 const RETRY_MS = 200;
+/** Every member has written its slot after this long in a view, plus one interval for each member. */
+const FIRST_CHECK_MS = 10_000;
 
 export type DiskInput =
   | WitnessView
@@ -74,6 +86,8 @@ interface DiskWitnessOptions {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly device: DeviceOptions;
+  /** For messages. Default: the node's id. */
+  readonly nameOf?: (node: NodeId) => string;
 }
 
 /** The last contents read from a slot, and when they last changed. */
@@ -87,7 +101,7 @@ interface Seen {
   readonly changedAt: number;
 }
 
-type PaxosPhase = 'poll' | 'promise' | 'accept' | 'renew' | 'note';
+type PaxosPhase = 'poll' | 'promise' | 'accept' | 'renew' | 'note' | 'release' | 'check';
 
 export class DiskWitness {
   readonly #options: DiskWitnessOptions;
@@ -108,12 +122,33 @@ export class DiskWitness {
   #problem: string | undefined;
   /** The index of this node's slot. */
   #place = 0;
+  /** This node's slot as last read. */
+  #ownBytes: Uint8Array | undefined;
+  /** This run has written a lease that it has not released. */
+  #hasClaimed = false;
+  /** Until when absent nodes may rely on a lease that ended early. */
+  #reliedOnUntil = 0;
+  readonly #checks: CheckSchedule;
 
   constructor(options: DiskWitnessOptions) {
     this.#options = options;
     const { self: node, incarnation } = options;
+    this.#checks = new CheckSchedule(node);
     const nothing = { promised: 0, accepted: 0, view: { number: 0, hash: 0 }, members: [], sequence: 0 };
     this.#own = { node, incarnation, ...nothing, base: { generation: 0, revision: 0 } };
+  }
+
+  /** Why the disk's vote is not dependable for this node, although the disk can be read. */
+  get problem(): string | undefined {
+    const view = this.#view;
+    if (this.#checks.problem !== undefined || view?.isCheckedByAll !== true) return this.#checks.problem;
+    const isChecked = view.active && !view.isNeeded && view.storedOn.length === view.members.length;
+    if (!isChecked || this.#began - this.#viewSince < FIRST_CHECK_MS + view.members.length * DISK_INTERVAL_MS)
+      return undefined;
+    const { self, nameOf = String } = this.#options;
+    const unseen = view.members.filter((node) => node !== self && this.#seen.get(node)?.slot === 'empty');
+    if (unseen.length === 0) return undefined;
+    return `nothing that ${unseen.map(nameOf).join(' or ')} writes appears on this disk; the path must lead to the same shared disk on all nodes`;
   }
 
   /** Undefined while a disk operation is in progress. */
@@ -143,6 +178,7 @@ export class DiskWitness {
       case 'failed':
         this.#isBusy = false;
         this.#problem = input.problem;
+        this.#checks.failed({ kind: 'failed', problem: input.problem }, now);
         this.#step = 'poll';
         return this.#wait(now, DISK_INTERVAL_MS);
     }
@@ -193,13 +229,14 @@ export class DiskWitness {
       const note = decodeNote(bytes);
       const view = typeof slot === 'object' ? slot.view : decodeViewCopy(bytes);
       if (node === this.#options.self) {
+        this.#ownBytes = bytes;
         this.#recordOwnSlot({ slot, note, view, text: 'previous run', changedAt: now });
         continue;
       }
-      // Ignore the note when detecting changes: writing it does not renew a lease.
+      // Ignore the note and the release when detecting changes: writing them does not renew a lease.
       const text =
         typeof slot === 'object'
-          ? JSON.stringify({ ...slot, newest: undefined })
+          ? JSON.stringify({ ...slot, newest: undefined, isReleased: undefined })
           : `${slot} ${String(new Uint8Array(bytes).at(-1))}`;
       const before = this.#seen.get(node);
       this.#seen.set(node, { slot, note, view, text, changedAt: before?.text === text ? before.changedAt : now });
@@ -218,22 +255,26 @@ export class DiskWitness {
     this.#own = { ...this.#own, view, viewCopy: view, ...(note === undefined ? {} : { newest: note }) };
     this.#seen.set(this.#options.self, seen);
     if (slot === 'torn') return;
-    const { promised, accepted, members, base, sequence } = slot;
-    this.#own = { ...this.#own, promised, accepted, members, base, sequence };
+    const { promised, accepted, members, base, sequence, isReleased = false } = slot;
+    this.#own = { ...this.#own, promised, accepted, members, base, sequence, isReleased };
   }
 
   /** Advances the protocol after all slots have been read. */
   #onSlotsRead(now: number): readonly DiskEffect[] {
+    if (this.#step === 'release') this.#hasClaimed = false;
+    if (this.#step === 'check') this.#checked(now);
+    const release = this.#release(now);
+    if (release !== undefined) return release;
     const view = this.#claimant;
-    if (view === undefined) {
-      this.#step = 'poll';
-      return this.#wait(now, DISK_INTERVAL_MS);
-    }
+    if (view === undefined) return this.#idle(now);
     const isBeaten = this.#highestPromise() > this.#own.promised;
     switch (this.#step) {
       case 'poll':
+      case 'release':
+      case 'check':
         return this.#consider(view, now);
       case 'promise':
+        if (!view.isNeeded) return this.#consider(view, now);
         if (isBeaten) return this.#wait(now, this.#retryMs);
         if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
           return this.#wait(now, DISK_INTERVAL_MS);
@@ -251,6 +292,32 @@ export class DiskWitness {
       case 'note':
         return this.#wait(now, 0); // further members may have stored the CIB meanwhile
     }
+  }
+
+  #release(now: number): readonly DiskEffect[] | undefined {
+    if (!this.#hasClaimed || this.#view === undefined) return undefined;
+    if (!mustRelease(this.#options.self, this.#view, this.#own.view)) return undefined;
+    const leftMs = (this.#held?.until ?? now) - now;
+    this.#reliedOnUntil = Math.max(this.#reliedOnUntil, now + leftMs * CLOCK_MARGIN);
+    this.#held = undefined;
+    this.#isBusy = true;
+    this.#step = 'release';
+    return this.#write({ ...this.#own, isReleased: true });
+  }
+
+  /** Checks the disk if that is due, and otherwise waits for the next poll. */
+  #idle(now: number): readonly DiskEffect[] {
+    const isDue = this.#view !== undefined && this.#checks.isDue(this.#view, this.#viewSince, now);
+    if (!isDue || this.#ownBytes === undefined || this.#holds || this.#liveLease() !== undefined)
+      return this.#wait(now, DISK_INTERVAL_MS);
+    this.#isBusy = true;
+    this.#step = 'check';
+    return decodeSlot(this.#ownBytes) === 'empty' ? this.#write(this.#own) : [{ type: 'write', bytes: this.#ownBytes }];
+  }
+
+  #checked(now: number): void {
+    if (this.#ownBytes !== undefined && decodeSlot(this.#ownBytes) !== 'empty') this.#checks.passed(now);
+    else this.#checks.failed({ kind: 'failed', problem: 'the disk does not store what is written to it' }, now);
   }
 
   /** The newest of all notes on the disk. */
@@ -280,8 +347,9 @@ export class DiskWitness {
     const newest = newestWithout(this.#newest, view);
     if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
-    if (startAfter === undefined || this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
-      return this.#wait(now, DISK_INTERVAL_MS);
+    if (startAfter === undefined || !mayKnowNewest(this.#newest, view)) return this.#idle(now);
+    if (this.#liveLease() !== undefined)
+      return this.#wait(now, pollWhileHeldMs(now - this.#viewSince, DISK_INTERVAL_MS));
     const startAt = this.#viewSince + startAfter;
     return this.#renumbering(view, now) ?? (now < startAt ? this.#wait(now, startAt - now) : this.#promise());
   }
@@ -315,11 +383,17 @@ export class DiskWitness {
     this.#isBusy = true;
     this.#began = now;
     this.#step = 'accept';
+    this.#hasClaimed = true;
+    for (const [node, { slot, changedAt }] of this.#seen) {
+      if (typeof slot === 'object' && this.#hasEnded(slot) && mayStillBeReliedOn(node, view))
+        this.#reliedOnUntil = Math.max(this.#reliedOnUntil, changedAt + DISK_LEASE_MS * CLOCK_MARGIN);
+    }
     const { members, base } = view;
     const { generation, revision } = base;
     const { promised, sequence } = this.#own;
     const accepted = {
       accepted: promised,
+      isReleased: false,
       view: view.view,
       viewCopy: view.view,
       members,
@@ -335,7 +409,8 @@ export class DiskWitness {
     // Members that remained in the previous view may rely on its lease until it expires.
     const left = isMoved ? Math.max(0, before.until - now) : 0;
     this.#held = { view, until: this.#began + DISK_LEASE_MS };
-    const exclusiveAfterMs = left === 0 ? 0 : Math.ceil(left * CLOCK_MARGIN);
+    const exclusiveAfterMs = Math.ceil(Math.max(left * CLOCK_MARGIN, this.#reliedOnUntil - now));
+    this.#checks.passed(now);
     const verdict = verdictFor(view, 'grant', `the disk's vote is held for view ${view.view.number}`);
     const noted = this.#newest;
     const isNoted = isNotedAlone(noted, view);
@@ -408,10 +483,16 @@ export class DiskWitness {
     let newest: Seen | undefined;
     for (const seen of this.#seen.values()) {
       if (typeof seen.slot !== 'object' || seen.slot.accepted === 0) continue;
+      // Unlike a release, a departure says nothing about lower ballots: the node may never have won its own.
+      if (seen.slot.isReleased !== true && hasDeparted(seen.slot, this.#view)) continue;
       if (newest === undefined || seen.slot.accepted > (newest.slot as Slot).accepted) newest = seen;
     }
     if (newest === undefined || this.#isStill(newest)) return undefined;
-    return newest.slot as Slot;
+    return (newest.slot as Slot).isReleased === true ? undefined : (newest.slot as Slot);
+  }
+
+  #hasEnded(slot: Slot): boolean {
+    return slot.accepted !== 0 && (slot.isReleased === true || hasDeparted(slot, this.#view));
   }
 }
 

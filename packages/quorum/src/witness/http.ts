@@ -9,6 +9,10 @@
  *
  * The object also holds the note of which nodes have the newest state. A view that does not take the vote updates only
  * the note, which neither acquires nor renews a lease.
+ *
+ * The server's compare-and-swap is not taken on trust. The write that acquires the vote is repeated with the same
+ * condition, and the vote counts only if the server rejects that. While nobody holds the vote, every member runs
+ * `http-check.ts` periodically.
  */
 import type { NodeId } from '@systole/kernel';
 import type { DeviceOptions } from '../base/options.ts';
@@ -22,52 +26,55 @@ import {
   numberToExceed,
 } from '../base/newest-on.ts';
 import { sameView } from '../base/view-name.ts';
+import { CheckSchedule } from './check-schedule.ts';
 import {
   CLOCK_MARGIN,
+  hasDeparted,
   lacksNewest,
+  mayStillBeReliedOn,
+  mustRelease,
   newestWithout,
   notNeeded,
+  pollWhileHeldMs,
   renumbering,
   startAfterMs,
   verdictFor,
   type WitnessVerdict,
   type WitnessView,
 } from './claim.ts';
+import {
+  checkConditionalWrites,
+  conditionHeader,
+  type HttpCheck,
+  otherCluster,
+  staleWriteAccepted,
+} from './http-check.ts';
+import {
+  type HttpAnswer,
+  type HttpRecord,
+  type HttpRequest,
+  isSameLease,
+  isStaleRecord,
+  put,
+  readRecord,
+  staleRecord,
+  unusedRecord,
+} from './http-object.ts';
 
 const HTTP_LEASE_MS = 15_000;
 const HTTP_INTERVAL_MS = 3000;
 
-/** The JSON contents of the object. */
-interface HttpRecord extends Newest {
-  readonly cluster: string;
-  readonly node: NodeId;
-  readonly incarnation: number;
-  readonly view: { readonly number: number; readonly hash: number };
-  readonly members: readonly NodeId[];
-  readonly base: { readonly generation: number; readonly revision: number };
-  /**
-   * Incremented on each renewal, so that the ETag changes. 0 if the vote has never been held and the object exists only
-   * for its note.
-   */
-  readonly sequence: number;
+export type HttpInput = WitnessView | HttpAnswer | { readonly type: 'tick' };
+export type HttpEffect = HttpRequest | WitnessVerdict;
+
+/** A write that acquires or renews the lease. */
+interface Claim {
+  readonly view: WitnessView;
+  readonly record: HttpRecord;
+  readonly ifEtag: string | undefined;
+  /** Set once the write has succeeded, while it is being repeated. */
+  readonly etag?: string;
 }
-
-export type HttpInput =
-  | WitnessView
-  /** The object's contents. `etag` is undefined if it does not exist. */
-  | { readonly type: 'read'; readonly etag: string | undefined; readonly body: string }
-  /** The write succeeded, and this is the object's new ETag. */
-  | { readonly type: 'written'; readonly etag: string }
-  /** The write was rejected because another node had changed the object. */
-  | { readonly type: 'changed' }
-  | { readonly type: 'failed'; readonly problem: string }
-  | { readonly type: 'tick' };
-
-export type HttpEffect =
-  | { readonly type: 'get' }
-  /** A conditional write: only if the object still has this ETag or, if `ifEtag` is undefined, does not exist. */
-  | { readonly type: 'put'; readonly ifEtag: string | undefined; readonly body: string }
-  | WitnessVerdict;
 
 interface HttpWitnessOptions {
   readonly cluster: string;
@@ -92,13 +99,24 @@ export class HttpWitness {
   /** The object's ETag after our own last write. */
   #ownEtag: string | undefined;
   #problem: string | undefined;
-  /** The write in progress. `view` is absent if it updates only the note. */
-  #asked: { readonly view?: WitnessView; readonly newest: Newest } | undefined;
+  /** The write in progress, unless it only updates the note or releases the lease. */
+  #claim: Claim | undefined;
   /** The note stored in the object. */
   #newest: Newest = {};
+  /** Until when absent nodes may rely on a lease that ended early. */
+  #reliedOnUntil = 0;
+  readonly #checks: CheckSchedule;
+  #check: HttpCheck | undefined;
+  #checksBegun = 0;
 
   constructor(options: HttpWitnessOptions) {
     this.#options = options;
+    this.#checks = new CheckSchedule(options.self);
+  }
+
+  /** Why the witness would not give this node its vote, although it can be read. */
+  get problem(): string | undefined {
+    return this.#checks.problem;
   }
 
   /** Undefined while a request is in progress. */
@@ -116,13 +134,28 @@ export class HttpWitness {
       case 'tick':
         return this.#isBusy || now < this.#pollAt ? [] : this.#begin(now);
       case 'read':
-        return this.#isBusy ? this.#read(input.etag, input.body, now) : [];
       case 'written':
-        return this.#isBusy ? this.#hold(input.etag, now) : [];
       case 'changed':
-        return this.#wait(now, 0);
       case 'failed':
-        this.#problem = input.problem;
+        if (!this.#isBusy) return [];
+        return this.#check === undefined ? this.#answered(input, now) : this.#continueCheck(this.#check, input, now);
+    }
+  }
+
+  #answered(answer: HttpAnswer, now: number): readonly HttpEffect[] {
+    const claim = this.#claim;
+    this.#claim = undefined;
+    switch (answer.type) {
+      case 'read':
+        return this.#read(answer.etag, answer.body, now);
+      case 'written':
+        // After a note, further members may have stored the CIB.
+        return claim === undefined ? this.#wait(now, 0) : this.#claimed(claim, answer.etag, now);
+      case 'changed':
+        return claim?.etag === undefined ? this.#wait(now, 0) : this.#hold(claim, claim.etag, now);
+      case 'failed':
+        this.#problem = answer.problem;
+        this.#checks.failed({ kind: 'failed', problem: answer.problem }, now);
         return this.#wait(now, HTTP_INTERVAL_MS);
     }
   }
@@ -146,9 +179,9 @@ export class HttpWitness {
 
   #put(view: WitnessView, ifEtag: string | undefined): HttpEffect {
     this.#sequence += 1;
-    const newest = newestWith(this.#newest, view);
-    this.#asked = { view, newest };
-    return { type: 'put', ifEtag, body: JSON.stringify({ ...this.#recordFor(view, this.#sequence), ...newest }) };
+    const record = { ...this.#recordFor(view, this.#sequence), ...newestWith(this.#newest, view) };
+    this.#claim = { view, record, ifEtag };
+    return put(ifEtag, record);
   }
 
   #recordFor({ view, members, base: { generation, revision } }: WitnessView, sequence: number): HttpRecord {
@@ -160,31 +193,74 @@ export class HttpWitness {
     this.#problem = undefined;
     const record = readRecord(body);
     if (etag !== undefined && record !== undefined && record.cluster !== this.#options.cluster) {
-      this.#problem = `the object belongs to the cluster ${record.cluster}`;
+      this.#problem = otherCluster(record);
+      this.#checks.failed({ kind: 'unsafe', problem: this.#problem }, now);
       return this.#wait(now, HTTP_INTERVAL_MS);
     }
     if (this.#seen === undefined || this.#seen.etag !== etag) {
       const changedAt = isSameLease(this.#seen?.record, record) ? (this.#seen?.changedAt ?? now) : now;
       this.#seen = { etag, record, changedAt };
     }
+    if (record !== undefined && isStaleRecord(record) && this.#takenMs > 0 && this.problem === undefined)
+      this.#checks.failed(staleWriteAccepted(), now);
     this.#newest = newestIn(record);
+    return this.#note(etag, record, now) ?? this.#release(etag, record) ?? this.#acquire(etag, now);
+  }
+
+  #note(etag: string | undefined, record: HttpRecord | undefined, now: number): readonly HttpEffect[] | undefined {
     const view = this.#claimant;
     const newest = view === undefined ? undefined : newestWithout(this.#newest, view);
-    if (view !== undefined && newest !== undefined && (record !== undefined || this.#takenMs === 0)) {
-      this.#asked = { newest };
-      const noted = JSON.stringify({ ...(record ?? this.#recordFor(view, 0)), ...newest });
-      return this.#renumbering(view, now) ?? [{ type: 'put', ifEtag: etag, body: noted }];
-    }
+    if (view === undefined || newest === undefined || (record === undefined && this.#takenMs > 0)) return undefined;
+    return this.#renumbering(view, now) ?? [put(etag, { ...(record ?? this.#recordFor(view, 0)), ...newest })];
+  }
+
+  #release(etag: string | undefined, record: HttpRecord | undefined): readonly HttpEffect[] | undefined {
+    if (this.#view === undefined || record === undefined || !this.#isOwn(record)) return undefined;
+    if (record.sequence === 0 || record.isReleased === true) return undefined;
+    if (!mustRelease(this.#options.self, this.#view, record.view)) return undefined;
+    this.#held = undefined;
+    this.#reliedOnUntil = this.#expiresAt;
+    return [put(etag, { ...record, isReleased: true })];
+  }
+
+  #acquire(etag: string | undefined, now: number): readonly HttpEffect[] {
+    const view = this.#claimant;
     const startAfter = view?.isNeeded === true ? startAfterMs(view, this.#options.device) : undefined;
     if (view === undefined || startAfter === undefined || !mayKnowNewest(this.#newest, view))
-      return this.#wait(now, HTTP_INTERVAL_MS);
-    if (this.#takenMs > 0) return this.#wait(now, Math.min(this.#takenMs, HTTP_INTERVAL_MS));
+      return this.#beginCheck(etag, now) ?? this.#wait(now, HTTP_INTERVAL_MS);
+    if (this.#takenMs > 0)
+      return this.#wait(now, Math.min(this.#takenMs, pollWhileHeldMs(now - this.#viewSince, HTTP_INTERVAL_MS)));
     const tooLow = this.#renumbering(view, now);
     if (tooLow !== undefined) return tooLow;
     const startAt = this.#viewSince + startAfter;
     if (now < startAt) return this.#wait(now, startAt - now);
+    const before = this.#seen?.record;
+    if (before !== undefined && before.sequence > 0 && !this.#isOwn(before) && mayStillBeReliedOn(before.node, view))
+      this.#reliedOnUntil = Math.max(this.#reliedOnUntil, this.#expiresAt);
     this.#began = now;
     return [this.#put(view, etag)];
+  }
+
+  #beginCheck(etag: string | undefined, now: number): readonly HttpEffect[] | undefined {
+    if (this.#view === undefined || !this.#checks.isDue(this.#view, this.#viewSince, now) || this.#takenMs > 0)
+      return undefined;
+    const { cluster, self, incarnation } = this.#options;
+    const found = this.#seen?.record ?? unusedRecord(cluster);
+    // Mark an expired lease, or a node that restarts would have to watch it expire again.
+    const record = this.#isOwn(found) ? found : { ...found, isReleased: true };
+    this.#checksBegun += 1;
+    this.#check = checkConditionalWrites(etag, record, `${self}.${incarnation}.${this.#checksBegun}`);
+    return this.#continueCheck(this.#check, undefined, now);
+  }
+
+  #continueCheck(check: HttpCheck, answer: HttpAnswer | undefined, now: number): readonly HttpEffect[] {
+    const next = answer === undefined ? check.next() : check.next(answer);
+    const isInterrupted = this.#view === undefined || !this.#checks.isDue(this.#view, this.#viewSince, now);
+    if (next.done !== true && !isInterrupted) return [next.value];
+    this.#check = undefined;
+    if (next.done === true && next.value === undefined) this.#checks.passed(now);
+    if (next.done === true && next.value !== undefined) this.#checks.failed(next.value, now);
+    return this.#wait(now, isInterrupted ? 0 : HTTP_INTERVAL_MS);
   }
 
   /** Requests a higher view number. Returns undefined if the view's number exceeds that of the last holder. */
@@ -195,21 +271,42 @@ export class HttpWitness {
     return [renumbering(view, mustExceed)];
   }
 
+  #isOwn({ node, incarnation }: HttpRecord): boolean {
+    return node === this.#options.self && incarnation === this.#options.incarnation;
+  }
+
+  /** When the lease that was last read expires at the latest, unless it is renewed. */
+  get #expiresAt(): number {
+    return (this.#seen?.changedAt ?? 0) + HTTP_LEASE_MS * CLOCK_MARGIN;
+  }
+
   /** How long the lease of another node, or of the previous run, may still be valid; 0 if the vote is free. */
   get #takenMs(): number {
     if (this.#seen?.etag === undefined) return 0;
-    const { node, incarnation, sequence } = this.#seen.record ?? {};
-    if (sequence === 0 || (node === this.#options.self && incarnation === this.#options.incarnation)) return 0;
-    return Math.max(0, this.#seen.changedAt + HTTP_LEASE_MS * CLOCK_MARGIN - this.#began);
+    const { record } = this.#seen;
+    const isFree =
+      record !== undefined &&
+      (record.sequence === 0 || record.isReleased === true || this.#isOwn(record) || hasDeparted(record, this.#view));
+    return isFree ? 0 : Math.max(0, this.#expiresAt - this.#began);
   }
 
-  #hold(etag: string, now: number): readonly HttpEffect[] {
+  /** Handles a successful write of the lease. Unless that extends a valid lease, the same write must now fail. */
+  #claimed(claim: Claim, etag: string, now: number): readonly HttpEffect[] {
+    if (claim.etag !== undefined) {
+      this.#checks.failed(staleWriteAccepted(conditionHeader(claim.ifEtag)), now);
+      return this.#wait(now, HTTP_INTERVAL_MS);
+    }
+    if (this.#held !== undefined && this.#held.until > now) return this.#hold(claim, etag, now);
+    this.#claim = { ...claim, etag };
+    return [put(claim.ifEtag, staleRecord(claim.record))];
+  }
+
+  #hold(claim: Claim, etag: string, now: number): readonly HttpEffect[] {
     const view = this.#claimant;
-    const asked = this.#asked;
-    this.#newest = asked?.newest ?? {};
-    if (asked?.view === undefined) return this.#wait(now, 0); // further members may have stored the CIB meanwhile
+    this.#newest = newestIn(claim.record);
     this.#ownEtag = etag;
-    if (view === undefined || !sameView(asked.view.view, view.view)) return this.#wait(now, 0);
+    this.#checks.passed(now);
+    if (view === undefined || view.hasLeft === true || !sameView(claim.view.view, view.view)) return this.#wait(now, 0);
     const before = this.#held;
     const isMoved = before !== undefined && !sameView(before.view.view, view.view);
     const left = isMoved ? Math.max(0, before.until - now) : 0;
@@ -219,7 +316,8 @@ export class HttpWitness {
     // The note may have become outdated while the request was in progress.
     this.#pollAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
     const verdict = verdictFor(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
-    return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs: Math.ceil(left * CLOCK_MARGIN), isNoted }];
+    const exclusiveAfterMs = Math.ceil(Math.max(left * CLOCK_MARGIN, this.#reliedOnUntil - now));
+    return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
   }
 
   #schedulePoll(now: number, waitMs: number): void {
@@ -234,41 +332,16 @@ export class HttpWitness {
     if (view === undefined || this.#isHeldBy(view, now)) return [];
     if (this.#problem !== undefined)
       return [verdictFor(view, 'wait', `the witness is not responding: ${this.#problem}`)];
-    if (!view.isNeeded) return [verdictFor(view, 'wait', notNeeded)];
+    const unusable = this.problem === undefined ? undefined : `the witness is unusable: ${this.problem}`;
+    if (!view.isNeeded) return [verdictFor(view, 'wait', unusable ?? notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
       return [verdictFor(view, 'deny', 'this view has fewer than half of the votes')];
     if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
+    if (unusable !== undefined) return [verdictFor(view, 'wait', unusable)];
     if (this.#takenMs === 0) return [verdictFor(view, 'wait', "requesting the witness's vote")];
     const { view: other, members } = this.#seen?.record ?? { view: { number: 0 }, members: [] };
     return [
       verdictFor(view, 'deny', `the witness's vote is held for view ${other.number} of nodes ${members.join(', ')}`),
     ];
-  }
-}
-
-/** Whether the vote was neither acquired nor renewed between the two records. */
-const isSameLease = (a: HttpRecord | undefined, b: HttpRecord | undefined): boolean =>
-  a !== undefined &&
-  b !== undefined &&
-  a.node === b.node &&
-  a.incarnation === b.incarnation &&
-  a.sequence === b.sequence &&
-  sameView(a.view, b.view);
-
-/**
- * Returns undefined if the object was not written by a cluster member. It is then treated as a lease, and replaced
- * after it expires.
- */
-function readRecord(body: string): HttpRecord | undefined {
-  try {
-    const record = JSON.parse(body) as Partial<HttpRecord> | null;
-    const isOne =
-      typeof record?.cluster === 'string' && typeof record.node === 'number' && Array.isArray(record.members);
-    if (!isOne || typeof record.view?.number !== 'number') return undefined;
-    const { newestOn, newestSince, ...wait } = record as HttpRecord;
-    if (!Array.isArray(newestOn) || !newestOn.every((node) => typeof node === 'number')) return wait;
-    return { ...wait, newestOn, ...(typeof newestSince === 'number' ? { newestSince } : {}) };
-  } catch {
-    return undefined;
   }
 }

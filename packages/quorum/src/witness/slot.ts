@@ -6,7 +6,7 @@
  *     reserved 4096 bytes
  *     slots    4096 bytes each, one per node, written only by that node
  *
- * A slot contains magic u32, version u8, node u16, incarnation u48, promised ballot u48, accepted ballot u48, view
+ * A slot contains magic u32, version u8, released u8, node u16, incarnation u48, promised ballot u48, accepted ballot u48, view
  * number u48, view hash u32, sequence u32, base generation u16 and revision u32, and members (count u8, u16 each). Its
  * last 4 bytes are a CRC-32 of the rest, which detects a write torn by a power failure.
  *
@@ -48,6 +48,8 @@ export interface Slot {
   readonly base: { readonly generation: number; readonly revision: number };
   /** Incremented on each renewal. */
   readonly sequence: number;
+  /** The lease has ended early. Releases before 0.4.0 ignore this, and wait for it to expire. */
+  readonly isReleased?: boolean;
   readonly newest?: NewestNote;
   /** A copy of `view` that survives a torn write. Older releases do not write it. */
   readonly viewCopy?: ViewName;
@@ -73,6 +75,7 @@ export function encodeSlot(slot: Slot): Uint8Array {
   const u48 = (at: number, value: number): void => setU48(view, at, value);
   view.setUint32(0, slotMagic);
   view.setUint8(4, version);
+  view.setUint8(5, slot.isReleased === true ? 1 : 0);
   view.setUint16(6, slot.node);
   u48(8, slot.incarnation);
   u48(14, slot.promised);
@@ -156,6 +159,7 @@ export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
     sequence: view.getUint32(36),
     base: { generation: view.getUint16(40), revision: view.getUint32(42) },
     members: Array.from({ length: count }, (_, index) => view.getUint16(48 + 2 * index)),
+    ...(view.getUint8(5) === 1 ? { isReleased: true } : {}),
     ...(newest === undefined ? {} : { newest }),
     ...(viewCopy === undefined ? {} : { viewCopy }),
   };

@@ -8,16 +8,15 @@
  * stop.
  */
 import type { Fault } from '../plan/fault.ts';
-import { type ClusterSettings, hasArbiter } from '../plan/settings.ts';
+import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { nodeIdOf } from '@systole/kernel';
 import { LastReports } from './last-reports.ts';
 import type { Law, TrueWorld } from './law.ts';
 
-/** Survivors that need a witness's vote may have to wait for the lease of the previous view, however fast their disks are. */
 const survivesOneFailure = (settings: ClusterSettings): boolean =>
-  hasArbiter(settings) || settings.quorum === 'twoNode' || (settings.nodes >= 3 && settings.quorum !== 'arbiterLast');
+  hasDevice(settings) || settings.quorum === 'twoNode' || settings.nodes >= 3;
 
 export function slownessIsHarmless(settings: ClusterSettings): Law {
   const lastReports = new LastReports();

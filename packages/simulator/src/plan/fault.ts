@@ -37,9 +37,9 @@ export interface NetworkConditions {
 export interface StorageFault {
   /**
    * `fails`: refused immediately. `hangs`: blocked until the fault ends. `slow`: every step takes up to 3 s.
-   * `unanswered`: executed, but the response is lost.
+   * `unanswered`: executed, but the response is lost. `unconditional`: an HTTP server ignores the conditions of writes.
    */
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'unanswered';
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'unanswered' | 'unconditional';
   /** Affects only these machines. If absent, all machines are affected. */
   readonly from?: readonly number[];
 }
@@ -51,7 +51,7 @@ export type RecordName = 'cib' | 'membership';
 export type Loss = 'gone' | 'cut' | 'old';
 
 /** A disk never executes a request without responding. */
-type FenceDiskFault = StorageFault & { readonly kind: Exclude<StorageFault['kind'], 'unanswered'> };
+type FenceDiskFault = StorageFault & { readonly kind: 'fails' | 'hangs' | 'slow' };
 
 export type Fault =
   /** The daemon dies while its services keep running. It restarts after `forMs`. */

@@ -13,8 +13,6 @@ const PRELUDE_SHARE = 0.5;
 const PRELUDE_CHANGES = 3;
 /** Enough time for a change without faults. */
 const CHANGE_MS = 6000;
-/** The manual asks for this pause before a node is stopped, because it may hold a witness's lease. */
-const WITNESS_PAUSE_MS = 20_000;
 
 export const foundersFor = (seed: number): number => pick([1, 1, 2, 2, 2, 3, 3, 3, 4], seed, 'founders');
 
@@ -32,8 +30,7 @@ export function withMemberChanges(plan: FaultPlan): FaultPlan {
   const { seed, settings, faultsMs } = plan;
   const next = commandSequence(seed, settings);
   const calmCount = share(seed, 'membersPrelude') < PRELUDE_SHARE ? PRELUDE_CHANGES : 0;
-  const pauseMs = settings.witness === undefined ? 0 : WITNESS_PAUSE_MS;
-  const calmAt = (index: number): number => Math.max(startupMs(settings), pauseMs) + index * (CHANGE_MS + pauseMs);
+  const calmAt = (index: number): number => startupMs(settings) + index * CHANGE_MS;
   const calm = Array.from({ length: calmCount }, (_, index) => ({
     at: calmAt(index),
     fault: operator(next(false)),
@@ -44,7 +41,7 @@ export function withMemberChanges(plan: FaultPlan): FaultPlan {
   });
   const entries = plan.entries.filter(({ fault }) => isCompatible(fault));
   const changed = withEntries({ ...plan, entries }, troubled.flat());
-  return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount) - pauseMs);
+  return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount));
 }
 
 /**

@@ -112,7 +112,10 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   arbiterDown: Type.Object({ forMs: ms }),
   arbiterCut: Type.Object({ side: nodes, forMs: ms }),
   witness: Type.Object({
-    fault: Type.Object({ kind: oneOf('fails', 'hangs', 'slow', 'unanswered'), from: Type.Optional(nodes) }, closed),
+    fault: Type.Object(
+      { kind: oneOf('fails', 'hangs', 'slow', 'unanswered', 'unconditional'), from: Type.Optional(nodes) },
+      closed,
+    ),
     forMs: ms,
   }),
   fenceDisk: Type.Object({

@@ -63,14 +63,14 @@ function deviceName({ report: { quorum } }: LossFacts): string {
 function deviceFix(facts: LossFacts): string {
   const cutOff = cutOffFromDevice(facts);
   const problem = facts.readiness.get(cutOff[0] ?? '')?.deviceProblem;
-  const fix = `make the ${deviceName(facts)} reachable`;
-  return problem === undefined ? `${fix} again` : `${fix} from ${listed(cutOff)} (${problem})`;
+  if (problem === undefined) return `make the ${deviceName(facts)} reachable again`;
+  return `make the ${deviceName(facts)} reachable and usable from ${listed(cutOff)} (${problem})`;
 }
 
 export function deviceWeakPoints(facts: LossFacts): readonly WeakPoint[] {
   const cutOff = cutOffFromDevice(facts);
   if (facts.report.quorum.device === undefined || cutOff.length === 0) return [];
-  return [{ text: `${listed(cutOff)} cannot reach the ${deviceName(facts)}`, fix: deviceFix(facts) }];
+  return [{ text: `${listed(cutOff)} cannot use the ${deviceName(facts)}`, fix: deviceFix(facts) }];
 }
 
 export function deviceLoss(facts: LossFacts): readonly Loss[] {

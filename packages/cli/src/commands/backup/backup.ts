@@ -14,7 +14,13 @@ import { type ArchivedFile, packBackup } from './archive.ts';
 const fileBytesMax = 1024 * 1024;
 
 /** The settings whose value is the path of a file. */
-const fileSettings: ReadonlySet<string> = new Set(['key', 'certificate', 'http_token', 'environment_file']);
+const fileSettings: ReadonlySet<string> = new Set([
+  'key',
+  'certificate',
+  'http_token',
+  's3_credentials',
+  'environment_file',
+]);
 
 function namedFiles(settings: unknown): readonly string[] {
   if (typeof settings !== 'object' || settings === null) return [];

@@ -93,15 +93,9 @@ export async function setVotes(context: Context, args: readonly string[]): Promi
 export async function addDevice(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, addDeviceOptions, { allowPositionals: true });
   const [kind = '', ...places] = positionals;
-  const device = { ...deviceOf(kind, places, values['token-file']), ...deviceTuning(values) };
+  const device = { ...deviceOf(kind, places, values), ...deviceTuning(values) };
   const name = `${deviceNames[kind] ?? kind} ${places.join(', ')}`;
-  const steps =
-    kind === 'disk'
-      ? [
-          'Unless you have done so, initialize the disk on one node: systoled --config /etc/systole/systole.yaml --make-witness',
-        ]
-      : [];
-  await change(context, { device }, { action: `add the ${name}`, result: `added the ${name}`, steps });
+  await change(context, { device }, { action: `add the ${name}`, result: `added the ${name}` });
 }
 
 const deviceNames: Readonly<Record<string, string>> = {
@@ -110,13 +104,25 @@ const deviceNames: Readonly<Record<string, string>> = {
   http: 'HTTP witness',
 };
 
-function deviceOf(kind: string, places: readonly string[], tokenFile: string | undefined): Device {
+function deviceOf(
+  kind: string,
+  places: readonly string[],
+  { 'token-file': tokenFile, 's3-credentials': s3File }: { 'token-file'?: string; 's3-credentials'?: string },
+): Device {
   const [place] = places;
   if (tokenFile !== undefined && kind !== 'http') throw new UsageError('--token-file applies only to an HTTP witness');
+  if (s3File !== undefined && (kind !== 'http' || tokenFile !== undefined))
+    throw new UsageError('--s3-credentials applies only to an HTTP witness, and cannot be combined with --token-file');
+  if (kind === 'http' && place?.startsWith('s3://') === true)
+    throw new UsageError("expected the object's HTTP URL, such as https://BUCKET.s3.REGION.amazonaws.com/KEY");
   if (kind === 'arbiter' && place !== undefined) return { arbiter: places };
   if (kind === 'disk' && place !== undefined && places.length === 1) return { disk: resolve(place) };
   if (kind === 'http' && place !== undefined && places.length === 1)
-    return { http: place, ...(tokenFile === undefined ? {} : { http_token: resolve(tokenFile) }) };
+    return defined({
+      http: place,
+      http_token: tokenFile && resolve(tokenFile),
+      s3_credentials: s3File && resolve(s3File),
+    });
   throw new UsageError('expected "arbiter HOST[:PORT] …", "disk PATH" or "http URL"');
 }
 

@@ -1,5 +1,7 @@
 /** `systole quorum`: shows votes and missing nodes, and overrides quorum. */
 import type { StatusReport } from '@systole/api';
+import { defined } from '@systole/kernel';
+import { describeDeviceProblems } from '@systole/diagnostics/findings/quorum-device';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 
@@ -16,7 +18,7 @@ export async function status(context: Context): Promise<void> {
     device === undefined ? '' : describeDevice(device),
     missing.length === 0 ? 'all nodes are online' : `missing: ${missing.join(', ')}`,
   ];
-  context.answer(facts, lines.filter((line) => line !== '').join('\n'));
+  context.answer({ ...facts, ...defined({ device }) }, lines.filter((line) => line !== '').join('\n'));
 }
 
 /** Includes the nodes that are only in the configuration file, because a new cluster's CIB lists none until it has quorum. */
@@ -26,13 +28,15 @@ async function missingNodes(context: Context, { nodes }: StatusReport): Promise<
   return [...new Set([...offline, ...members.filter(({ isOnline }) => !isOnline)].map(({ name }) => name))];
 }
 
-function describeDevice({ kind, hasVoted }: NonNullable<StatusReport['quorum']['device']>): string {
+function describeDevice(device: NonNullable<StatusReport['quorum']['device']>): string {
+  const { kind, hasVoted, problems = [] } = device;
+  if (problems.length > 0) return describeDeviceProblems(device).join('\n');
   if (kind === 'arbiter')
     return hasVoted ? 'the arbiter votes for this partition' : 'the arbiter is not voting for this partition';
   const name = kind === 'disk' ? 'the witness disk' : 'the HTTP witness';
   return hasVoted
     ? `${name} votes for this partition`
-    : `${name} has not voted: it is only consulted when its vote is needed`;
+    : `${name} has not voted: its vote is requested only when it is needed`;
 }
 
 export async function proceed(context: Context): Promise<void> {

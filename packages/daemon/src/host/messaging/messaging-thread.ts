@@ -191,7 +191,7 @@ class MessagingLoop {
         useAddresses(message.addresses);
         break;
       case 'flush':
-        void this.#writer.close().then(() => post({ type: 'flushed' }));
+        void Promise.all([this.#writer.close(), this.#device?.released?.()]).then(() => post({ type: 'flushed' }));
         break;
       case 'reconfigure':
         this.#effects.push(...this.#engine.reconfigure(message.setup, now));

@@ -10,7 +10,7 @@ import { errorText } from '@systole/linux/system/error-text';
 import { isLocalAddress, localAddress } from './link-monitor.ts';
 import { preparedLinks } from './links.ts';
 import { NodeFile } from '../../configuration/node-file.ts';
-import { witnessProblem } from '../quorum-device/check-witness.ts';
+import { prepareWitness, witnessProblem } from '../quorum-device/check-witness.ts';
 import { quorumSettings } from '../quorum-device/quorum-settings.ts';
 import type { LinkSockets } from './udp.ts';
 
@@ -78,6 +78,8 @@ export class NetworkFile {
       const takesQuorum = change.type === 'adopt' || (affectsQuorum(change) && (await this.#isQuorumInEffect()));
       if (change.type === 'setQuorum' && !takesQuorum) return { problem: editedByHand };
       if (step === 'check') return await this.#check(change);
+      const unprepared = step === 'apply' && this.#addsDevice(change) ? await this.#prepareDevice(change) : undefined;
+      if (unprepared !== undefined) return { problem: unprepared };
       const result = step === 'undo' ? await this.#file.undo() : await this.#file.apply(change);
       if (!result.ok) return { problem: result.error };
       // The revision follows the file. After a crash in between, the node adopts the same settings again.
@@ -123,12 +125,19 @@ export class NetworkFile {
     return isDeepStrictEqual(read.value.quorum, this.quorum);
   }
 
+  #addsDevice(change: FileEdit): boolean {
+    return change.type === 'setQuorum' && Boolean(change.settings.device) && this.quorum.device === undefined;
+  }
+
+  async #prepareDevice(change: FileEdit): Promise<string | undefined> {
+    const result = await this.#file.check(change);
+    return result.ok ? prepareWitness(result.value) : result.error;
+  }
+
   async #check(change: FileEdit): Promise<Outcome> {
     const result = await this.#file.check(change);
     if (!result.ok) return { problem: result.error };
-    const { device } = result.value.quorum;
-    const isAdded = change.type === 'setQuorum' && device !== undefined && this.quorum.device === undefined;
-    const problem = isAdded ? await witnessProblem(device) : undefined;
+    const problem = this.#addsDevice(change) ? await witnessProblem(result.value) : undefined;
     if (problem !== undefined) return { problem };
     if (affectsQuorum(change)) return { quorum: quorumSettings(result.value) };
     const missing = preparedLinks(result.value).sockets.find(

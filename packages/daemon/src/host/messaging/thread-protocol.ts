@@ -35,7 +35,7 @@ export type ToThread =
   | { readonly type: 'links'; readonly id: number; readonly links: readonly LinkSockets[] }
   /** The last good addresses of peers and of the quorum device. */
   | { readonly type: 'addresses'; readonly addresses: AddressTable }
-  /** The daemon is stopping: finish the saves of the membership record. */
+  /** The daemon is stopping: finish the saves of the membership record, and release a witness's lease. */
   | { readonly type: 'flush' }
   /** Writes the flight recorder to a file. */
   | { readonly type: 'record'; readonly id: number };

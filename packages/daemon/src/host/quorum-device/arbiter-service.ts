@@ -1,10 +1,22 @@
 /**
  * Serves one cluster at the arbiter. Decrypts the members' datagrams, passes them to `ArbiterServer`, saves each grant
  * before announcing it, and replies to the address of each member's last datagram.
+ *
+ * Renewing a grant needs no disk, but moving it does. The disk is therefore tested periodically with a separate record,
+ * and a failure is reported to the members without taking the vote from them.
  */
-import type { Random } from '@systole/kernel';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { defined, type Random } from '@systole/kernel';
+import { errorText } from '@systole/linux/system/error-text';
 import { arbiterId, type ClusterKey, cryptoSeal, ArbiterChannel, type DatagramRefusal } from '@systole/messaging';
-import { type ArbiterEffect, ArbiterServer, decodeReport, encodeVerdict, type GrantRecord } from '@systole/quorum';
+import {
+  type ArbiterEffect,
+  ArbiterServer,
+  decodeReport,
+  encodeVerdict,
+  GRANT_LEASE_MS,
+  type GrantRecord,
+} from '@systole/quorum';
 import type { HostClock } from '@systole/linux/system/clock';
 import type { RecordStore } from '../storage/record-store.ts';
 import { Alarm } from '@systole/linux/system/clock';
@@ -24,6 +36,10 @@ interface ArbiterServiceOptions {
   readonly log: (event: string, text: string, fields: Readonly<Record<string, unknown>>) => void;
 }
 
+const diskCheckEveryMs = 30_000;
+/** A view waits 2 s for the vote, so a disk that takes this long cannot save a grant in time. */
+const diskHungMs = 5000;
+
 export class ArbiterService {
   readonly #parts: ArbiterServiceOptions;
   readonly #channel: ArbiterChannel;
@@ -37,6 +53,9 @@ export class ArbiterService {
    * disk.
    */
   #unsaved: ArbiterEffect | undefined;
+  #diskCheckedAt = -Infinity;
+  #diskCheck: Promise<void> | undefined;
+  #diskProblem: string | undefined;
 
   private constructor(parts: ArbiterServiceOptions, saved: GrantRecord | undefined) {
     this.#parts = parts;
@@ -56,7 +75,10 @@ export class ArbiterService {
   /** @throws Error if the record of the last grant is damaged, because forgetting a grant could give the vote twice. */
   static async open(parts: ArbiterServiceOptions): Promise<ArbiterService> {
     const loaded = await parts.store.load(recordOf(parts.cluster));
-    if (loaded.type === 'damaged') throw new Error(`${loaded.message}; wait a minute, then remove both files`);
+    if (loaded.type === 'damaged') {
+      await sleep(GRANT_LEASE_MS); // the lost grant must have expired by the time the operator follows this advice
+      throw new Error(`${loaded.message}; remove both files`);
+    }
     const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as GrantRecord) : undefined;
     return new ArbiterService(parts, saved);
   }
@@ -81,13 +103,38 @@ export class ArbiterService {
       return true;
     }
     this.#addresses.set(opened.from, from);
+    this.#checkDiskIfDue(now);
     this.#queue(() => this.#server.step({ type: 'report', report }, this.#now()));
     return true;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#alarm.clear();
-    return this.#turn;
+    await Promise.all([this.#turn, this.#diskCheck]);
+  }
+
+  #checkDiskIfDue(now: number): void {
+    const sinceMs = now - this.#diskCheckedAt;
+    if (this.#diskCheck !== undefined && sinceMs > diskHungMs)
+      this.#diskChecked(`a write has not finished within ${diskHungMs / 1000} s`);
+    if (this.#diskCheck !== undefined || sinceMs < diskCheckEveryMs) return;
+    const { cluster, store, clock } = this.#parts;
+    this.#diskCheckedAt = now;
+    this.#diskCheck = store
+      .save(`check-${recordOf(cluster)}`, String(clock.wall()))
+      .then(
+        () => this.#diskChecked(undefined),
+        (error: unknown) => this.#diskChecked(errorText(error)),
+      )
+      .finally(() => (this.#diskCheck = undefined));
+  }
+
+  #diskChecked(failure: string | undefined): void {
+    const { cluster, log } = this.#parts;
+    const problem = failure && `cannot write to its state directory: ${failure}`;
+    if (problem !== undefined && problem !== this.#diskProblem)
+      log('arbiter.notSaved', `the arbiter ${problem}`, { cluster });
+    this.#diskProblem = problem;
   }
 
   /**
@@ -126,7 +173,8 @@ export class ArbiterService {
       return;
     }
     const to = this.#addresses.get(effect.to);
-    if (to !== undefined) send(to, this.#channel.seal(encodeVerdict(effect.verdict)));
+    const verdict = { ...effect.verdict, ...defined({ problem: this.#diskProblem }) };
+    if (to !== undefined) send(to, this.#channel.seal(encodeVerdict(verdict)));
   }
 
   #count(why: DatagramRefusal | 'malformed'): void {

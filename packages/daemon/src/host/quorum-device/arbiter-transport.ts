@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import type { Random } from '@systole/kernel';
+import { printable, type Random } from '@systole/kernel';
 import { type ClusterKey, cryptoSeal, type EngineStatus } from '@systole/messaging';
 import { ArbiterConnection, type ArbiterConnectionEffect, type ArbiterConnectionOptions } from '@systole/node';
 import { familyOf, knownAddress } from '../names/known-addresses.ts';
@@ -35,6 +35,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   readonly #events: QuorumDeviceEvents;
   #areBehind = false;
   #isClosed = false;
+  #problem: string | undefined;
   #judging: NodeJS.Timeout | undefined;
   /** When each arbiter last replied. `#silent` has those reported as unresponsive. */
   readonly #heardAt: number[];
@@ -92,10 +93,20 @@ export class ArbiterTransport implements QuorumDeviceTransport {
         this.#silent.delete(arbiter);
         this.#events.voteChanged('grant', `the arbiter at ${host} answers again`);
       }
-      const silent = this.#options.arbiters.filter((_, index) => this.#silent.has(index)).map((one) => one.host);
-      const hasMajority = 2 * silent.length < this.#options.arbiters.length;
-      this.#events.problemChanged(hasMajority ? undefined : `no response from ${silent.join(', ')}`);
     }
+  }
+
+  /** Reports a problem unless a majority of the arbiters could vote for a new view. */
+  #reportProblem(): void {
+    const { arbiters } = this.#options;
+    const problems = arbiters.flatMap(({ host }, arbiter) => {
+      if (this.#silent.has(arbiter)) return [`no response from ${host}`];
+      const problem = this.#voter.problems.get(arbiter);
+      return problem === undefined ? [] : [`${host} ${printable(problem)}`];
+    });
+    const problem = 2 * problems.length < arbiters.length ? undefined : problems.join('; ');
+    if (problem !== this.#problem) this.#events.problemChanged(problem);
+    this.#problem = problem;
   }
 
   #reportKeyState(): void {
@@ -127,6 +138,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
     }
     this.#reportKeyState();
     this.#reportUnresponsive();
+    this.#reportProblem();
     const wakeAt = this.#voter.wakeAt();
     if (wakeAt !== undefined) this.#alarm.set(wakeAt - systemClock.now());
   }

@@ -6,6 +6,8 @@ export interface QuorumDeviceTransport {
   update(status: EngineStatus): void;
   /** Switches to a new set of cluster keys. */
   useKeys(keys: readonly ClusterKey[]): void;
+  /** Resolves once a node that has left the cluster has released its lease, or has given up. */
+  released?(): Promise<void>;
   close(): void;
 }
 

@@ -12,13 +12,24 @@ export interface DiskThreadData {
   readonly self: number;
 }
 
+/** `check` and `make` are used while the witness is being added. */
+export type DiskThreadRequest =
+  | DiskRequest
+  | { readonly type: 'check' }
+  | { readonly type: 'make'; readonly nodes: readonly number[] };
+
 const { path, cluster, self } = workerData as DiskThreadData;
 let area: WitnessArea | undefined;
 let place = -1;
 
-function answer(request: DiskRequest): DiskAnswer {
+function answer(request: DiskThreadRequest): DiskAnswer {
   try {
     area ??= WitnessArea.open(path);
+    if (request.type === 'check') {
+      area.check(cluster);
+      return { type: 'written' };
+    }
+    if (request.type === 'make') area.make({ cluster, nodes: request.nodes }, false);
     if (request.type === 'write') {
       if (place < 0) throw new Error('this node has no slot on the disk');
       area.writeSlot(place, request.bytes);
@@ -37,4 +48,4 @@ function answer(request: DiskRequest): DiskAnswer {
   }
 }
 
-parentPort?.on('message', (request: DiskRequest) => parentPort?.postMessage(answer(request)));
+parentPort?.on('message', (request: DiskThreadRequest) => parentPort?.postMessage(answer(request)));

@@ -15,17 +15,19 @@ export interface DiskWitnessTransportOptions {
   readonly self: NodeId;
   readonly path: string;
   readonly device: DeviceOptions;
+  readonly names: readonly (readonly [NodeId, string])[];
 }
 
 export class DiskWitnessTransport extends WitnessTransport<DiskRequest, DiskAnswer> {
   readonly #thread: Worker;
 
   constructor(
-    { cluster, self, path, device }: DiskWitnessTransportOptions,
+    { cluster, self, path, device, names }: DiskWitnessTransportOptions,
     incarnation: number,
     events: QuorumDeviceEvents,
   ) {
-    super(new DiskWitness({ self, incarnation, device }), events);
+    const nameOf = (node: NodeId): string => new Map(names).get(node) ?? `node ${node}`;
+    super(new DiskWitness({ self, incarnation, device, nameOf }), events);
     this.#thread = new Worker(new URL('./disk-thread.ts', import.meta.url), {
       name: 'witness',
       workerData: { path, cluster, self } satisfies DiskThreadData,

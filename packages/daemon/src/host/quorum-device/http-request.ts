@@ -4,11 +4,19 @@ import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { lookUpKnownFirst } from '../names/known-addresses.ts';
 
-interface WitnessRequest {
+export interface UnsignedRequest {
   readonly method: 'GET' | 'PUT';
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
+}
+
+/** Returns the request's headers with the credentials added. */
+export type Authorize = (url: URL, request: UnsignedRequest) => Readonly<Record<string, string>>;
+
+interface WitnessRequest extends UnsignedRequest {
   readonly signal: AbortSignal;
+  /** Not applied after a redirect to another origin. */
+  readonly authorize: Authorize | undefined;
 }
 
 export interface WitnessResponse {
@@ -24,7 +32,8 @@ const redirects: ReadonlySet<number> = new Set([301, 302, 307, 308]);
 
 /** @throws if no response arrives before `signal` aborts. */
 export async function requestWitness(url: URL, request: WitnessRequest, redirected = 0): Promise<WitnessResponse> {
-  const { method, headers, body, signal } = request;
+  const { method, body, signal, authorize } = request;
+  const headers = authorize?.(url, request) ?? request.headers;
   const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
   const sent = send(url, { method, headers, signal, lookup: lookUpKnownFirst }).end(body);
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
@@ -35,10 +44,9 @@ export async function requestWitness(url: URL, request: WitnessRequest, redirect
   if (!redirects.has(status) || answered.location === undefined || redirected >= redirectsMax)
     return { status, etag: answered.etag, body: text };
   const next = new URL(answered.location, url);
-  const { authorization: _forThisOrigin, ...anonymous } = headers;
   return requestWitness(
     next,
-    { ...request, headers: next.origin === url.origin ? headers : anonymous },
+    { ...request, authorize: next.origin === url.origin ? authorize : undefined },
     redirected + 1,
   );
 }

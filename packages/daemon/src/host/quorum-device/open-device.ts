@@ -30,6 +30,7 @@ export function openDevice(
 /** Whether an open transport can be kept. It follows key rotations by itself, and the votes are taken from the base. */
 export function isSameDevice(one: QuorumDeviceOptions | undefined, other: QuorumDeviceOptions | undefined): boolean {
   const identity = (options: QuorumDeviceOptions | undefined): string | undefined =>
-    options && JSON.stringify({ ...options, keys: undefined, device: { ...options.device, votes: undefined } });
+    options &&
+    JSON.stringify({ ...options, keys: undefined, names: undefined, device: { ...options.device, votes: undefined } });
   return identity(one) === identity(other);
 }

@@ -2,6 +2,7 @@
 import { type DeviceSettings, quorumOptions, type TieBreaker } from '@systole/quorum';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 import { addressOf, arbiterPort } from '../../configuration/address.ts';
+import type { HttpWitnessAddress } from './http-client.ts';
 import type { QuorumDeviceOptions } from './open-device.ts';
 import type { MessagingSetup, NodeConfiguration } from '@systole/node';
 import { NodeIds } from '@systole/kernel';
@@ -43,6 +44,13 @@ function deviceSettings(written: WrittenDevice): DeviceSettings {
   };
 }
 
+export const httpWitnessAddress = ({
+  http,
+  http_token,
+  s3_credentials,
+}: WrittenDevice): HttpWitnessAddress | undefined =>
+  http === undefined ? undefined : { url: http, tokenFile: http_token, s3CredentialsFile: s3_credentials };
+
 /** The options with which the messaging thread reaches the quorum device, if one is configured. */
 export function quorumDeviceOptions(
   configuration: Pick<DaemonConfiguration, 'quorum' | 'wireName'>,
@@ -56,10 +64,10 @@ export function quorumDeviceOptions(
     self: setup.configuration.self,
     device: checked.value.options.device,
   };
-  const { disk, http, http_token: tokenFile, arbiter = [], heuristics = [] } = written;
-  if (disk !== undefined) return { kind: 'disk', ...common, path: disk };
-  if (http !== undefined)
-    return { kind: 'http', ...common, url: http, ...(tokenFile === undefined ? {} : { tokenFile }) };
+  const { disk, arbiter = [], heuristics = [] } = written;
+  if (disk !== undefined) return { kind: 'disk', ...common, path: disk, names: setup.names };
+  const address = httpWitnessAddress(written);
+  if (address !== undefined) return { kind: 'http', ...common, ...address };
   return {
     kind: 'arbiter',
     ...common,

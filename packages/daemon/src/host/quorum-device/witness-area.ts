@@ -56,11 +56,16 @@ export class WitnessArea {
     this.#file.write(slotOffset(index), bytes);
   }
 
-  /**
-   * Creates the witness area, or appends slots for nodes that have none. Existing slots are kept. @throws Error if
-   * another cluster uses the disk, unless `isForced`, and always if fencing slots overlap the area.
-   */
-  make(wanted: WitnessHeader, isForced: boolean): WitnessHeader {
+  /** Checks that this cluster could use the disk, and rewrites an unused block. @throws Error if not, as `make` does. */
+  check(cluster: string): void {
+    const reserved = AREA_OFFSET + SLOT_BYTES;
+    const zero = `dd if=/dev/zero of=DISK bs=${SLOT_BYTES} seek=${AREA_OFFSET / SLOT_BYTES} count=${AREA_BYTES / SLOT_BYTES} conv=notrunc,fsync`;
+    this.#usableHeader(cluster, `use another disk or, if nothing needs that data, erase it: ${zero}`);
+    this.#file.write(reserved, this.#file.read(reserved, SLOT_BYTES));
+  }
+
+  /** Returns the header, if there is one. With `advice`, data that is not this cluster's is an error. */
+  #usableHeader(cluster: string, advice: string | undefined): WitnessHeader | undefined {
     const mailboxes = decodeMailboxHeader(this.#file.read(0, headerBytesMax));
     // On a disk with 4096-byte sectors, sbd's own layout takes 2 MiB and so overlaps.
     if (mailboxes.ok && slotsEnd(mailboxes.value) > AREA_OFFSET) {
@@ -70,11 +75,21 @@ export class WitnessArea {
       throw new Error(`this disk fences nodes with ${what}; use another disk, or ${cure}`);
     }
     const area = this.#file.read(AREA_OFFSET, AREA_BYTES);
-    const before = decodeHeader(area.slice(0, SLOT_BYTES));
-    if (before !== undefined && before.cluster !== wanted.cluster && !isForced)
-      throw new Error(`this disk is the witness of the cluster ${before.cluster}; --force takes it over`);
-    if (before === undefined && area.some((byte) => byte !== 0) && !isForced)
-      throw new Error(`this disk contains data at offset ${AREA_OFFSET}; --force overwrites it`);
+    const header = decodeHeader(area.slice(0, SLOT_BYTES));
+    if (advice === undefined) return header;
+    if (header !== undefined && header.cluster !== cluster)
+      throw new Error(`this disk is the witness of the cluster ${header.cluster}; ${advice}`);
+    if (header === undefined && area.some((byte) => byte !== 0))
+      throw new Error(`this disk contains data at offset ${AREA_OFFSET}; ${advice}`);
+    return header;
+  }
+
+  /**
+   * Creates the witness area, or appends slots for nodes that have none. Existing slots are kept. @throws Error if
+   * another cluster uses the disk, unless `isForced`, and always if fencing slots overlap the area.
+   */
+  make(wanted: WitnessHeader, isForced: boolean): WitnessHeader {
+    const before = this.#usableHeader(wanted.cluster, isForced ? undefined : '--force overwrites it');
     const isSame = before?.cluster === wanted.cluster;
     const kept = isSame ? before.nodes : [];
     const header = { ...wanted, nodes: [...kept, ...wanted.nodes.filter((node) => !kept.includes(node))] };

@@ -1,4 +1,5 @@
 /** The base class of the witness transports: the timer for `WitnessConnection` and the dispatch of its effects. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterKey, EngineStatus } from '@systole/messaging';
 import {
   type DiskAnswer,
@@ -6,12 +7,14 @@ import {
   type WitnessCore,
   WitnessConnection,
   type WitnessConnectionEffect,
+  witnessReleaseMs,
 } from '@systole/node';
 import { Alarm, systemClock } from '@systole/linux/system/clock';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
 /** A witness is reported as unusable after this long without a successful request. */
 const unusableAfterMs = 5000;
+const releasePollMs = 10;
 
 export abstract class WitnessTransport<
   Request extends object,
@@ -38,12 +41,13 @@ export abstract class WitnessTransport<
   protected answered(answer: Answer): void {
     if (this.#isClosed) return;
     this.#lastFailure = answer.type === 'failed' ? answer.problem : undefined;
+    const effects = this.#voter.answered(answer, systemClock.now());
     if (answer.type !== 'failed') {
       this.#isFailing = false;
       this.#unusable.clear();
-      this.#reportProblem(undefined);
+      this.#reportProblem(this.#voter.problem);
     }
-    this.#execute(this.#voter.answered(answer, systemClock.now()));
+    this.#execute(effects);
   }
 
   #send(request: Request): void {
@@ -64,6 +68,11 @@ export abstract class WitnessTransport<
 
   useKeys(_keys: readonly ClusterKey[]): void {
     // Witnesses do not use the cluster keys.
+  }
+
+  async released(): Promise<void> {
+    const deadline = systemClock.now() + witnessReleaseMs;
+    while (this.#voter.isReleasing(systemClock.now()) && systemClock.now() < deadline) await sleep(releasePollMs);
   }
 
   close(): void {

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seededRandom } from '@systole/kernel';
+import { instant, seededRandom } from '@systole/kernel';
 import { arbiterKey, cryptoSeal, ArbiterChannel, type ClusterKey } from '@systole/messaging';
 import { type ArbiterReport, type ArbiterVerdict, decodeVerdict, encodeReport } from '@systole/quorum';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -74,6 +74,27 @@ describe('the arbiter', () => {
     expect(verdicts.at(-1)).toMatchObject({ vote: 'grant', leaseMs: 3000 });
     await service.close();
     expect(await store.load(`grant-${Buffer.from('demo').toString('hex')}`)).toMatchObject({ type: 'present' });
+  });
+
+  test('keeps renewing a grant when its disk fails, but reports that it could not move it', async () => {
+    const verdicts: ArbiterVerdict[] = [];
+    const member = memberOf(1);
+    const service = await open(verdicts, member);
+    const base = { generation: 0, revision: 0, voters: voters.slice(0, 1), deviceVotes: 1 };
+    const ask = (number: number): Promise<void> => {
+      service.received(member.seal(encodeReport(report(1, { number, base }))), from);
+      return service.close();
+    };
+    await ask(1);
+    expect(verdicts.at(-1)).not.toHaveProperty('problem');
+    vi.spyOn(store, 'save').mockRejectedValue(new Error('EROFS'));
+    const later = vi.spyOn(systemClock, 'now').mockReturnValue(instant(systemClock.now() + 60_000));
+    try {
+      for (const number of [2, 3]) await ask(number);
+    } finally {
+      later.mockRestore();
+    }
+    expect(verdicts.at(-1)).toMatchObject({ vote: 'grant', problem: 'cannot write to its state directory: EROFS' });
   });
 
   test('does not announce a grant until it has been saved', async () => {

@@ -78,7 +78,9 @@ describe('a disk witness', () => {
   };
   const link = (path: string, self: number): Heard => {
     const heard = listener();
-    open.push(new DiskWitnessTransport({ cluster: 'demo', self, path, device: device('disk') }, 1, heard.events));
+    open.push(
+      new DiskWitnessTransport({ cluster: 'demo', self, path, device: device('disk'), names: [] }, 1, heard.events),
+    );
     return heard;
   };
 

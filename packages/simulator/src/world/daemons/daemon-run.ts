@@ -3,7 +3,7 @@
  *
  * It keeps the host's guarantees: datagrams are read before timers are checked, and effects are executed in order.
  */
-import type { NodeEffect, NodeInput, NodeObservation, NodeStart } from '@systole/node';
+import { type NodeEffect, type NodeInput, type NodeObservation, type NodeStart, witnessReleaseMs } from '@systole/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
 import type { ClusterKey, Configuration, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';
@@ -60,6 +60,8 @@ export class DaemonRun {
   #wallAhead: number;
   #connection: DeviceConnection | undefined;
   #hasNews = true;
+  /** After the node has stopped, its process talks to a witness until this time at most. */
+  #releasesUntil = -Infinity;
   isOver = false;
 
   constructor(
@@ -104,9 +106,23 @@ export class DaemonRun {
 
   /** The device connection has received something. `toInputs` returns the resulting inputs for the node. */
   hear(toInputs: (now: Instant) => readonly NodeInput[]): void {
-    if (this.isOver) return;
-    for (const input of toInputs(instant(this.#host.now()))) this.give(input);
+    const now = instant(this.#host.now());
+    if (this.isOver && !this.#isReleasing(now)) return;
+    for (const input of toInputs(now)) this.give(input);
+    if (this.isOver) this.#connection?.turn(undefined, now);
     this.#arm();
+  }
+
+  /** The node has stopped. If it has left the cluster, it releases a witness's lease before its process exits. */
+  releaseWitness(): void {
+    const now = instant(this.#host.now());
+    if (this.#connection?.isReleasing === undefined) return;
+    this.#releasesUntil = now + witnessReleaseMs;
+    this.#connection.turn(this.#node.messagingStatus?.(now), now);
+  }
+
+  #isReleasing(now: Instant): boolean {
+    return now < this.#releasesUntil && this.#connection?.isReleasing?.(now) === true;
   }
 
   /** Queues an input for the next turn. */

@@ -196,7 +196,8 @@ export class Daemons {
     const fresh = { wakeAt: Infinity, cib: undefined, dc: undefined } as const;
     this.#disarmed.delete(machine.id);
     selfFencing.begin(daemon, () => this.#running.get(machine.id)?.quorum === 'held');
-    const hear: Client['hear'] = (toInputs) => machine.whenAwake(() => daemon.hear(toInputs));
+    const hear: Client['hear'] = (toInputs) =>
+      machine.whenAwake(() => (isRunning() || !this.#running.has(machine.id) ? daemon.hear(toInputs) : undefined));
     const followQuorum: Running['followQuorum'] = (quorum) => {
       if (device === undefined || quorum.device === undefined) daemon.disconnectDevice();
       else daemon.connectDevice(({ incarnation }) => device.connect({ machine, start, incarnation, hear }));
@@ -532,6 +533,7 @@ export class Daemons {
     number: number,
     { reason, exitCode, needsWatchdog }: Extract<NodeEffect, { type: 'stop' }>,
   ): void {
+    this.#running.get(machine.id)?.daemon.releaseWitness();
     const selfFencing = this.#over(machine, `stopped: ${reason}`);
     const restartMs = between(RESTART_MIN_MS, RESTART_MAX_MS, this.#parts.seed, 'restart', number);
     const downMs = exitCode === 0 ? (this.#downMs.get(machine.id) ?? restartMs) : restartMs;

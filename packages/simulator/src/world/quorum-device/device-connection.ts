@@ -15,6 +15,8 @@ export interface DeviceConnection {
   turn(status: EngineStatus | undefined, now: Instant): readonly NodeInput[];
   /** Handles a datagram from the device. Only an arbiter sends datagrams. */
   received?(datagram: Uint8Array, now: Instant): readonly NodeInput[];
+  /** Whether the node has left the cluster, but still has requests for the witness. */
+  isReleasing?(now: Instant): boolean;
   useKeys(keys: readonly ClusterKey[]): void;
   wakeAt(): number;
 }
@@ -83,6 +85,10 @@ export class SimulatedWitnessConnection<Request extends object, Answer> implemen
 
   answered(answer: Answer, now: Instant): readonly NodeInput[] {
     return this.#toInputs(this.#connection.answered(answer, now));
+  }
+
+  isReleasing(now: Instant): boolean {
+    return this.#connection.isReleasing(now);
   }
 
   useKeys(): void {

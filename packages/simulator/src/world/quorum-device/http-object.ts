@@ -41,14 +41,14 @@ export class HttpObject {
       return;
     }
     paths.pass(machine, () => {
-      const given = this.#serve(request);
+      const given = this.#serve(request, paths.has('unconditional', machine.id));
       if (!paths.has('unanswered', machine.id)) paths.pass(machine, () => answer(given));
     });
   }
 
-  #serve(request: HttpRequest): HttpAnswer {
+  #serve(request: HttpRequest, ignoresConditions: boolean): HttpAnswer {
     if (request.type === 'get') return { type: 'read', etag: this.#stored?.etag, body: this.#stored?.body ?? '' };
-    if (this.#stored?.etag !== request.ifEtag) return { type: 'changed' };
+    if (this.#stored?.etag !== request.ifEtag && !ignoresConditions) return { type: 'changed' };
     this.#writes += 1;
     this.#stored = { etag: `"${this.#writes}"`, body: request.body };
     return { type: 'written', etag: this.#stored.etag };
