@@ -4,11 +4,12 @@ import { printable } from '@systole/kernel';
 
 const devices = {
   arbiter: {
+    code: 'quorum.arbiter',
     name: 'the arbiter',
     advice: 'check that systole-arbiter is running, that its disk is writable, and that the nodes can reach it',
   },
-  disk: { name: 'the witness disk', advice: 'check the disk and its path on each node' },
-  http: { name: 'the HTTP witness', advice: "check the server, the nodes' route to it, and their credentials" },
+  disk: { code: 'quorum.witness', name: 'the witness disk', advice: 'check the disk and its path on each node' },
+  http: { code: 'quorum.witness', name: 'the HTTP witness', advice: "check the server, the nodes' route to it, and their credentials" },
 } as const;
 
 /** One sentence for each distinct problem with the device. */
@@ -28,7 +29,7 @@ export function quorumDeviceFindings({ device }: QuorumReport, isQuorate: boolea
   const problems = isArbiter && !device.hasVoted ? ['the arbiter is not voting'] : describeDeviceProblems(device);
   const effect = isQuorate ? ': if a node fails now, the others may lose quorum and stop all resources' : '';
   return problems.map((problem) => ({
-    code: isArbiter ? 'quorum.arbiter' : 'quorum.witness',
+    code: devices[device.kind].code,
     level: 'warning',
     text: `${problem}${effect}`,
     advice: devices[device.kind].advice,
