@@ -41,3 +41,20 @@ test('removing one of three nodes enables two-node mode', () => {
 test.for([1, 2, 3, 4])('seed %i with member changes keeps every law', (seed) => {
   expect(run(planFor(seed, { ...quickLimits, isResized: true }), shipped).violation).toBeUndefined();
 });
+
+test('a node without a vote does not end wait_for_all for a node that has restarted', () => {
+  const faults = [
+    [2, operator({ type: 'addMember', node: 3 })],
+    [7, operator({ type: 'votes', node: 3, votes: 0 })],
+    [11, { kind: 'crash', node: 2, forMs: 4000 }],
+    [13, { kind: 'partition', side: [1], forMs: 10_000 }],
+    [27, operator({ type: 'votes', node: 3, votes: 1 })],
+    [31, { kind: 'replay' }],
+  ] as const;
+  const settings = { spares: 1, resources, fencing: false, quorum: 'twoNode' } as const;
+  const { violation, transcript } = run(plan(faults, settings), shipped);
+  expect(violation).toBeUndefined();
+  const lines = transcript.lines(16_000, 23_000);
+  expect(lines).toContainEqual(expect.stringContaining('run "systole quorum proceed" on n2'));
+  expect(lines.filter((line) => /n[23] +quorum held/u.test(line))).toEqual([]);
+});

@@ -18,6 +18,8 @@ export const forever = 1e15;
 export const supportsDeferrable = 1;
 /** Feature bit: the node initializes a new witness disk, checks witnesses periodically, and signs requests to S3. */
 export const checksWitness = 2;
+/** Feature bit: in two-node mode, a member without a vote does not end `wait_for_all`. */
+export const waitsForVoters = 4;
 
 /** Small, because the incarnation also serves as the approximate start time in milliseconds. */
 const incarnationStepMax = 1024;
@@ -36,7 +38,7 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly previousIncarnation: number;
   readonly startedAt: number;
   /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
-  readonly features = supportsDeferrable | checksWitness;
+  readonly features = supportsDeferrable | checksWitness | waitsForVoters;
   /** When the datagram being processed reached this machine. */
   arrivedAt = never;
   /** Node ids in ascending order. A node's index is its bit in membership masks. */

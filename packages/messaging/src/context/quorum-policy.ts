@@ -28,6 +28,8 @@ interface DecisionInput {
    * According to the device, only these nodes have the newest state. It votes for no view that excludes all of them.
    */
   readonly newestOn?: readonly NodeId[];
+  /** Some member lacks the feature `waitsForVoters`. */
+  readonly anyMemberEndsWait?: boolean;
 }
 
 export interface Decision {

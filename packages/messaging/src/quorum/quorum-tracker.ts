@@ -11,7 +11,7 @@
  * covers the view (`saved-record.ts`).
  */
 import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
-import { type EngineContext, forever, never } from '../context/engine-context.ts';
+import { type EngineContext, forever, never, waitsForVoters } from '../context/engine-context.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { Decision } from '../context/quorum-policy.ts';
 import type { EngineInput, QuorumState, StateRecord } from '../context/contract.ts';
@@ -196,6 +196,7 @@ export class QuorumTracker {
       self: this.#context.self,
       reports: this.#reports,
       memory: this.memory,
+      anyMemberEndsWait: (this.#view.features & waitsForVoters) === 0,
       ...(this.#newestOn === undefined ? {} : { newestOn: this.#newestOn }),
     };
     const decision = this.#context.policy.decide({ ...input, deviceGranted: this.#deviceGranted });

@@ -73,11 +73,13 @@ interface VerdictInput {
   readonly deviceGranted: boolean;
   /** The only nodes with the latest acknowledged changes. The device votes for no view that excludes all of them. */
   readonly newestOn?: readonly NodeId[];
+  /** The rule before 0.4.0, which applies while any member runs such a release. */
+  readonly anyMemberEndsWait?: boolean;
 }
 
 /** Decides quorum. Called when a view is activated, and whenever the device's verdict or the base changes. */
 export function decide(input: VerdictInput): Verdict {
-  const { members, reports, hasHistory, options, deviceGranted, newestOn = [] } = input;
+  const { members, reports, hasHistory, options, deviceGranted, newestOn = [], anyMemberEndsWait = false } = input;
   const memories = reports.map((report) => report.memory);
   const base = newestBase(memories);
   const pending = bindingPending(
@@ -91,7 +93,10 @@ export function decide(input: VerdictInput): Verdict {
   const votesSuffice = now.enough && (next?.enough ?? true);
   const missing = votersWithVotes(base).filter((node) => !members.includes(node));
   const mustWait = !options.waitsOnlyAsPair || now.by === 'twoNode';
-  const waitingFor = votesSuffice && mustWait && memories.every((memory) => memory.waiting) ? missing : [];
+  // In two-node mode, a member without a vote was never quorate by itself, so it may not know what the absent voter did.
+  const mayEndWait = (node: NodeId): boolean => now.by !== 'twoNode' || anyMemberEndsWait || votesOf(base, node) > 0;
+  const isWaiting = reports.every(({ node, memory }) => memory.waiting || !mayEndWait(node));
+  const waitingFor = votesSuffice && mustWait && isWaiting ? missing : [];
   const forgetful = forgetfulOf(reports, hasHistory).filter((node) => votesOf(base, node) > 0);
   const others = tally({ members: [...forgetful, ...missing], base, options, deviceGranted: true, tieFrom });
   const mayKnowMore = votesSuffice && forgetful.length > 0 && others.enough ? missing : [];
@@ -108,7 +113,9 @@ export function decide(input: VerdictInput): Verdict {
         ? forgottenReason(now, forgetful, mayKnowMore, options)
         : newestOn.length > 0 && !now.enough
           ? elsewhereReason(now, newestOn, options)
-          : reasonFor(now, next, waitingFor, deviceGranted, options),
+          : waitingFor.length > 0
+            ? waitingReason(now, waitingFor, members.filter(mayEndWait), members, options)
+            : reasonFor(now, next, deviceGranted, options),
   };
 }
 
@@ -186,24 +193,23 @@ function elsewhereReason(
   return `${got} of ${total} votes, ${needed} needed; the quorum device withholds its vote because the latest acknowledged changes exist only on ${holders}: start ${holders}, or run "systole quorum proceed" to continue without these changes`;
 }
 
-function reasonFor(
-  now: Tally,
-  next: Tally | undefined,
+/** `deciding` are the members on which an operator can end the wait. */
+function waitingReason(
+  { got, total }: Tally,
   waitingFor: readonly NodeId[],
-  deviceGranted: boolean,
-  options: QuorumOptions,
+  deciding: readonly NodeId[],
+  members: readonly NodeId[],
+  { nameOf }: QuorumOptions,
 ): string {
-  const names = (nodes: readonly NodeId[]): string =>
-    nodes
-      .toSorted(byNumber)
-      .map((node) => options.nameOf(node))
-      .join(', ');
+  const names = (nodes: readonly NodeId[]): string => nodes.toSorted(byNumber).map(nameOf).join(', ');
+  const [who, where] = deciding.length < members.length ? ['voter', ` on ${names(deciding)}`] : ['member', ''];
+  return `${got} of ${total} votes would be enough, but no ${who} has seen all voters since it started (wait_for_all): waiting for ${names(waitingFor)}; unless that risks a split brain, run "systole quorum proceed"${where} to stop waiting`;
+}
+
+function reasonFor(now: Tally, next: Tally | undefined, deviceGranted: boolean, options: QuorumOptions): string {
   const votes = `${now.got} of ${now.total} votes`;
   const ofDevice = deviceGranted ? ', with the device’s vote' : ', without the device’s vote';
   const device = now.base.deviceVotes === 0 ? '' : ofDevice;
-  if (waitingFor.length > 0) {
-    return `${votes} would be enough, but no member has seen all voters since it started (wait_for_all): waiting for ${names(waitingFor)}; unless that risks a split brain, run "systole quorum proceed" to stop waiting`;
-  }
   if (!now.enough) return `${votes}, ${now.needed} needed${device}`;
   if (next !== undefined && !next.enough) {
     return `${votes} of the current voters, but a change to ${describeBase(next.base, options.nameOf)} may be in progress, of which this partition has ${next.got} of ${next.total}, ${next.needed} needed`;

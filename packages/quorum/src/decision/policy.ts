@@ -29,6 +29,7 @@ interface QuorumDecisionInput {
   readonly memory: QuorumMemory;
   readonly deviceGranted: boolean;
   readonly newestOn?: readonly NodeId[];
+  readonly anyMemberEndsWait?: boolean;
 }
 
 export interface QuorumDecision {
@@ -85,7 +86,7 @@ export function quorumPolicy(options: QuorumOptions): Policy {
 }
 
 function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDecision {
-  const { view, self, memory, deviceGranted, newestOn } = input;
+  const { view, self, memory, deviceGranted, newestOn = [], anyMemberEndsWait = false } = input;
   const members = view.members.map(({ node }) => node);
   const reports = input.reports.map((report) => (report.node === self ? { node: self, memory } : report));
   // Use the original reports: this node's current memory may already record this very view as quorate.
@@ -97,7 +98,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     pendingTally,
     base,
     pending,
-  } = decide({ members, reports, hasHistory, options, deviceGranted, ...(newestOn === undefined ? {} : { newestOn }) });
+  } = decide({ members, reports, hasHistory, options, deviceGranted, newestOn, anyMemberEndsWait });
   const adopted = adopt(memory, base);
   const { goesOnWithout: _done, ...kept } = adopted;
   const quorate = {

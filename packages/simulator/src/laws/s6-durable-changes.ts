@@ -3,7 +3,7 @@
  *
  * The law does not cover:
  * - a change that one node of a `two_node` cluster acknowledged alone, if the other also held quorum alone (split
- *   brain);
+ *   brain), unless that one had restarted and should have waited (`wait_for_all`);
  * - a change that has been lost from every disk that had it;
  * - a change that only a retired node has, once the operator tells the others to continue without that node;
  * - with a quorum device, any change after `quorum proceed`, which lets a node continue without the newest CIB;
@@ -13,7 +13,8 @@
 import type { Cib } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
-import { firstCopy, isCopy } from '../world/machines/machine-names.ts';
+import type { WorldEvent } from '../reporting/world-event.ts';
+import { firstCopy, isCopy, machineName } from '../world/machines/machine-names.ts';
 import type { Law, TrueWorld } from './law.ts';
 import { type LastReport, LastReports } from './last-reports.ts';
 
@@ -47,6 +48,11 @@ function votersIn({ machine, members }: LastReport, world: TrueWorld): readonly 
         .toArray();
 }
 
+/** The operator tells nodes to continue without the missing ones, or has retired a node and may do so next. */
+const overridesWait = (event: WorldEvent): boolean =>
+  (event.type === 'roster' && event.step === 'abandoned') ||
+  (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'quorumProceed');
+
 export function changesAreDurable(settings: ClusterSettings): Law {
   const lastReports = new LastReports();
   const cibs = new Map<number, Cib>();
@@ -62,6 +68,9 @@ export function changesAreDurable(settings: ClusterSettings): Law {
   const replaced = new Map<number, number>();
   /** With `two_node`: the machines that have held quorum alone since both last agreed on a CIB. */
   const wereAlone = new Map<number, number>();
+  /** The nodes whose current daemon has had quorum by more than its own vote in two-node mode. */
+  const hasWaited = new Set<number>();
+  let isWaitOverridden = false;
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
@@ -69,6 +78,14 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'quorumProceed')
         isWaived = hasDevice(settings);
       if (isWaived) return undefined;
+      if (event.type === 'seen' && event.seen.part === 'messaging') {
+        const { effect } = event.seen;
+        const decision = effect.type === 'quorum' ? effect.state.decision : undefined;
+        if (decision?.ok === true && (decision.exclusive || decision.votes > 1))
+          hasWaited.add(nodeIdOf(machineName(event.machine)));
+      }
+      if (event.type === 'daemonEnded') hasWaited.delete(nodeIdOf(machineName(event.machine)));
+      isWaitOverridden ||= overridesWait(event);
       const lastReport = lastReports.see(event, world.now);
       if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'cibChanged') {
         cibs.set(event.daemon, event.seen.effect.after);
@@ -102,7 +119,8 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       const isTwoNode =
         settings.spares === undefined ? settings.quorum === 'twoNode' : lastReport.exclusiveAt === undefined;
       const [voter = 0, ...otherVoters] = votersIn(lastReport, world);
-      if (isTwoNode && otherVoters.length === 0)
+      const mayBeAlone = settings.spares === undefined || isWaitOverridden || hasWaited.has(voter);
+      if (isTwoNode && otherVoters.length === 0 && mayBeAlone)
         wereAlone.set(settings.spares === undefined ? machine : voter, integrated.number);
       if (wereAlone.size > 1) acknowledged = acknowledged.filter(({ isAlone }) => !isAlone);
       // A node that resumes after a pause still reports the old view of both nodes.
