@@ -117,6 +117,11 @@ export class Network {
     return this.#settings;
   }
 
+  /** Whether this node is saving newer settings that it had missed. */
+  get isCatchingUp(): boolean {
+    return this.#replica.isCatchingUp;
+  }
+
   get quorum(): NodeQuorumSettings {
     return this.#quorum;
   }

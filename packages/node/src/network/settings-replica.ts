@@ -107,6 +107,11 @@ export class SettingsReplica {
     return this.#newest !== undefined && isNewer(this.#newest.revision, this.#revision);
   }
 
+  /** False once an adoption has failed. That is reported, and must not keep the cluster from accepting changes. */
+  get isCatchingUp(): boolean {
+    return this.isOutdated && this.#problem === undefined;
+  }
+
   announcementOf(node: string): Announcement | undefined {
     return this.#announced.get(node);
   }

@@ -95,6 +95,8 @@ export class MessagingSettings {
 
   fromNetwork(effect: NetworkEffect): void {
     const { enqueue, emit, submit, startTimer } = this.#context;
+    const { network, persistence } = this.#parts;
+    persistence.awaitSettings(network.quorum.device !== undefined && network.isCatchingUp);
     switch (effect.type) {
       case 'send':
         submit({ envelope: { to: 'files', message: effect.message }, service: 'agreed' }, this.#parts.viewNumber());

@@ -26,7 +26,8 @@ export class Persistence {
   #isFailing = false;
   #keysToken: number | undefined;
   /** The last quorate view, and the token of the first save that contains its CIB. */
-  #confirmed = { view: 0, token: 0, isReported: true };
+  #confirmed = { view: 0, token: 0, isSaved: true, isReported: true };
+  #awaitsSettings = false;
 
   constructor(crm: Pick<Controller, 'replica' | 'lineage' | 'lastCommit'>, context: NodeContext) {
     this.#crm = crm;
@@ -79,7 +80,12 @@ export class Persistence {
   confirmed(): void {
     const { replica, lineage } = this.#crm;
     if (this.#confirmed.view === lineage) return;
-    this.#confirmed = { view: lineage, token: this.#cib.save(replica.state, lineage), isReported: false };
+    this.#confirmed = {
+      view: lineage,
+      token: this.#cib.save(replica.state, lineage),
+      isSaved: false,
+      isReported: false,
+    };
   }
 
   /** Discards stored entries up to this position, since they are now part of the state. */
@@ -114,9 +120,25 @@ export class Persistence {
     }
     for (const input of this.#cib.saved(token, isOk)) enqueue({ for: 'messaging', input });
     if (!isOk) startTimer(retryCibTimer, retryMs, () => this.save());
-    else if (!this.#confirmed.isReported && token >= this.#confirmed.token) {
-      this.#confirmed.isReported = true;
-      enqueue({ for: 'messaging', input: { type: 'remembers', view: this.#confirmed.view } });
+    else if (token >= this.#confirmed.token) {
+      this.#confirmed.isSaved = true;
+      this.#reportStored();
     }
+  }
+
+  /**
+   * A quorum device gives its vote to any node that has stored the state of a view. That must include the cluster
+   * settings, or the node could restart without an acknowledged change of them, and supersede it.
+   */
+  awaitSettings(areUnsaved: boolean): void {
+    this.#awaitsSettings = areUnsaved;
+    this.#reportStored();
+  }
+
+  #reportStored(): void {
+    const { view, isSaved, isReported } = this.#confirmed;
+    if (!isSaved || isReported || this.#awaitsSettings) return;
+    this.#confirmed.isReported = true;
+    this.#context.enqueue({ for: 'messaging', input: { type: 'remembers', view } });
   }
 }
