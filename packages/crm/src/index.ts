@@ -33,6 +33,7 @@ export {
 export { isMeantToRun, observedRows } from './status/observed-rows.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
+export { futureFailures } from './status/future-failures.ts';
 export { failureAttributes } from './status/operations.ts';
 export { notedCopies, secondCopies } from './status/second-copies.ts';
 export { isUnguarded, mayLeaveServices, persistentNodeStates } from './status/unguarded.ts';

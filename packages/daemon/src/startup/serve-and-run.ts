@@ -9,6 +9,7 @@ import { strongRandom } from '@systole/linux/system/random';
 import { AddressTracker } from '../host/addresses/address-tracker.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
+import { correctFailureDates } from '../host/failure-dates.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
@@ -182,6 +183,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     record: (...entry) => record('node', ...entry),
   });
   health.start();
+  const stopCorrecting = correctFailureDates(backend);
   const resilience = new ResilienceReporter({
     node,
     resilience: status.resilience,
@@ -210,6 +212,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
+  stopCorrecting();
   resilience.stop();
   readiness.stop();
   stopStandbyChecks();

@@ -31,7 +31,10 @@ export function checkExpiry(reader: Reader, { instance, node }: EntryContext, { 
   let isExpired = false;
   let unexpired = 0;
   if (timeout > 0 && record.lastChange !== undefined) {
-    isExpired = reader.now >= record.lastChange + timeout && !waitsForFencing(reader, instance, entry);
+    // The DC corrects `last-failure` if a clock was ahead, but not the entry.
+    const { lastFailure } = failCount(reader, instance, node, { isEffective: false, record });
+    const at = isLastFailure && lastFailure > 0 ? Math.min(record.lastChange, lastFailure) : record.lastChange;
+    isExpired = reader.now >= at + timeout && !waitsForFencing(reader, instance, entry);
     const effective = failCount(reader, instance, node, { isEffective: true, record });
     unexpired = effective.count;
     // After a failure with `on-fail=block`, none of this resource's failures expire.

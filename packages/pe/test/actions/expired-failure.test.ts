@@ -78,3 +78,14 @@ test.for([
   };
   expect([monitors(), monitors(), monitors()]).toEqual([1, 0, 0]);
 });
+
+test('a failure that was dated a day ahead expires once its last-failure attribute is corrected', () => {
+  const resources = dummy('web', meta('web', { 'failure-timeout': '10s' }));
+  const failed = { operation: 'start', exit: 1, ago: -86_400, id: 'web_last_failure_0' };
+  const isCleared = (ago: number): boolean => {
+    const alpha = { 'fail-count-web#start_0': 'INFINITY', 'last-failure-web#start_0': String(noon / 1000 - ago) };
+    const cib = cibWith({ resources, ran: [failed, { operation: 'stop', ago: -86_401 }], attributes: { alpha } });
+    return schedule(cib, { now: noon }).transition.actions.some(({ operation }) => operation === 'clear_failcount');
+  };
+  expect([-86_400, 5, 20].map(isCleared)).toEqual([false, false, true]);
+});
