@@ -95,6 +95,7 @@ describe.skipIf(reason !== undefined)('with a real systemd', () => {
           health: 'CRITICAL', // there are no fence devices yet
         },
         'closed again': 'success',
+        cgroups: { daemon: 'systoled.service', service: 'systole-resources.service' },
         'a killed daemon comes back, and its service has not noticed': { same: true, restarts: '1' },
         'a unit that dies is noticed': true,
         'restarted: another process': true,

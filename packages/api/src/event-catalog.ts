@@ -22,6 +22,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'arbiter.ready': 'The arbiter has started.',
   'arbiter.socket': "The arbiter's socket reported an error.",
   'arbiter.stopped': 'The arbiter has stopped.',
+  'cgroup.failed': "Services could not be moved to systole-resources.service, and share the daemon's memory settings.",
   'change.refused': 'A configuration change failed validation.',
   'cib.changed': 'The configuration was changed.',
   'cib.gaveWay': "This node's configuration changes were superseded by those of another partition.",

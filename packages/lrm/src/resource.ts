@@ -80,6 +80,8 @@ export interface ResourceState {
   readonly pending: Map<string, OperationRecord>;
   /** Set from the moment a start begins until the resource is known to be stopped. */
   startedWith: StartedWith | undefined;
+  /** No process could be created for the last start, and no agent has run since. The resource is still stopped. */
+  wasNeverLaunched: boolean;
   /** An incoming live migration, and the time until which the resource may still arrive. */
   arriving: { readonly request: Execute; readonly until: Instant } | undefined;
   /** For stonith-class resources: whether the device is known to be started on this node. */
@@ -102,6 +104,7 @@ export const newResource = (name: string, agent: AgentName): ResourceState => ({
   records: new Map(),
   pending: new Map(),
   startedWith: undefined,
+  wasNeverLaunched: false,
   arriving: undefined,
   isDeviceStarted: false,
   mark: undefined,

@@ -314,6 +314,9 @@ export class Runner {
     }
     const { current } = state;
     const { located, parameters, mayHaveRun } = state.current.phase;
+    const isLaunchFailure = ended.outcome.type === 'notStarted';
+    if (current.run.operation === 'start') state.wasNeverLaunched = !mayHaveRun;
+    state.wasNeverLaunched &&= isLaunchFailure;
     if (current.isCancelled) {
       this.#ended(state, current, afterRun(cancelled, ended));
       return;
@@ -321,6 +324,11 @@ export class Runner {
     if (ended.outcome.type === 'notStarted' && ended.outcome.code === 'ENOEXEC') {
       // A script without a shebang line. Fall back to the shell, as execvp would and as agents expect.
       this.#startProcess(state, current, { located, parameters, shell: ['/bin/sh'] });
+      return;
+    }
+    if (state.wasNeverLaunched && current.run.operation === 'stop') {
+      state.startedWith = undefined;
+      this.#ended(state, current, withoutRun(succeeded));
       return;
     }
     if (ended.outcome.type === 'notStarted' && permanentLaunchErrors.has(ended.outcome.code) && !mayHaveRun) {

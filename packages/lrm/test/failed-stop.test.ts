@@ -33,6 +33,34 @@ describe('a resource whose agent could never be invoked', () => {
     expect(endedOf(host.effects).map(({ hasSucceeded }) => hasSucceeded)).toEqual([false, false, true]);
   });
 
+  test('is stopped if neither its start nor its stop could fork', () => {
+    const host = new VirtualHost();
+    for (const operation of ['start', 'stop']) {
+      host.give(execute(operation));
+      host.finish('web', notStarted('EAGAIN'));
+    }
+    expect(endedOf(host.effects).map(({ hasSucceeded }) => hasSucceeded)).toEqual([false, true]);
+  });
+
+  test.each([
+    [['start', 1]],
+    [
+      ['start', 0],
+      ['start', 'EAGAIN'],
+    ],
+    [
+      ['start', 'EAGAIN'],
+      ['monitor', 0],
+    ],
+  ] as const)('is not assumed to be stopped if its stop cannot fork after %j', (...steps) => {
+    const host = new VirtualHost();
+    for (const [operation, end] of [...steps, ['stop', 'EAGAIN'] as const]) {
+      host.give(execute(operation));
+      host.finish('web', typeof end === 'string' ? notStarted(end) : end);
+    }
+    expect(last(host)?.hasSucceeded).toBe(false);
+  });
+
   test('is not assumed to be stopped if exec failed for lack of memory', () => {
     const host = new VirtualHost();
     for (const operation of ['monitor', 'stop']) {

@@ -18,12 +18,14 @@ const DESCRIBE_MS = 30_000;
 /** Commands for administrators that are installed among the fence agents. */
 const notAgents: ReadonlySet<string> = new Set(['fence_ack_manual']);
 
-const filesIn = (directory: string): readonly string[] => {
+type ReadDirectory = (path: string) => readonly string[];
+
+const listed = (directory: string, read: ReadDirectory): readonly string[] => {
   try {
-    return readdirSync(directory).toSorted();
+    return read(directory).toSorted();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'EACCES' || code === 'ENOTDIR') return [];
+    if (code === 'ENOENT' || code === 'EACCES' || code === 'ENOTDIR' || code === 'ETIMEDOUT') return [];
     throw error;
   }
 };
@@ -31,7 +33,11 @@ const filesIn = (directory: string): readonly string[] => {
 const many = (directories: string | readonly string[]): readonly string[] =>
   typeof directories === 'string' ? [directories] : directories;
 
-export function agentsIn({ own, ocf, lsb, systemdUnits, fence }: AgentPlaces): readonly AgentName[] {
+export function agentsIn(
+  { own, ocf, lsb, systemdUnits, fence }: AgentPlaces,
+  read: ReadDirectory = (path) => readdirSync(path),
+): readonly AgentName[] {
+  const filesIn = (directory: string): readonly string[] => listed(directory, read);
   const agents: AgentName[] = filesIn(own)
     .filter((name) => existsSync(join(own, name, name)))
     .map((type) => ({ class: 'ocf', provider: 'systole', type }));

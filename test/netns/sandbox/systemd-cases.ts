@@ -295,6 +295,10 @@ async function daemonCases(debianPackage: string): Promise<void> {
   await until('it runs', isStarted);
   const sleeper = readFileSync('/run/sleeper.pid', 'utf8').trim();
   const daemon = await show('systoled', 'MainPID');
+  const unitOf = (pid: string): string | undefined =>
+    /^0::.*\/(.*)$/mu.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1];
+  await until('the service has left the cgroup of the daemon', () => unitOf(sleeper) !== unitOf(daemon));
+  found('cgroups', { daemon: unitOf(daemon), service: unitOf(sleeper) });
   await run(['systemctl', 'kill', '--kill-whom=main', '-s', 'KILL', 'systoled']);
   await until('another daemon runs', async () => {
     const next = await show('systoled', 'MainPID');

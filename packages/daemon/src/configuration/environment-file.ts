@@ -1,5 +1,5 @@
 /** The `environment_file` setting: variables that the site's agents and webhooks need, such as a proxy or cloud credentials. */
-import { readFileSync } from 'node:fs';
+import { readFileBounded } from '@systole/linux/system/bounded-files';
 import { parseEnvironment } from '@systole/ra/environment-file';
 import { readProxy } from './proxy.ts';
 import type { SettingsFile } from './settings-file.ts';
@@ -12,7 +12,7 @@ export function readEnvironmentFile(
   const path = file.absolute(file.written.environment_file);
   let text: string;
   try {
-    text = readFileSync(path, 'utf8');
+    text = readFileBounded(path).toString();
   } catch (error) {
     file.refuse(['environment_file'], `cannot be read: ${(error as Error).message}`);
     return {};

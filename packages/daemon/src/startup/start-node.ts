@@ -1,10 +1,11 @@
 /** Second phase of startup: starts the messaging thread, creates the node and connects it to the host. No traffic flows yet. */
-import { existsSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import process from 'node:process';
 import { localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { cryptoSeal } from '@systole/messaging';
 import { type AgentPlaces, formatAgentName } from '@systole/ra';
+import { firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
 import { agentsIn } from '@systole/ra/installed';
 import type { Registry } from 'prom-client';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
@@ -177,11 +178,11 @@ export async function startNode(
       seal: cryptoSeal,
       wallClock: systemClock.wall,
       timeZone,
-      firstExisting: (paths) => paths.find((path) => existsSync(path)),
+      firstExisting,
       messaging,
       ownAddress,
       isBesidePacemaker: () => takeover.isBeside,
-      agentNames: () => agentsIn(places).map(formatAgentName),
+      agentNames: () => agentsIn(places, readdirBounded).map(formatAgentName),
     },
     saved: {
       ...(cib === undefined ? {} : { cib }),

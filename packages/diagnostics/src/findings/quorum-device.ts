@@ -9,7 +9,11 @@ const devices = {
     advice: 'check that systole-arbiter is running, that its disk is writable, and that the nodes can reach it',
   },
   disk: { code: 'quorum.witness', name: 'the witness disk', advice: 'check the disk and its path on each node' },
-  http: { code: 'quorum.witness', name: 'the HTTP witness', advice: "check the server, the nodes' route to it, and their credentials" },
+  http: {
+    code: 'quorum.witness',
+    name: 'the HTTP witness',
+    advice: "check the server, the nodes' route to it, and their credentials",
+  },
 } as const;
 
 /** One sentence for each distinct problem with the device. */

@@ -69,8 +69,8 @@ export const launchByFork: Launch = (program, ended) => {
   return {
     pid: child.pid,
     stdin: child.stdin ?? undefined,
-    stdout: child.stdout === null ? undefined : listenedTo(child.stdout),
-    stderr: child.stderr === null ? undefined : listenedTo(child.stderr),
+    stdout: child.stdout ? listenedTo(child.stdout) : undefined,
+    stderr: child.stderr ? listenedTo(child.stderr) : undefined,
   };
 };
 

@@ -9,13 +9,17 @@
  * Timeouts do not depend on the agent's cooperation. If the agent or its children survive SIGKILL, the run is still
  * reported as ended, with their pids, and `gone` is called once they have exited.
  *
+ * If the machine is out of processes or memory, the start is retried until the timeout, because a stop that fails gets
+ * the node fenced.
+ *
  * Most agents exit within milliseconds, so streams and crash records are created only for those that run longer.
  */
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import { epoch, type KillProcess, type ProcessEnded, type StartProcess } from '@systole/kernel';
+import { type Epoch, epoch, type KillProcess, type ProcessEnded, type StartProcess } from '@systole/kernel';
 import { BoundedText } from './bounded-text.ts';
 import { FailureDetails } from './failure-details.ts';
+import { directOutcome, withoutBlocking } from './indirect-launch.ts';
 import type { KilledProcess } from './killed-processes.ts';
 import { type Launch, launchByFork, notStarted, type ProgramEnd } from './launch.ts';
 import { endProtection } from './oom-protection.ts';
@@ -34,6 +38,10 @@ const basicEnvironment = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/
 /** Maximum number of stuck runs of one program. Without a limit, they would pile up on hung storage. */
 export const stuckRunsMax = 16;
 
+/** Errors of `fork` and `exec` that pass when other processes exit. */
+const shortages: ReadonlySet<string> = new Set(['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE', 'ETXTBSY']);
+const retryMs = 200;
+
 /** An output stream that is being read. */
 interface OpenStream {
   readonly stream: Readable;
@@ -45,6 +53,10 @@ export class ProcessRunner {
   readonly #pathBefore: string;
   readonly #launch: Launch;
   readonly #running = new Map<string, Supervised>();
+  /** For each run that waits to be retried, a function that ends it instead. */
+  readonly #retrying = new Map<string, () => void>();
+  /** Called when a process has been created. */
+  started: ((id: string, pid: number) => void) | undefined;
   /** Called once for each long-running agent. */
   lasts: ((id: string) => void) | undefined;
   /** Called before a run is reported as ended although these processes remain. */
@@ -72,15 +84,19 @@ export class ProcessRunner {
   }
 
   start(effect: StartProcess): void {
-    const [program = '', ...rest] = effect.argv;
-    const startedAt = epoch(Date.now());
-    const begin = performance.now();
+    this.#attempt(effect, epoch(Date.now()), performance.now());
+  }
+
+  #attempt(effect: StartProcess, startedAt: Epoch, begin: number): void {
+    const [program = ''] = effect.argv;
+    const [path = '', ...rest] = withoutBlocking(effect.argv);
+    const timeoutMs = Math.max(0, effect.timeoutMs - Math.floor(performance.now() - begin));
     const stdout = new BoundedText(effect.outputLimitBytes);
     const stderr = new BoundedText(effect.outputLimitBytes);
 
     const finish = (outcome: ProcessEnded['outcome'], stuckPids?: readonly number[]): void => {
       this.#running.delete(effect.id);
-      const result: ProcessEnded = {
+      const raw: ProcessEnded = {
         type: 'processEnded',
         id: effect.id,
         outcome,
@@ -90,7 +106,8 @@ export class ProcessRunner {
         durationMs: Math.round(performance.now() - begin),
         ...(stuckPids === undefined ? {} : { stuckPids }),
       };
-      if (effect.onFailure === undefined || outcome.type !== 'exited' || outcome.code === 0) {
+      const result = path === program ? raw : { ...raw, outcome: directOutcome(program, raw) };
+      if (effect.onFailure === undefined || result.outcome.type !== 'exited' || result.outcome.code === 0) {
         this.#ended(result);
         return;
       }
@@ -100,7 +117,7 @@ export class ProcessRunner {
 
     let ended: (end: ProgramEnd) => void = () => undefined;
     const wanted = {
-      path: program,
+      path,
       arguments: rest,
       environment: {
         ...basicEnvironment,
@@ -117,7 +134,8 @@ export class ProcessRunner {
         : notStarted((end) => ended(end), 'EBUSY', `${stuckRunsMax} earlier runs of ${program} cannot be killed`);
     const { pid } = child;
     if (pid === undefined) {
-      ended = finish;
+      const retry = (): void => this.#attempt(effect, startedAt, begin);
+      ended = this.#retryAfterShortage(effect.id, timeoutMs > 2 * retryMs ? retry : undefined, finish);
       return;
     }
 
@@ -166,29 +184,58 @@ export class ProcessRunner {
       void Promise.all(last.map(({ isClosed }) => isClosed)).then(report);
     };
 
-    const supervised = new Supervised(pid, effect, {
-      over: conclude,
-      stuck: (outcome, processes) => {
-        clearTimeout(later);
-        this.#stuckRuns.set(effect.id, kind);
-        this.stuck?.(effect.id, processes);
-        finish(
-          outcome,
-          processes.map((each) => each.pid),
-        );
-        for (const { stream } of streams ?? listen()) discardOutput(stream);
+    const supervised = new Supervised(
+      pid,
+      { ...effect, timeoutMs },
+      {
+        over: conclude,
+        stuck: (outcome, processes) => {
+          clearTimeout(later);
+          this.#stuckRuns.set(effect.id, kind);
+          this.stuck?.(effect.id, processes);
+          finish(
+            outcome,
+            processes.map((each) => each.pid),
+          );
+          for (const { stream } of streams ?? listen()) discardOutput(stream);
+        },
+        gone: () => {
+          this.#stuckRuns.delete(effect.id);
+          this.gone?.(effect.id);
+        },
       },
-      gone: () => {
-        this.#stuckRuns.delete(effect.id);
-        this.gone?.(effect.id);
-      },
-    });
+    );
     this.#running.set(effect.id, supervised);
     ended = (how) => supervised.exited(how);
+    this.started?.(effect.id, pid);
+  }
+
+  /** Returns the function that takes the reason why a program has not started. */
+  #retryAfterShortage(
+    id: string,
+    retry: (() => void) | undefined,
+    finish: (end: ProgramEnd) => void,
+  ): (end: ProgramEnd) => void {
+    let isKilled = false;
+    this.#retrying.set(id, () => (isKilled = true));
+    return (end) => {
+      this.#retrying.delete(id);
+      if (retry === undefined || isKilled || end.type !== 'notStarted' || !shortages.has(end.code)) return finish(end);
+      const timer = setTimeout(() => {
+        this.#retrying.delete(id);
+        retry();
+      }, retryMs);
+      this.#retrying.set(id, () => {
+        this.#retrying.delete(id);
+        clearTimeout(timer);
+        queueMicrotask(() => finish(end));
+      });
+    };
   }
 
   kill(effect: KillProcess): void {
     this.#running.get(effect.id)?.kill(effect.signal);
+    this.#retrying.get(effect.id)?.();
   }
 }
 

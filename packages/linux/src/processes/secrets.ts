@@ -2,10 +2,10 @@
  * Secret parameters. In the configuration, `lrm://` stands for a value that is stored in a file on each node. The
  * placeholder is replaced only when the agent is started, so the value never appears in a message, log or API response.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { epoch, type ProcessEnded, type StartProcess } from '@systole/kernel';
 import type { SecretsRead } from '@systole/lrm';
+import { readFileBounded } from '../system/bounded-files.ts';
 
 const mark = 'lrm://';
 const secretsDirectory = '/var/lib/pacemaker/lrm/secrets';
@@ -47,7 +47,13 @@ export function withSecrets(effect: StartProcess, read: ReadSecrets): StartProce
 export function readSecrets(resource: string, names: readonly string[]): ReturnType<ReadSecrets> {
   try {
     const values = names.map(
-      (name) => [name, readFileSync(join(secretsDirectory, resource, name), 'utf8').replace(/\n$/, '')] as const,
+      (name) =>
+        [
+          name,
+          readFileBounded(join(secretsDirectory, resource, name))
+            .toString()
+            .replace(/\n$/, ''),
+        ] as const,
     );
     return { type: 'read', values: Object.fromEntries(values) };
   } catch (error) {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
-import { type Launch, launchByFork } from '../../src/processes/launch.ts';
+import { type Launch, launchByFork, notStarted } from '../../src/processes/launch.ts';
 import { nativeLaunch } from '../../src/native/launch.ts';
 import { ProcessRunner } from '../../src/processes/process-runner.ts';
 
@@ -195,5 +195,46 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     expect(ended.stdout.endsWith('last\n')).toBe(true);
     expect(ended.stdout).toContain('bytes left out');
     expect(ended.stdout.length).toBeLessThan(1200);
+  });
+});
+
+describe('a machine that cannot fork', () => {
+  function failing(times: number, code = 'EAGAIN') {
+    const launches = { count: 0 };
+    const launch: Launch = (program, ended) =>
+      (launches.count += 1) <= times ? notStarted(ended, code, 'no processes') : launchByFork(program, ended);
+    const { promise: result, resolve } = Promise.withResolvers<ProcessEnded>();
+    return { runner: new ProcessRunner(resolve, undefined, launch), result, launches };
+  }
+
+  test('starts the agent as soon as it can', async () => {
+    const { runner, result } = failing(3);
+    const started: string[] = [];
+    runner.started = (id) => started.push(id);
+    runner.start(shell('exit 7', { timeoutMs: 60_000 }));
+    expect((await result).outcome).toEqual({ type: 'exited', code: 7 });
+    expect(started).toEqual(['one']);
+  });
+
+  test('reports the error once the timeout is used up', async () => {
+    const { runner, result, launches } = failing(Infinity);
+    runner.start(shell('true', { timeoutMs: 1000 }));
+    expect((await result).outcome).toMatchObject({ type: 'notStarted', code: 'EAGAIN' });
+    expect(launches.count).toBeGreaterThan(1);
+  });
+
+  test.for([0, 50])('does not retry a run that is cancelled after %i ms', async (afterMs) => {
+    const { runner, result } = failing(Infinity);
+    runner.start(shell('true', { timeoutMs: 3_600_000 }));
+    if (afterMs > 0) await new Promise((resolve) => setTimeout(resolve, afterMs));
+    runner.kill({ type: 'killProcess', id: 'one', signal: 'SIGKILL' });
+    expect((await result).outcome.type).toBe('notStarted');
+  });
+
+  test('does not retry other errors', async () => {
+    const { runner, result, launches } = failing(1, 'EACCES');
+    runner.start(shell('true'));
+    expect((await result).outcome).toMatchObject({ code: 'EACCES' });
+    expect(launches.count).toBe(1);
   });
 });

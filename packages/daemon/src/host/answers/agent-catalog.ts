@@ -2,10 +2,10 @@
  * The agents installed on this machine, for the console's forms. Only agents found in the agent directories are run,
  * whatever name a client sends.
  */
-import { existsSync } from 'node:fs';
 import { didYouMean } from '@systole/language/suggest';
 import type { AgentCatalog } from '@systole/diagnostics/questions/agent-forms';
 import { fail, ok, SystoleError } from '@systole/kernel';
+import { firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
 import { type AgentDescription, type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
 import { agentsIn, describeLocated } from '@systole/ra/installed';
 
@@ -14,10 +14,10 @@ const describeMs = 5000;
 
 export function agentCatalog(places: AgentPlaces): AgentCatalog {
   const known = new Map<string, AgentDescription>();
-  const names = (): readonly string[] => agentsIn(places).map(formatAgentName);
+  const names = (): readonly string[] => agentsIn(places, readdirBounded).map(formatAgentName);
   const describe: AgentCatalog['describe'] = (name) => {
-    const agent = agentsIn(places).find((one) => formatAgentName(one) === name);
-    const located = agent && locateAgent(agent, places, (paths) => paths.find((path) => existsSync(path)));
+    const agent = agentsIn(places, readdirBounded).find((one) => formatAgentName(one) === name);
+    const located = agent && locateAgent(agent, places, firstExisting);
     if (agent === undefined || located === undefined)
       return fail(`agent "${name}" is not installed on this node${didYouMean(name, names())}`);
     try {

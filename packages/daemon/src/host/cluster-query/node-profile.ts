@@ -3,12 +3,13 @@
  * shared settings in the configuration file. `systole cluster diff` compares the profiles of all members.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { release } from 'node:os';
 import process from 'node:process';
 import { numberedLinks } from '@systole/api';
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { localTimeZone } from '@systole/kernel';
+import { firstExisting, readFileBounded } from '@systole/linux/system/bounded-files';
 import { type AgentName, type AgentPlaces, formatAgentName, locateAgent, unitName } from '@systole/ra';
 import { readConfiguration } from '../../configuration/configuration.ts';
 
@@ -47,7 +48,7 @@ function systemName(): string {
 
 function settings(path: string): Readonly<Record<string, string>> {
   try {
-    const read = readConfiguration(readFileSync(path, 'utf8'), path);
+    const read = readConfiguration(readFileBounded(path).toString(), path);
     if (!read.ok) return { file: read.error.join('; ') };
     const { written } = read.value;
     // Links are compared by number, whether that is written out or follows from their position.
@@ -86,8 +87,6 @@ function agents(configuration: Configuration, places: AgentPlaces): Readonly<Rec
   );
 }
 
-const firstExisting = (paths: readonly string[]): string | undefined => paths.find((path) => existsSync(path));
-
 /** For a systemd resource, returns its unit file, since all of them share one driver. */
 const programOf = (agent: AgentName, places: AgentPlaces): string | undefined =>
   agent.class === 'systemd'
@@ -96,7 +95,7 @@ const programOf = (agent: AgentName, places: AgentPlaces): string | undefined =>
 
 function digest(path: string): string {
   try {
-    return createHash('sha256').update(readFileSync(path)).digest('hex').slice(0, 8);
+    return createHash('sha256').update(readFileBounded(path)).digest('hex').slice(0, 8);
   } catch {
     return 'unreadable';
   }

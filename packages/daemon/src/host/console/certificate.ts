@@ -4,11 +4,11 @@
  */
 import { execFile } from 'node:child_process';
 import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { existsBounded } from '@systole/linux/system/bounded-files';
 import { promisify } from 'node:util';
 import { SystoleError } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
@@ -141,7 +141,7 @@ async function readPair(
   certificate: string,
   key: string,
 ): Promise<{ readonly certificate: string; readonly key: string } | undefined> {
-  if (!existsSync(certificate) || !existsSync(key)) return undefined;
+  if (existsBounded(certificate) === false || existsBounded(key) === false) return undefined;
   return { certificate: await readFile(certificate, 'utf8'), key: await readFile(key, 'utf8') };
 }
 

@@ -9,6 +9,7 @@ import { printable, type Random } from '@systole/kernel';
 import { type ClusterKey, cryptoSeal, type EngineStatus } from '@systole/messaging';
 import { ArbiterConnection, type ArbiterConnectionEffect, type ArbiterConnectionOptions } from '@systole/node';
 import { familyOf, knownAddress } from '../names/known-addresses.ts';
+import { withoutBlocking } from '@systole/linux/processes/indirect-launch';
 import { Alarm, systemClock } from '@systole/linux/system/clock';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
@@ -149,7 +150,8 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   }
 }
 
-function succeeds([program = '', ...rest]: readonly string[]): Promise<boolean> {
+function succeeds(argv: readonly string[]): Promise<boolean> {
+  const [program = '', ...rest] = withoutBlocking(argv);
   return new Promise((resolve) => {
     execFile(program, rest, { timeout: heuristicMs, killSignal: 'SIGKILL' }, (error) => resolve(error === null));
   });

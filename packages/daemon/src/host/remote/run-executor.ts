@@ -1,6 +1,5 @@
 /** Assembles the executor of a remote node or bundle replica from its saved state, and runs it. */
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import type { Server } from 'node:net';
 import process from 'node:process';
 import type { AgentPlaces } from '@systole/ra';
@@ -11,6 +10,7 @@ import { launchByFork } from '@systole/linux/processes/launch';
 import { PreviousRun } from '@systole/linux/processes/previous-run';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { RecordStore } from '../storage/record-store.ts';
+import { firstExisting } from '@systole/linux/system/bounded-files';
 import { hasRebooted, rememberBoot } from '@systole/linux/system/boot';
 import { systemClock } from '@systole/linux/system/clock';
 import type { Logger } from '@systole/linux/system/log';
@@ -46,7 +46,7 @@ export async function runExecutor({ settings, places, log, listen }: ExecutorSet
     lrm: {
       places,
       probesAtOnce: 8,
-      firstExisting: (paths) => paths.find((path) => existsSync(path)),
+      firstExisting,
       wallClock: systemClock.wall,
     },
     record,

@@ -16,6 +16,7 @@ import type { KilledProcess } from '@systole/linux/processes/killed-processes';
 import type { Launch } from '@systole/linux/processes/launch';
 import type { PreviousRun } from '@systole/linux/processes/previous-run';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
+import { ResourceCgroup } from '@systole/linux/processes/resource-cgroup';
 import { type ReadSecrets, withSecrets } from '@systole/linux/processes/secrets';
 import { unprivileged } from '@systole/linux/processes/unprivileged';
 import type { Logger } from '@systole/linux/system/log';
@@ -48,6 +49,8 @@ export class AgentHost {
   readonly #counters: { processesStarted: number; savesFailed: number };
   readonly #runner: ProcessRunner;
   readonly #watch: ResourceWatch;
+  /** The runs that may outlive the daemon, until they have a process. */
+  readonly #unrecorded = new Set<string>();
 
   /** `counters` is updated in place, for metrics. */
   constructor(
@@ -59,11 +62,19 @@ export class AgentHost {
     this.#give = give;
     this.#counters = counters;
     const { log, launch, helpers, previousRun, kernelEvents: events } = parts;
+    const cgroup = new ResourceCgroup((text) => log.warn({ event: 'cgroup.failed' }, text));
     const ended = (result: ProcessEnded): void => {
+      this.#unrecorded.delete(result.id);
+      cgroup.agentEnded(result.id);
       if (result.stuckPids === undefined) previousRun.processEnded(result.id);
       give(result);
     };
     this.#runner = new ProcessRunner(ended, helpers, launch);
+    this.#runner.started = (id, pid) => {
+      if (!this.#unrecorded.delete(id)) return;
+      this.#noteProcess(id);
+      cgroup.agentStarted(id, pid);
+    };
     // Record a monitor only once it has run for a while. A short one would be over before the daemon could restart.
     this.#runner.lasts = (id) => {
       if (isMonitor(id)) this.#noteProcess(id);
@@ -93,8 +104,8 @@ export class AgentHost {
       return;
     }
     this.#counters.processesStarted += 1;
+    if (mayOutliveUs) this.#unrecorded.add(effect.id);
     this.#runner.start(unprivileged(program));
-    if (mayOutliveUs) this.#noteProcess(effect.id);
   }
 
   do(effect: AgentEffect): void {
