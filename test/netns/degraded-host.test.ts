@@ -40,7 +40,7 @@ describe.skipIf(notHere !== undefined)('a node', () => {
     try {
       await lab.until(
         'its monitor times out',
-        () => lab.log.some(({ msg }) => /monitor of late.*timed out/u.test(msg)),
+        () => lab.log.some(({ msg }) => /of late.*timed out/u.test(msg)),
         30_000,
       );
       await lab.systole('n1', 'configure', 'primitive', 'other', 'ocf:systole:dummy');

@@ -143,16 +143,18 @@ describe.skipIf(notHere !== undefined)('a witness that is added to two running n
     const identities = [{ name: 'lab', credentials: [{ accessKey, secretKey }], actions: ['Read', 'Write', 'List'] }];
     const config = await lab.file('s3.json', JSON.stringify({ identities }));
     await mkdir(join(lab.folder, 'weed'));
+    const output: string[] = [];
     const options = [
       '-master.telemetry=false',
       '-master.volumeSizeLimitMB=8',
-      '-volume.max=20',
+      '-volume.max=100',
+      '-volume.minFreeSpace=0',
       '-s3',
       `-s3.config=${config}`,
     ];
     lab.client.start(
       ['weed', 'server', `-ip=${server}`, `-dir=${join(lab.folder, 'weed')}`, ...options],
-      () => undefined,
+      (line) => output.push(line),
     );
     const createBucket = `echo 's3.bucket.create -name quorum' | weed shell -master=${server}:9333 -filer=${server}:8888`;
     await lab.until(
@@ -173,6 +175,12 @@ describe.skipIf(notHere !== undefined)('a witness that is added to two running n
     await lab.until('S3 responds', async () => (await refusal()).includes('status 403 (AccessDenied)'), 60_000, 1000);
     expect(await refusal('--s3-credentials', credentials)).toContain('status 403 (SignatureDoesNotMatch)');
     await writeFile(credentials, `aws_access_key_id = ${accessKey}\naws_secret_access_key = ${secretKey}`);
+    // SeaweedFS answers requests before it has a volume to write to.
+    const isWritable = async (): Promise<boolean> =>
+      (await lab.trySystole('n1', ['--dry-run', ...add, 'http', url, '--s3-credentials', credentials])).code === 0;
+    await lab.until('S3 stores objects', isWritable, 60_000, 1000).catch((error: unknown) => {
+      throw new Error(`SeaweedFS logged:\n${output.slice(-30).join('\n')}`, { cause: error });
+    });
     await lab.systole('n1', ...add, 'http', url, '--s3-credentials', credentials);
 
     await expectRollingRestart(cluster);
