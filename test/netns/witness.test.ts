@@ -152,9 +152,8 @@ describe.skipIf(notHere !== undefined)('a witness that is added to two running n
       '-s3',
       `-s3.config=${config}`,
     ];
-    lab.client.start(
-      ['weed', 'server', `-ip=${server}`, `-dir=${join(lab.folder, 'weed')}`, ...options],
-      (line) => output.push(line),
+    lab.client.start(['weed', 'server', `-ip=${server}`, `-dir=${join(lab.folder, 'weed')}`, ...options], (line) =>
+      output.push(line),
     );
     const createBucket = `echo 's3.bucket.create -name quorum' | weed shell -master=${server}:9333 -filer=${server}:8888`;
     await lab.until(
