@@ -26,7 +26,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'takeover'], // pe and te for "what if"
   console: ['api'], // exposed to the network, so it has no cluster logic
   daemon: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'node', 'status', 'compat', 'linux'],
-  simulator: [...core, 'api', 'dlm', 'alerts', 'remote', 'node'],
+  simulator: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'node', 'status'],
 };
 
 /**
@@ -63,7 +63,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'host/policy host/replica host/storage',
   ],
   diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
-  language: ['edits', '.'],
+  language: ['procedures', 'edits', '.'],
   linux: ['native', 'processes', 'system'],
   messaging: [
     '. corosync keys',

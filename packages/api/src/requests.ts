@@ -314,3 +314,9 @@ export function checkRequest<T>(kind: RequestKind, body: unknown): Result<T, str
   }
   return validate(body) ? ok(body as T) : fail(ajv.errorsText(validate.errors, { dataVar: 'request' }));
 }
+
+/**
+ * `details.reason` of a refused `NetworkChange`. `busy`: another change is in progress. `rolledBack`: the change passed
+ * the checks, but did not work when it was applied.
+ */
+export type SettingsRefusal = 'busy' | 'rolledBack';

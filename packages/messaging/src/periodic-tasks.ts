@@ -79,7 +79,8 @@ export class PeriodicTasks {
     if (sequencer === undefined || !active || frozen || !this.#quorum.isHeld) return;
     const { memory, reports, activeSince } = this.#quorum;
     const context = { view, self: this.#context.self, memory, reports, activeSince: activeSince as Instant, left };
-    const body = this.#context.policy.proposeChange(context, this.#context.now);
+    const deviceGranted = this.#quorum.deviceLeaseMs() > 0;
+    const body = this.#context.policy.proposeChange({ ...context, deviceGranted }, this.#context.now);
     if (body === undefined || order.submissions.pending.entries > 0) return;
     order.submissions.submit('durable', body, undefined, 'baseChange', membership.fragmentSizes);
   }

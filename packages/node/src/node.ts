@@ -184,6 +184,7 @@ export class ClusterNode {
       revision: saved.settingsRevision,
       nameOf: (id) => this.#name(id),
       status: () => this.#engine.status(this.#lastStep),
+      cib: () => this.#crm.cib,
     });
     this.#alerts = new Alerts({
       self,
@@ -276,13 +277,14 @@ export class ClusterNode {
         ports,
         places,
         messageBytesMax: messaging.messageBytesMax,
+        network: this.#network,
         cib: () => this.#crm.cib,
         configurationAt: (at) => this.#crm.replica.configurationAt(at),
       },
       this.#context,
     );
     this.#operations = new OperationFinisher(self, this.#crm, wallClock, this.#context);
-    this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate }, this.#context);
+    this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate, network: this.#network }, this.#context);
     this.#messagingRouter = new MessagingRouter(
       {
         ...shared,

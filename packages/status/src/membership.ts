@@ -33,7 +33,9 @@ export interface Membership {
   readonly links: readonly MembershipLink[];
 }
 
-export function membershipOf({ node, now, ownAddress }: StatusSources): Membership {
+export type MembershipSources = Pick<StatusSources, 'node' | 'now' | 'ownAddress' | 'isOverCorosync'>;
+
+export function membershipOf({ node, now, ownAddress }: MembershipSources): Membership {
   const { view, quorum, memory, peers, links, deviceLeaseMs, node: self } = node.messagingStatus(now());
   const nameOf = (id: number): string => node.nodeName(id) ?? `#${id}`;
   const votesOf = (id: number): number => memory.base.voters.find((voter) => voter.node === id)?.votes ?? 0;

@@ -2,13 +2,14 @@
 import type { NetworkReport } from '@systole/api';
 import type { EngineStatus } from '@systole/messaging';
 import type { NodeConfiguration } from '@systole/node';
-import { membershipOf } from './membership.ts';
-import type { StatusSources } from './status-sources.ts';
+import { membershipOf, type MembershipSources } from './membership.ts';
 
 type Quorum = NodeConfiguration['quorum'];
 type Members = NonNullable<NetworkReport['members']>;
 
-export function networkReport(sources: StatusSources): NetworkReport {
+export function networkReport(
+  sources: MembershipSources,
+): NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>> {
   const { node } = sources;
   const { quorumSettings: settings, self } = node;
   const status = node.messagingStatus(sources.now());

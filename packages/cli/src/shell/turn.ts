@@ -22,18 +22,18 @@ const attemptsMax = 10;
 type Edit = (draft: Draft) => void;
 
 /** The identity of a new run of a procedure. */
-export async function newRun(context: Context): Promise<Pick<TurnClaim, 'runId' | 'holder' | 'user' | 'startedAt'>> {
-  const { node: holder } = await context.client.status();
-  const user = process.env['SUDO_USER'] ?? userInfo().username;
-  return { runId: randomUUID(), holder, user, startedAt: Math.floor(Date.now() / 1000) };
-}
+export const runIdentity = (): Pick<TurnClaim, 'runId' | 'user'> => ({
+  runId: randomUUID(),
+  user: process.env['SUDO_USER'] ?? userInfo().username,
+});
 
 /** Takes the turn, or resumes a procedure of the same kind on the same node. Fails with the procedure that has it. */
 export async function takeTurn(
   context: Context,
   wanted: Pick<TurnClaim, 'kind' | 'node' | 'command' | 'step'>,
 ): Promise<Result<Procedure, Procedure>> {
-  const claim = { ...(await newRun(context)), ...wanted };
+  const { node: holder } = await context.client.status();
+  const claim = { ...runIdentity(), holder, startedAt: Math.floor(Date.now() / 1000), ...wanted };
   for (let attempt = 1; ; attempt += 1) {
     const cib = await context.client.cib();
     const claimed = claimTurn(cib, claim);

@@ -100,6 +100,9 @@ export const cluster: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'restart the daemon on this node',
+      details:
+        'The restart waits for any other procedure, so running it on all nodes at once restarts one after another. ' +
+        'With --force, or without quorum, it does not wait.',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'restart'),
     },

@@ -50,6 +50,17 @@ export const memberCommands: readonly Command[] = [
     run: async (context, args) => (await members()).remove(context, args),
   },
   {
+    word: 'cancel',
+    needsCluster: true,
+    summary: 'cancel the procedure that is in progress or has failed',
+    details:
+      'Only one procedure, such as adding, replacing, removing, restarting or rebooting a node, runs at a time. ' +
+      '"systole status" shows it. Cancelling it restores the standby state and the votes of its node where possible, ' +
+      'and lets the next one start. To resume a procedure instead, repeat its command.',
+    arguments: [],
+    run: async (context) => (await members()).cancel(context),
+  },
+  {
     word: 'address',
     needsCluster: true,
     summary: 'change the IP address that a node uses for cluster traffic',

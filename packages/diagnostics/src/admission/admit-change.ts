@@ -13,6 +13,7 @@ import { nameViolations } from '../lint/names.ts';
 import { type AgentLookup, changedPrimitives, parameterViolations } from '../lint/parameters.ts';
 import { addedViolations } from '../lint/rules.ts';
 import { suspicious, type Violation } from '../lint/violation.ts';
+import { removedMembers } from './removed-members.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 import { ticketViolations } from './tickets.ts';
 import { unsatisfiable } from '../lint/constraints.ts';
@@ -29,6 +30,8 @@ export interface AdmissionFacts {
   readonly isBesidePacemaker?: boolean;
   /** Metadata of the agents that `agentsToDescribe` names. Absent: parameters are not checked. */
   readonly agents?: AgentLookup;
+  /** The nodes in the configuration file. Absent: the removal of members is not checked. */
+  readonly listedNodes?: readonly string[];
   readonly override?: Override;
   /** Present if the configuration has changed since the author read it: returns the result that they expected. */
   readonly intended?: () => Configuration | undefined;
@@ -57,8 +60,15 @@ export function admitChange(before: Cib, after: Cib, facts: AdmissionFacts): Adm
     ],
     facts.override,
   );
-  const unsafe = guards(before, after, facts);
-  return { errors: [...errors, ...unsafe], warnings, code: errors.length === 0 ? 'refused' : 'invalid' };
+  const removals = decide(
+    facts.listedNodes === undefined ? [] : removedMembers(before, after, facts.listedNodes),
+    undefined,
+  );
+  return {
+    errors: [...errors, ...guards(before, after, facts), ...removals.errors],
+    warnings: [...warnings, ...removals.warnings],
+    code: errors.length === 0 ? 'refused' : 'invalid',
+  };
 }
 
 /** The agents whose metadata `admitChange` will ask for. */

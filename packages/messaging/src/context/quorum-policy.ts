@@ -61,6 +61,7 @@ interface ChangeContext {
   readonly activeSince: Instant;
   /** Nodes that left cleanly since the last view, for `allow_downscale`. */
   readonly left: readonly NodeId[];
+  readonly deviceGranted: boolean;
 }
 
 /** The quorum rules as pure functions. The `memory` argument is always this node's current memory. */

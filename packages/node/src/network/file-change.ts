@@ -10,7 +10,7 @@
  * example, an address that is not on the machine, the removal of the last link to a peer, or a new link over which a
  * peer does not respond.
  */
-import type { NetworkChange } from '@systole/api';
+import type { NetworkChange, SettingsRefusal } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { FileStep } from '../context/contract.ts';
 
@@ -49,6 +49,15 @@ interface Change {
 }
 
 const changeInProgress = 'another change to the configuration files is in progress; try again';
+
+const refusalOf = (message: string, reason?: SettingsRefusal): Answer => ({
+  ok: false,
+  code: 'refused',
+  message,
+  ...(reason === undefined ? {} : { details: { reason } }),
+});
+
+const success: Answer = { ok: true, value: {} };
 
 /**
  * Why an offline node cannot simply catch up with this change later, if it cannot. Only a node that is online can confirm
@@ -97,10 +106,11 @@ export class FileChanges {
       case 'viewEnded':
         this.#members = undefined;
         this.#change = undefined;
-        this.#answer(
-          'timedOut',
-          'the membership changed during the update, so it may or may not take effect; repeat the command',
-        );
+        this.#answer({
+          ok: false,
+          code: 'timedOut',
+          message: 'the membership changed during the update, so it may or may not take effect; repeat the command',
+        });
         break;
       case 'nodes':
         this.#nodes = input.nodes;
@@ -137,7 +147,8 @@ export class FileChanges {
         `${offline.join(', ')} ${is} offline, and ${risk}: start ${it} first, or remove ${it} from the cluster`,
       );
     }
-    if (this.#change !== undefined || this.#pending !== undefined) return refuse('refused', changeInProgress);
+    if (this.#change !== undefined || this.#pending !== undefined)
+      return void this.#effects.push({ type: 'answer', requestId, answer: refusalOf(changeInProgress, 'busy') });
     if (change.type === 'setLink' && change.isNew) {
       const missing = this.#nodes.filter((node) => change.addresses[node] === undefined);
       if (missing.length > 0) return refuse('refused', `no address is given for ${missing.join(', ')}`);
@@ -152,7 +163,9 @@ export class FileChanges {
 
   #delivered(from: string, message: FileMessage): void {
     if (message.type === 'propose') {
-      if (this.#change !== undefined) return; // the proposer sees the earlier change too, and gets no reply until that one ends
+      // All members ignore it, because they all see the earlier change.
+      if (this.#change !== undefined)
+        return from === this.#self ? this.#answer(refusalOf(changeInProgress, 'busy')) : undefined;
       const { id, change } = message;
       this.#change = { id, change, by: from, stage: 'checking', answers: new Map() };
       this.#effects.push({ type: 'changeFile', id, step: 'check', change });
@@ -174,13 +187,12 @@ export class FileChanges {
         this.#change = undefined;
         if (change.stage === 'applying')
           this.#effects.push({ type: 'changeFile', id: change.id, step: 'undo', change: change.change });
-        else if (change.by !== this.#self) this.#answer('refused', changeInProgress);
-        else this.#answer(this.#refusal === '' ? 'done' : 'refused', this.#refusal); // no refusal: a dry run
+        else if (change.by === this.#self) this.#answer(this.#refusal === '' ? success : refusalOf(this.#refusal)); // no refusal: a dry run
     }
   }
 
   #done({ id, step, problem }: Extract<FileChangeInput, { type: 'done' }>): void {
-    if (step === 'undo' && this.#pending?.id === id) return this.#answer('refused', this.#refusal);
+    if (step === 'undo' && this.#pending?.id === id) return this.#answer(refusalOf(this.#refusal, 'rolledBack'));
     if (this.#change?.id !== id || step === 'undo') return;
     const type = step === 'check' ? 'checked' : 'applied';
     this.#effects.push({ type: 'send', message: { type, id, ...(problem === undefined ? {} : { problem }) } });
@@ -202,15 +214,14 @@ export class FileChanges {
       this.#refusal = '';
     } else {
       this.#change = undefined;
-      if (isOurs) this.#answer('done', '');
+      if (isOurs) this.#answer(success);
     }
   }
 
-  #answer(code: 'done' | 'refused' | 'timedOut', message: string): void {
+  #answer(answer: Answer): void {
     const pending = this.#pending;
     this.#pending = undefined;
     if (pending === undefined) return;
-    const answer: Answer = code === 'done' ? { ok: true, value: {} } : { ok: false, code, message };
     this.#effects.push({ type: 'answer', requestId: pending.requestId, answer });
   }
 }

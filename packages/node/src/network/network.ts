@@ -3,13 +3,15 @@
  * change with the other members, and `settings-replica.ts` passes it on to nodes that missed it. This file adds the local checks: whether a link is the only one to a peer, whether new
  * quorum settings are safe, and whether a new link or arbiter works.
  */
-import type { SharedSettings } from '@systole/api';
+import type { NetworkChange, SharedSettings } from '@systole/api';
+import { type Cib, mayStillRun } from '@systole/cib';
 import type { Report } from '@systole/crm';
-import { type Instant, later, unreachable } from '@systole/kernel';
+import { type Instant, later, nodeIdOf, unreachable } from '@systole/kernel';
 import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
-import { settingsChangeProblem } from '@systole/quorum';
+import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
+import { stayingMembers } from '../quorum/departure.ts';
 import { type FileChangeEffect, type FileChangeInput, FileChanges, type FileMessage } from './file-change.ts';
 import { type Introduction, writeIntroductions } from './introductions.ts';
 import {
@@ -64,6 +66,7 @@ interface NetworkStart {
   readonly revision?: SettingsRevision | undefined;
   readonly nameOf: (node: number) => string;
   readonly status: () => EngineStatus;
+  readonly cib: () => Cib;
 }
 
 const retryMs = 1000;
@@ -111,6 +114,11 @@ export class Network {
         return announcement === undefined ? [] : [[node, announcement]];
       }),
     );
+  }
+
+  /** The nodes in this node's configuration file. */
+  get listedNodes(): readonly string[] {
+    return this.#replica.settings?.nodes ?? this.#start.nodes;
   }
 
   get settings(): NetworkSettings {
@@ -162,14 +170,23 @@ export class Network {
     }
   }
 
-  /** Rejects a change that would cut off a peer, before the host checks the file. */
+  /** Rejects a change that would cut off a peer or forget a node's resources, before the host checks the file. */
   #fromFiles(effect: FileChangeEffect, now: Instant): readonly NetworkEffect[] {
     if (effect.type !== 'changeFile') return [effect];
     const { id, step, change } = effect;
-    const cutOff = step === 'check' && 'link' in change ? this.#cutOffProblem([change.link]) : undefined;
-    if (cutOff === undefined) return this.#fromReplica(this.#replica.run(effect), now);
+    const problem = step === 'check' ? this.#changeProblem(change) : undefined;
+    if (problem === undefined) return this.#fromReplica(this.#replica.run(effect), now);
+    return this.step({ type: 'done', id, step, problem }, now);
+  }
+
+  #changeProblem(change: NetworkChange): string | undefined {
+    if (change.type === 'addNode' || change.type === 'removeNode') {
+      const running = mayStillRun(this.#start.cib(), change.name);
+      return running && `${running.text}; ${running.advice}`;
+    }
+    const cutOff = 'link' in change ? this.#cutOffProblem([change.link]) : undefined;
     const advice = change.type === 'setLink' ? ' (to change an address, run: systole cluster address)' : '';
-    return this.step({ type: 'done', id, step, problem: `${cutOff}${advice}` }, now);
+    return cutOff && `${cutOff}${advice}`;
   }
 
   #fromReplica(effects: readonly ReplicaEffect[], now: Instant): readonly NetworkEffect[] {
@@ -232,7 +249,13 @@ export class Network {
     const link = messaging?.links.find((one) => isLinkChange && before.get(one.id) !== JSON.stringify(one))?.id;
     const hasNewArbiter = quorum?.device?.kind === 'arbiter' && this.#quorum.device === undefined;
     this.#settings = messaging ?? this.#settings;
+    // A node that the file no longer lists keeps its votes for as long as it is in the CIB.
+    const kept = Object.entries(this.#quorum.votes ?? {}).filter(
+      ([node]) => nodes?.includes(node) === false && this.#files.nodes.includes(node),
+    );
     this.#quorum = quorum ?? this.#quorum;
+    if (kept.length > 0)
+      this.#quorum = { ...this.#quorum, votes: { ...this.#quorum.votes, ...Object.fromEntries(kept) } };
     const effects: NetworkEffect[] = nodes === undefined ? [] : [{ type: 'expectNodes', nodes }];
     if (messaging !== undefined || quorum !== undefined) effects.push({ type: 'reconfigure' });
     effects.push(...finished());
@@ -260,12 +283,19 @@ export class Network {
     if (unknown !== undefined) return `there is no node "${unknown}"`;
     const voters = votersOf(forAnySize(quorum), [...names]);
     if (!voters.ok) return voters.error;
-    if (change.type !== 'setQuorum') return undefined;
-    const { disk, s3_credentials: s3 } = change.settings.device ?? {};
+    if (change.type === 'addNode') return undefined;
+    const { disk, s3_credentials: s3 } = (change.type === 'setQuorum' ? change.settings.device : undefined) ?? {};
     if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
       return 'not all members can test this kind of witness; upgrade all nodes, then try again';
-    const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceLeaseMs > 0);
-    return settingsChangeProblem({ before: this.#quorum, after: voters.value.quorum, memory, hasDeviceVote });
+    const { quorum: after } = voters.value;
+    const deviceGranted = deviceLeaseMs > 0;
+    const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceGranted);
+    const staying = stayingMembers(this.#start.cib(), this.#members).filter((name) => names.has(name));
+    return (
+      (change.type === 'setQuorum'
+        ? settingsChangeProblem({ before: this.#quorum, after, memory, hasDeviceVote })
+        : undefined) ?? plannedVotesProblem({ settings: after, members: staying.map(nodeIdOf), memory, deviceGranted })
+    );
   }
 
   #checkTrial(now: Instant): readonly NetworkEffect[] {

@@ -75,11 +75,32 @@ function removeNode(file: FileSettings, self: string, gone: string): Edited {
   const position = nodesOf(file, self)
     .filter((node) => node !== self)
     .indexOf(gone);
+  const nodes = file.nodes.filter((node) => node !== gone);
   return ok({
     ...file,
-    nodes: file.nodes.filter((node) => node !== gone),
+    nodes,
     links: file.links?.map((link) => (link.peers ? { ...link, peers: link.peers.toSpliced(position, 1) } : link)),
-    quorum: changedQuorum(file.quorum, { votes: { [gone]: 1 } }),
+    quorum: quorumWithout(file.quorum, gone, [...new Set([...nodes, self])]),
+  });
+}
+
+/** Drops every mention of a node. The quorum settings cannot be changed separately while it is offline. */
+function quorumWithout(before: Section | undefined, gone: string, remaining: readonly string[]): Section | undefined {
+  const quorum = changedQuorum(before, { votes: { [gone]: 1 } }) ?? {};
+  const { auto_tie_breaker: tieBreaker, expected_votes: expected } = quorum;
+  const device = quorum['device'] as Section | undefined;
+  const votes = quorum['votes'] as Readonly<Record<string, number>> | undefined;
+  const total = remaining.reduce((sum, node) => sum + (votes?.[node] ?? 1), 0);
+  const without = (rule: unknown): unknown => {
+    if (!Array.isArray(rule)) return rule;
+    const others = rule.filter((node) => node !== gone);
+    return others.length === 0 ? undefined : others;
+  };
+  return withoutDefaults({
+    ...quorum,
+    auto_tie_breaker: without(tieBreaker),
+    expected_votes: typeof expected === 'number' ? Math.min(expected, total) : expected,
+    device: device && withoutDefaults({ ...device, tie_breaker: without(device['tie_breaker']) }),
   });
 }
 

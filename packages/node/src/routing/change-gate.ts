@@ -50,6 +50,7 @@ interface GateParts {
   readonly configurationAt: (epoch: number) => Result<Configuration, string>;
   readonly messageBytesMax: number;
   readonly places: AgentPlaces;
+  readonly network: { readonly listedNodes: readonly string[] };
   readonly ports: Pick<NodePorts, 'wallClock' | 'firstExisting' | 'isBesidePacemaker' | 'agentNames'>;
 }
 
@@ -196,6 +197,7 @@ export class ChangeGate {
         now: ports.wallClock(),
         messageBytesMax,
         isBesidePacemaker: ports.isBesidePacemaker?.() ?? false,
+        listedNodes: this.#parts.network.listedNodes,
         agents: (agent) => this.#metadataOf(agent),
         ...(request.change.base.epoch < before.version.epoch ? { intended: () => this.#intended(request) } : {}),
         ...(request.override === undefined ? {} : { override: request.override }),

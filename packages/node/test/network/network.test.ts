@@ -1,3 +1,4 @@
+import { emptyCib } from '@systole/cib';
 import { instant } from '@systole/kernel';
 import { type EngineStatus, timingProfiles } from '@systole/messaging';
 import { expect, test } from 'vitest';
@@ -17,6 +18,7 @@ function inView(initial: NetworkSettings, status: () => EngineStatus): Network {
     nodes,
     settings: initial,
     quorum: {},
+    cib: () => emptyCib,
     nameOf: (node) => `n${node}`,
     status,
   });

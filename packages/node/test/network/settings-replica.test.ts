@@ -1,3 +1,4 @@
+import { emptyCib } from '@systole/cib';
 import { type FileSettings, type NetworkChange, sharedSettingsOf } from '@systole/api';
 import { instant } from '@systole/kernel';
 import { type EngineStatus, timingProfiles } from '@systole/messaging';
@@ -49,6 +50,7 @@ class Cluster {
       quorum: {},
       shared: sharedSettingsOf(machine.file, node),
       revision: machine.revision,
+      cib: () => emptyCib,
       nameOf: String,
       status: () => status,
     });

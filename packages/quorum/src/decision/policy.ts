@@ -52,6 +52,7 @@ interface QuorumChangeContext {
   readonly reports: readonly QuorumReport[];
   readonly activeSince: number;
   readonly left: readonly NodeId[];
+  readonly deviceGranted?: boolean;
 }
 
 export interface Policy {
@@ -123,7 +124,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
 
 /** Proposes an unfinished change from an earlier view first (rule 4 in DESIGN.md), and only then a new one. */
 function proposeChange(context: QuorumChangeContext, now: number, options: QuorumOptions): Uint8Array | undefined {
-  const { view, memory, reports, left, activeSince } = context;
+  const { view, memory, reports, left, activeSince, deviceGranted = false } = context;
   const { base } = memory;
   const members = view.members.map(({ node }) => node);
   if (isPartnerAbsent(base, members, options)) return undefined;
@@ -133,9 +134,8 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
   const windowPassed = now - activeSince >= options.lastManStandingWindowMs;
   const next = desiredBase({ base, options, members, left, windowPassed })?.base;
   if (next === undefined) return undefined;
-  // Propose only a base in which these members, with the device's vote, are still a quorum. Growth must not cost
-  // quorum.
-  const count = tally({ members, base: next, options, deviceGranted: true, tieFrom: memory.lastQuorateMembers });
+  // Propose only a base in which these members are still a quorum. The device's vote counts only while they have it.
+  const count = tally({ members, base: next, options, deviceGranted, tieFrom: memory.lastQuorateMembers });
   return count.enough ? encodeChange({ base, next }) : undefined;
 }
 

@@ -47,7 +47,7 @@ export class Settlement {
     if (down.length > 0) return `no daemon on ${down.map(({ name }) => name).join(', ')}`;
     const { unfinished } = world.memberChanges;
     if (unfinished !== undefined) return `the operator has not finished ${JSON.stringify(unfinished)}`;
-    const reports = this.#lastReports.all.filter(({ machine }) => world.memberChanges.has(machine));
+    const reports = this.#lastReports.all.filter(({ machine }) => world.isMember(machine));
     const [first] = reports;
     if (first?.view === undefined) return 'no view';
     const { view } = first;

@@ -1,6 +1,6 @@
 /**
- * S37: a removed node stays removed until an operator adds it again. It is in no later quorate view or its CIB. Once the
- * command has finished, it is not a voter either, and its machine does not gain quorum if it is powered on again.
+ * S37: a removed node stays removed until an operator adds it again. It is in no later quorate view or its CIB, it is not a
+ * voter, and its machine does not gain quorum if it is powered on again.
  */
 import type { Cib } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
@@ -11,7 +11,6 @@ export function removedNodesStayRemoved(): Law {
   const lastReports = new LastReports();
   const cibs = new Map<number, Cib>();
   const removedAt = new Map<number, number>();
-  const votesRemovedAt = new Map<number, number>();
   return {
     id: 'S37',
     statement: 'a removed node does not reappear in the membership, the CIB or the votes',
@@ -19,8 +18,7 @@ export function removedNodesStayRemoved(): Law {
       const report = lastReports.see(event, world.now);
       if (event.type === 'roster') {
         if (event.step === 'removed') removedAt.set(event.machine, world.now);
-        if (event.step === 'votesRemoved') votesRemovedAt.set(event.machine, world.now);
-        if (event.step === 'adding') for (const times of [removedAt, votesRemovedAt]) times.delete(event.machine);
+        if (event.step === 'adding') removedAt.delete(event.machine);
       }
       if (event.type !== 'seen' || report === undefined) return undefined;
       const { effect } = event.seen;
@@ -41,10 +39,7 @@ export function removedNodesStayRemoved(): Law {
           return `${name} was removed, but is in the CIB of ${here}`;
         if (isLater && report.members.includes(nodeIdOf(name)))
           return `${name} was removed, but is in the view of ${here}`;
-        if (
-          report.activeAt > (votesRemovedAt.get(machine) ?? Infinity) &&
-          world.votersOf(event.machine)?.has(name) === true
-        )
+        if (isLater && world.votersOf(event.machine)?.has(name) === true)
           return `${name} was removed, but ${here} counts its vote`;
       }
       return undefined;

@@ -36,7 +36,11 @@ export function changesAreHarmless(): Law {
       const effect = event.type === 'seen' && event.seen.part === 'crm' ? event.seen.effect : undefined;
       if (effect?.type === 'report' && effect.event === 'cluster.settled') isIdle = true;
       // Some simulated migrations exceed their timeout, and the recovery stops the resource on the target too.
-      if (effect?.type === 'report' && effect.event === 'resource.failed' && effect.text.startsWith('migrate_to'))
+      if (
+        effect?.type === 'report' &&
+        effect.event === 'resource.failed' &&
+        effect.fields['operation'] === 'migrate_to'
+      )
         phase = 'over';
       // A guest node restarts or migrates when its host is taken out of service.
       if (phase !== 'applies' || !('machine' in event) || isGuestMachine(event.machine)) return undefined;

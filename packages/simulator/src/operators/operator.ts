@@ -22,6 +22,7 @@ import { isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/op
 import { foundersOf } from '../plan/settings.ts';
 import type { MachineControl } from '../world/machines/machine-control.ts';
 import { MemberChanges } from './member-changes.ts';
+import { Roster } from './roster.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -41,13 +42,12 @@ export interface OperatorParts {
   readonly daemons: Daemons;
   readonly arbiter: Arbiter | undefined;
   readonly machines: MachineControl;
-  /** Whether any service runs on a machine. */
-  readonly isBusy: (machine: number) => boolean;
   readonly see: (event: WorldEvent) => void;
 }
 
 export class Operator {
   readonly #parts: OperatorParts;
+  readonly roster: Roster;
   readonly members: MemberChanges;
   #isConfigured = false;
   #isStopped = false;
@@ -55,7 +55,9 @@ export class Operator {
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
-    this.members = new MemberChanges({ ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] });
+    const rosterParts = { ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] };
+    this.roster = new Roster(rosterParts);
+    this.members = new MemberChanges(rosterParts, this.roster);
   }
 
   /** Loads the configuration as soon as a quorate node knows all others. */
@@ -85,6 +87,7 @@ export class Operator {
    */
   quiesce(): void {
     this.#isStopped = true;
+    this.roster.quietAt = this.#parts.events.now;
     this.members.quiesce();
     const { events, daemons, plan } = this.#parts;
     const nodes = Array.from({ length: plan.settings.nodes }, (_, index) => nodeIdOf(machineName(index + 1)));
@@ -233,7 +236,7 @@ export class Operator {
   /** A random running member that has a CIB, preferably one with quorum. */
   #someNode(...names: readonly (string | number)[]): readonly [number, Running] | undefined {
     const able = this.#parts.daemons.all.filter(
-      ([id, { cib }]) => cib !== undefined && this.members.has(id % firstCopy),
+      ([id, { cib }]) => cib !== undefined && this.roster.members.has(id % firstCopy),
     );
     const quorate = able.filter(([, running]) => running.quorum === 'held');
     const from = quorate.length > 0 ? quorate : able;

@@ -82,14 +82,14 @@ export type WorldEvent =
   | { readonly type: 'answered'; readonly machine: number; readonly text: string; readonly problem?: string }
   /**
    * A member command has reached a step for this machine. `retiring`: the operator is taking it out of service.
-   * `abandoned`: the operator gives up the changes that only it has. `removed`: its removal from the CIB was acknowledged.
-   * `votesRemoved`: the command has finished. `adding`: the operator is about to add it.
+   * `abandoned`: the operator gives up the changes that only it has. `removed`: `cluster remove` has finished.
+   * `adding`: the operator is about to add it.
    * `joined`: it is a voter, and is about to be taken out of standby.
    */
   | {
       readonly type: 'roster';
       readonly machine: number;
-      readonly step: 'retiring' | 'abandoned' | 'removed' | 'votesRemoved' | 'adding' | 'joined';
+      readonly step: 'retiring' | 'abandoned' | 'removed' | 'adding' | 'joined';
     }
   /** A record on a machine's disk differed from what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }

@@ -172,7 +172,6 @@ export class World {
       events,
       daemons,
       machines,
-      isBusy: (id) => services.running(id).length > 0,
       arbiter: device?.arbiter,
       see,
     });
@@ -209,7 +208,11 @@ export class World {
   /** The machines that belong to the cluster, without spare and retired ones. */
   get machines(): readonly Machine[] {
     const { machines, operator } = this.#parts;
-    return machines.all.filter(({ id }) => operator.members.has(id));
+    return machines.all.filter(({ id }) => operator.roster.members.has(id));
+  }
+
+  isMember(machine: number): boolean {
+    return this.#parts.operator.roster.members.has(machine);
   }
 
   /** The operator's member commands, and the settings that they have resulted in. */
@@ -219,7 +222,7 @@ export class World {
 
   /** The names of the voters that a machine's daemon counts against; undefined while the daemon is down. */
   votersOf(machine: number): ReadonlyMap<string, number> | undefined {
-    return this.#parts.operator.members.votersOf(machine);
+    return this.#parts.operator.roster.terminal(machine)?.voters;
   }
 
   get remoteMachines(): readonly number[] {

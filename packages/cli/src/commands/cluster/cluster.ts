@@ -12,7 +12,14 @@ import { controlDaemon, type ServiceAction } from './daemon-service.ts';
 import { preflight } from './preflight.ts';
 
 export async function service(context: Context, action: ServiceAction): Promise<void> {
-  controlDaemon(action, context.options.config);
+  const control = (): void => controlDaemon(action, context.options.config);
+  if (action === 'restart' && !context.options.isForced) {
+    const [{ execute, startRun }, { restartNode }] = await Promise.all([
+      import('../../shell/procedure.ts'),
+      import('@systole/language/procedures/restart'),
+    ]);
+    await execute(context, restartNode(startRun(context)), control);
+  } else control();
   const { waitMs } = context.options;
   if (waitMs !== undefined && (action === 'start' || action === 'restart'))
     await waitForStartup(context, [`${Math.ceil(waitMs / 1000)}s`]);

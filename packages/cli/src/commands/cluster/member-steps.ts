@@ -2,8 +2,8 @@
 import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@systole/cib';
 import { fenceDevices, split } from '@systole/diagnostics/lint/split';
 import { fromConfiguration } from '@systole/language/items';
+import type { ClusterSettings } from '@systole/language/procedures/host';
 import { secretMark } from '../../shell/secret-files.ts';
-import type { ClusterSettings } from './cluster-settings.ts';
 
 export interface MemberChange {
   readonly node: string;

@@ -6,7 +6,8 @@ import { defined, parseDuration, SystoleError } from '@systole/kernel';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { changeOnAllNodes, clusterSettings, remainingSteps, untilVotesSettle } from './cluster-settings.ts';
+import { clusterSettings } from '../../shell/procedure.ts';
+import { changeOnAllNodes, remainingSteps, untilVotesSettle } from './cluster-settings.ts';
 import { addDeviceOptions } from '../../options/members.ts';
 
 type Device = NonNullable<QuorumSettingsChange['device']>;
@@ -16,7 +17,7 @@ const votesMax = 255;
 export const fencingDelayStep =
   'In a split brain, both nodes try to fence each other. Check that a fencing delay decides the race: systole verify';
 
-export const isFencingEnabled = async (context: Context): Promise<boolean> =>
+const isFencingEnabled = async (context: Context): Promise<boolean> =>
   clusterOption((await context.client.cib()).configuration, 'fencing-enabled');
 
 export async function set(context: Context, [name = '', value = '']: readonly string[]): Promise<void> {

@@ -4,7 +4,7 @@ import type { StatusReport } from '@systole/api';
 import { clusterStopAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
-import { clusterSettings } from './cluster-settings.ts';
+import { clusterSettings } from '../../shell/procedure.ts';
 import { service, untilGone } from './cluster.ts';
 
 const defaultTimeoutMs = 300_000;

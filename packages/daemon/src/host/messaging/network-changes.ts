@@ -107,8 +107,7 @@ export class NetworkFile {
     this.#clusterName = configuration.cluster;
     if (change.type === 'rename') return {};
     if (takesQuorum) this.quorum = configuration.quorum;
-    // A removed node keeps its votes for as long as it is in the CIB.
-    const quorum = takesQuorum && change.type !== 'removeNode' ? { quorum: quorumSettings(this) } : {};
+    const quorum = takesQuorum ? { quorum: quorumSettings(this) } : {};
     if (change.type === 'setQuorum') return quorum;
     const outcome = await this.#use(configuration);
     return affectsQuorum(change) ? { ...outcome, ...quorum, nodes: configuration.nodes } : outcome;

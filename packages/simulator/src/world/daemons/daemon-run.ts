@@ -3,7 +3,7 @@
  *
  * It keeps the host's guarantees: datagrams are read before timers are checked, and effects are executed in order.
  */
-import { type NodeEffect, type NodeInput, type NodeObservation, type NodeStart, witnessReleaseMs } from '@systole/node';
+import { ClusterNode, type NodeEffect, type NodeInput, type NodeObservation, type NodeStart, witnessReleaseMs } from '@systole/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
 import type { ClusterKey, Configuration, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';
@@ -166,6 +166,11 @@ export class DaemonRun {
   /** The voters that this node counts against, and any pending change to them. */
   get quorumMemory(): EngineStatus['memory'] | undefined {
     return this.#node.messagingStatus?.(instant(this.#host.now())).memory;
+  }
+
+  /** The production node, for the operator's commands. Undefined if a test has wrapped it. */
+  get node(): ClusterNode | undefined {
+    return this.#node instanceof ClusterNode ? this.#node : undefined;
   }
 
   get network(): SimNode['network'] {

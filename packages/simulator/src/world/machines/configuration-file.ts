@@ -2,7 +2,13 @@
  * The part of a daemon's configuration file that can change at runtime, edited with the production functions. As on a
  * real host, the file and its revision are two separate writes, and only the daemon that made a change can undo it.
  */
-import { type FileSettings, type SharedSettings, sharedSettingsOf, withSharedSettings } from '@systole/api';
+import {
+  type FileSettings,
+  numberedLinks,
+  type SharedSettings,
+  sharedSettingsOf,
+  withSharedSettings,
+} from '@systole/api';
 import { fail, ok } from '@systole/kernel';
 import {
   editSettings,
@@ -11,7 +17,7 @@ import {
   type NodeInput,
   type SettingsRevision,
 } from '@systole/node';
-import { hostOf } from '../network/network.ts';
+import { type Address, hostOf, numberOf } from '../network/network.ts';
 import type { Machine } from './machine.ts';
 
 type ChangeFile = Extract<NodeEffect, { type: 'changeFile' }>;
@@ -22,6 +28,13 @@ export function fileOf({ disk, name }: Machine): FileSettings {
   const file = disk.read('settings') as FileSettings | undefined;
   if (file === undefined) throw new RangeError(`${name} has no configuration file`);
   return file;
+}
+
+/** The address from which a machine sends on a link. A copy of a machine has its own, whatever its file contains. */
+export function addressOn(machine: Machine, link: number, file = fileOf(machine)): Address {
+  const own = hostOf(machine.id, link);
+  const host = numberedLinks(file).find(({ id }) => id === link)?.address ?? own.host;
+  return host !== own.host && numberOf({ ...own, host }) === machine.id ? { ...own, host } : own;
 }
 
 export const revisionOf = ({ disk }: Machine): SettingsRevision | undefined =>
@@ -75,7 +88,7 @@ export class ConfigurationFile {
     const { links, linkMode, timing } = messaging;
     return {
       shared: sharedSettingsOf(file, this.#machine.name),
-      ...(affectsQuorum.has(type) && type !== 'removeNode' ? { quorum } : {}),
+      ...(affectsQuorum.has(type) ? { quorum } : {}),
       ...(affectsQuorum.has(type) && type !== 'setQuorum' ? { nodes } : {}),
       ...(type === 'setQuorum' || type === 'rename' ? {} : { messaging: { links, linkMode, timing } }),
     };

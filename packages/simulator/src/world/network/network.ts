@@ -29,7 +29,7 @@ export const numberOf = ({ host }: Address): number => numbers.get(host) ?? Numb
 /** The arbiter's number in the address space of the machines. */
 export const arbiterAddress = 63;
 
-interface Address {
+export interface Address {
   readonly host: string;
   readonly port: number;
 }

@@ -1,0 +1,81 @@
+/** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
+import { describeProcedure } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { call, type Steps } from './host.ts';
+import { isOnline, refused, type Run, turnIsTaken } from './run.ts';
+
+/** How long the restarted daemon may take to rejoin. */
+const rejoinTimeoutMs = 60_000;
+/** The prediction needs an idle cluster. One that stays busy is restarted without it. */
+const idleTimeoutMs = 10_000;
+const pollMs = 500;
+
+/** A restart may be the repair, so only another procedure or the loss of quorum stands in its way. */
+export function* restartNode(run: Run): Steps {
+  let obstacle: string | undefined;
+  try {
+    obstacle = (yield* waitForTurn(run)) ?? (yield* quorumProblem(run));
+    if (obstacle === undefined) yield* run.step('restarting the daemon', { isLong: true });
+    else yield* run.release('refused');
+  } catch (error) {
+    if (!(error instanceof SystoleError)) throw error;
+    if (error.code !== 'unavailable' && error.code !== 'noQuorum')
+      yield* call('remark', `warning: restarting without the cluster-wide turn: ${error.message}`);
+  }
+  if (obstacle !== undefined) throw refused(`${obstacle}. To restart the daemon anyway, use --force`);
+  yield* call('restartDaemon');
+  if (run.procedure === undefined) return;
+  try {
+    yield* run.until(
+      'the daemon to rejoin',
+      (seen) => seen.status.quorate && isOnline(seen, seen.status.node),
+      rejoinTimeoutMs,
+    );
+    yield* run.release('finished');
+  } catch (error) {
+    if (!(error instanceof SystoleError)) throw error;
+    yield* call(
+      'remark',
+      `warning: ${error.message}; if systole status still lists the restart: systole cluster cancel`,
+    );
+  }
+}
+
+/** Why the other nodes would lose quorum and stop their resources, if they would. */
+function* quorumProblem(run: Run): Steps<string | undefined> {
+  if (run.procedure === undefined) return undefined;
+  const end = (yield* run.observe()).now + idleTimeoutMs;
+  const { status } = yield* run.until('the cluster to become idle', ({ isIdle, now }) => isIdle || now > end);
+  const isAlone = !status.nodes.some(
+    ({ name, kind, state }) => name !== status.node && kind === 'member' && state === 'online',
+  );
+  if (isAlone || status.resources.every(({ nodes }) => nodes.length === 0)) return undefined;
+  const loss = yield* call('assess', status.node);
+  const problem = typeof loss === 'string' ? undefined : loss.problems.find(({ kind }) => kind === 'quorum');
+  return problem && `while ${status.node} restarts, ${problem.text}; ${problem.fix}`;
+}
+
+/** Takes the turn if there is quorum. Returns why it cannot be had, if another procedure does not release it. */
+function* waitForTurn(run: Run): Steps<string | undefined> {
+  for (let end: number | undefined, waitedFor = ''; ; yield* call('sleep', pollMs)) {
+    const { cib, status, now, wall } = yield* run.observe();
+    const holder = cib.status.procedure;
+    end ??= now + run.timeoutMs;
+    if (holder === undefined || (holder.kind === 'restart' && holder.node === status.node)) {
+      if (!status.quorate) return undefined;
+      try {
+        yield* run.take({ kind: 'restart', node: status.node, command: 'cluster restart' });
+        return undefined;
+      } catch (error) {
+        if (!(error instanceof SystoleError) || error.details['procedure'] === undefined) throw error;
+        continue;
+      }
+    }
+    // Without quorum the turn cannot be cancelled. Only the restart of another node is about to bring quorum back.
+    if (!status.quorate && holder.kind !== 'restart') return undefined;
+    if (holder.failure !== undefined || wall > (holder.deadline ?? Infinity) * 1000 || now > end)
+      return turnIsTaken(holder).message;
+    if (waitedFor !== holder.runId) yield* call('remark', `waiting for ${describeProcedure(holder)}`);
+    waitedFor = holder.runId;
+  }
+}

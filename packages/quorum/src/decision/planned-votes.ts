@@ -1,0 +1,29 @@
+/** Predicts whether the members keep quorum once the votes follow new settings. */
+import type { NodeId, QuorumMemory } from '@systole/kernel';
+import { desiredBase } from '../base/change.ts';
+import { quorumOptions, type QuorumSettings } from '../base/options.ts';
+import { tally } from './decide.ts';
+
+export interface PlannedVotes {
+  readonly settings: QuorumSettings;
+  readonly members: readonly NodeId[];
+  readonly memory: Pick<QuorumMemory, 'base' | 'lastQuorateMembers'>;
+  /** Whether the device votes for these members now. */
+  readonly deviceGranted: boolean;
+}
+
+/** Returns the reason why the settings are invalid or would cost quorum, if there is one. */
+export function plannedVotesProblem({ settings, members, memory, deviceGranted }: PlannedVotes): string | undefined {
+  const checked = quorumOptions(settings);
+  if (!checked.ok) return checked.error.join('; ');
+  const { options } = checked.value;
+  const { base } = desiredBase({ base: memory.base, options, members, left: [], windowPassed: false }) ?? memory;
+  const count = (hasVote: boolean): ReturnType<typeof tally> =>
+    tally({ members, base, options, deviceGranted: hasVote, tieFrom: memory.lastQuorateMembers });
+  const { enough, got, total, needed } = count(deviceGranted);
+  if (enough) return undefined;
+  const advice = count(true).enough
+    ? `the ${options.device?.kind === 'arbiter' ? 'arbiter' : 'witness'} is not voting; repair it, or remove it first: systole quorum device remove`
+    : 'the other nodes are offline or shutting down';
+  return `the cluster would lose quorum (${got} of ${total} votes, ${needed} needed), because ${advice}`;
+}

@@ -1,0 +1,236 @@
+/** An operator's terminal on one machine. It runs the shipped procedures against that machine's daemon, as the shell does. */
+import type { Loss, NetworkChange } from '@systole/api';
+import { type Cib, diff } from '@systole/cib';
+import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { epoch, instant, nodeIdOf, SystoleError } from '@systole/kernel';
+import type { Observation, ProcedureHost, Steps } from '@systole/language/procedures/host';
+import { Run } from '@systole/language/procedures/run';
+import type { ClusterNode, NodeRequest } from '@systole/node';
+import { quorumOn } from '@systole/status/disk-problems';
+import { quorumReport } from '@systole/status/messaging-facts';
+import { networkReport } from '@systole/status/network-report';
+import { placementProblems } from '@systole/status/resilience/placement';
+import { missingSoftware } from '@systole/status/resilience/missing-software';
+import { quorumProblems } from '@systole/status/resilience/quorum';
+import { type CibReading, readCib } from '@systole/status/status-report';
+import type { EventQueue } from '../determinism/event-queue.ts';
+import { between } from '../determinism/random-choices.ts';
+import type { FaultPlan } from '../plan/fault-plan.ts';
+import type { WorldEvent } from '../reporting/world-event.ts';
+import type { Daemons } from '../world/daemons/daemons.ts';
+import { addressOn } from '../world/machines/configuration-file.ts';
+import type { MachineControl } from '../world/machines/machine-control.ts';
+import type { Machine } from '../world/machines/machine.ts';
+import { withNodeAttribute } from './operator-commands.ts';
+import { ask, type Procedure, sleep } from './procedure.ts';
+
+export interface TerminalParts {
+  readonly plan: FaultPlan;
+  readonly events: EventQueue;
+  readonly daemons: Daemons;
+  readonly machines: MachineControl;
+  readonly see: (event: WorldEvent) => void;
+}
+
+export interface CommandOptions {
+  readonly isForced?: boolean;
+  /** The command is killed when it has sent this many requests. */
+  readonly killedAfter?: number | undefined;
+  /** Called at each step that the procedure reports. */
+  readonly progress?: () => void;
+}
+
+/** The shell reads the status and the CIB between two requests, and the cluster may act meanwhile. */
+const PAUSE_MAX_MS = 100;
+const WAIT_MAX_MS = 30_000;
+
+type Arguments<Name extends keyof ProcedureHost> = Parameters<ProcedureHost[Name]>;
+
+const readings = new WeakMap<Cib, CibReading>();
+
+export class Terminal {
+  readonly #parts: TerminalParts;
+  readonly #machine: Machine;
+  #requests = 0;
+
+  constructor(parts: TerminalParts, machine: number) {
+    this.#parts = parts;
+    this.#machine = parts.machines.get(machine);
+  }
+
+  get machine(): number {
+    return this.#machine.id;
+  }
+
+  /** What the daemon reports; undefined while it is down. */
+  get seen(): Observation | undefined {
+    const node = this.#node;
+    return node && this.#observe(node);
+  }
+
+  /** The votes by node name that this daemon counts against; undefined while it is down. */
+  get voters(): ReadonlyMap<string, number> | undefined {
+    const { daemons, machines } = this.#parts;
+    const nameOf = (id: number): string => machines.all.find(({ name }) => nodeIdOf(name) === id)?.name ?? `#${id}`;
+    const base = daemons.of(this.machine)?.daemon.quorumMemory?.base;
+    return base && new Map(base.voters.map(({ node, votes }) => [nameOf(node), votes]));
+  }
+
+  /** Runs a command to its end, unless it is killed or its machine goes down. Returns whether it succeeded. */
+  *command(text: string, start: (run: Run) => Steps<unknown>, options: CommandOptions = {}): Procedure<boolean> {
+    const { events, see } = this.#parts;
+    const { isForced = false, killedAfter = Infinity } = options;
+    const { id: machine, boots } = this.#machine;
+    const runId = `${text} on ${machine} at ${events.now}`;
+    const steps = start(new Run({ runId, user: 'root', timeoutMs: WAIT_MAX_MS, isForced }));
+    const end = (problem?: string): boolean => {
+      see({ type: 'answered', machine, text, ...(problem === undefined ? {} : { problem }) });
+      return problem === undefined;
+    };
+    try {
+      for (let next = steps.next(); next.done !== true;) {
+        if (this.#requests >= killedAfter || this.#machine.boots !== boots || this.#machine.power !== 'on')
+          return end('killed');
+        if (next.value.name === 'progress') options.progress?.();
+        const { name, args } = next.value;
+        const answer = yield* attempt(this.#call(name, args));
+        next = answer instanceof SystoleError ? steps.throw(answer) : steps.next(answer);
+      }
+      return end();
+    } catch (error) {
+      if (!(error instanceof SystoleError)) throw error;
+      return end(error.message);
+    }
+  }
+
+  *request(text: string, request: NodeRequest): Procedure<boolean> {
+    return !((yield* attempt(this.#send(text, request))) instanceof SystoleError);
+  }
+
+  changeSettings(change: NetworkChange): Procedure<boolean> {
+    return this.request(describe(change), { type: 'changeNetwork', change });
+  }
+
+  /** `node online`. */
+  *online(name: string): Procedure<boolean> {
+    const cib = this.#node?.cib;
+    const wanted = cib && withNodeAttribute(cib, name, 'standby', undefined);
+    if (cib === undefined || wanted === undefined) return false;
+    const command = `node online ${name}`;
+    return yield* this.request(command, { type: 'change', change: diff(cib, wanted), user: 'root', command });
+  }
+
+  get #node(): ClusterNode | undefined {
+    return this.#parts.daemons.of(this.machine)?.daemon.node;
+  }
+
+  *#call(name: keyof ProcedureHost, args: readonly unknown[]): Procedure<unknown> {
+    switch (name) {
+      case 'observe':
+        return this.#observe(this.#node ?? unavailable());
+      case 'assess':
+        return this.#assess(this.#node ?? unavailable(), ...(args as Arguments<'assess'>));
+      case 'change': {
+        const [change, command] = args as Arguments<'change'>;
+        return yield* this.#send(command, { type: 'change', change, user: 'root', command });
+      }
+      case 'changeSettings': {
+        const [change, isDryRun] = args as Arguments<'changeSettings'>;
+        const text = `${isDryRun ? 'check ' : ''}${describe(change)}`;
+        return yield* this.#send(text, { type: 'changeNetwork', change, isDryRun });
+      }
+      case 'shutDown': {
+        const [node] = args as Arguments<'shutDown'>;
+        const values = { shutdown: String(Math.floor(this.#machine.wall() / 1000)) };
+        return yield* this.#send(`shut down ${node}`, { type: 'setAttributes', node, values });
+      }
+      case 'restartDaemon':
+        return yield* this.#restartDaemon();
+      case 'sleep':
+        return yield* sleep(this.#parts.events, ...(args as Arguments<'sleep'>));
+      case 'progress':
+      case 'remark':
+        return undefined;
+    }
+  }
+
+  *#send(text: string, request: NodeRequest): Procedure {
+    const { events, daemons, plan, see } = this.#parts;
+    this.#requests += 1;
+    const answer = yield* ask(events, daemons, this.machine, request);
+    see({ type: 'answered', machine: this.machine, text, ...(answer.ok ? {} : { problem: answer.message }) });
+    yield* sleep(events, between(1, PAUSE_MAX_MS, plan.seed, 'shellPause', events.now));
+    if (!answer.ok) throw new SystoleError(answer.code, answer.message, { details: answer.details ?? {} });
+  }
+
+  *#restartDaemon(): Procedure {
+    const { daemons, events } = this.#parts;
+    const before = daemons.of(this.machine)?.number;
+    this.#requests += 1;
+    daemons.leave(this.#machine, 0);
+    while ((daemons.of(this.machine)?.number ?? before) === before && this.#machine.power === 'on')
+      yield* sleep(events, 200);
+  }
+
+  #reading(node: ClusterNode): CibReading {
+    const { quorum, dc } = node.controller.state;
+    const isQuorate = quorum === 'held';
+    const known = readings.get(node.cib);
+    if (known?.cib.header.hasQuorum === isQuorate) return known;
+    const reading = readCib(node.cib, { isQuorate, dc, at: this.#machine.wall(), timeZone: 'UTC' });
+    readings.set(node.cib, reading);
+    return reading;
+  }
+
+  #observe(node: ClusterNode): Observation {
+    const machine = this.#machine;
+    const { nodes, resources } = this.#reading(node);
+    const { quorum, isSettled } = node.controller.state;
+    const now = instant(machine.monotonic());
+    const settings = networkReport({ node, now: () => now, ownAddress: (link) => addressOn(machine, link).host });
+    const status = { node: node.self, quorate: quorum === 'held', nodes, resources };
+    return { cib: node.cib, status, settings, isIdle: isSettled, now: this.#parts.events.now, wall: machine.wall() };
+  }
+
+  /** The part of the resilience analysis that a drain reads. The daemon's own entry point is asynchronous. */
+  #assess(node: ClusterNode, lost: string): Loss | string {
+    const reading = this.#reading(node);
+    if (!node.controller.state.isSettled) return 'the cluster is busy';
+    if (reading.nodes.some(({ unclean }) => unclean === true)) return 'a node is unclean';
+    const [now, at] = [instant(this.#machine.monotonic()), epoch(this.#machine.wall())];
+    const quorum = quorumReport({ state: 'held', reason: '' }, node.messagingStatus(now), node.quorumSettings, now);
+    const facts = {
+      cib: reading.cib,
+      report: { ...reading, quorum },
+      links: node.network.links.map(({ id }) => id),
+      readiness: new Map(),
+      votes: node.quorumSettings.votes ?? {},
+      isQuorum: quorumOn(node, () => now),
+      at,
+      timeZone: 'UTC',
+    };
+    const others = node.controller.state.members.map(({ name }) => name).filter((name) => name !== lost);
+    const stranded = strandedServices(reading.cib, lost, { now: at, timeZone: 'UTC' });
+    const problems = [
+      ...quorumProblems(facts, others),
+      ...placementProblems(facts, lost, stranded, missingSoftware(facts)),
+    ];
+    return { kind: 'node', name: lost, isSurvived: problems.length === 0, problems };
+  }
+}
+
+/** Returns the SystoleError that a step fails with. */
+function* attempt<Result>(step: Procedure<Result>): Procedure<Result | SystoleError> {
+  try {
+    return yield* step;
+  } catch (error) {
+    if (error instanceof SystoleError) return error;
+    throw error;
+  }
+}
+
+function unavailable(): never {
+  throw new SystoleError('unavailable', 'the daemon is not running');
+}
+
+const describe = (change: NetworkChange): string => JSON.stringify({ ...change, addresses: undefined });
