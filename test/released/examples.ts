@@ -416,6 +416,7 @@ export const records: Records = {
     lastCommit: { epoch: 3, members: ['n1', 'n2'] },
   },
   membership: {
+    generation: 1_800_000_000,
     incarnation: 1,
     highestNumber: 9,
     quorum: {

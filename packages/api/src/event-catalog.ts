@@ -172,6 +172,7 @@ export const messagingEventCatalog: Readonly<Record<string, string>> = {
   peerLinkDown: 'A peer is unreachable on a link.',
   peerLinkUp: 'A peer is reachable on a link.',
   readmissionDelayed: 'A node that was lost repeatedly must wait before it rejoins.',
+  superseded: 'The cluster was restored from a backup without this machine, so it stays idle.',
   unknownKey: 'A peer uses a cluster key that this node does not have.',
   unreliableTooLarge: 'An unordered message was too large to send.',
   viewNumberTooLow: 'The membership is formed again with a higher number, as the quorum device requires.',

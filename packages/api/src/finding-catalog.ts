@@ -48,6 +48,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'node.offline': 'A node is offline.',
   'node.otherRelease': 'A node cannot join because it runs an incompatible release.',
   'node.standby': 'A node is in standby.',
+  'node.superseded': 'The cluster was restored from a backup without this machine, so it is kept out.',
   'node.unclean': 'A node may still be running resources, and must be fenced before they are recovered.',
   'node.watchdog': 'A node cannot be fenced by watchdog, because it has none or its timeout is too long.',
   'peer.duplicateName': "Another machine uses this node's name.",
@@ -55,6 +56,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'peer.otherCluster': 'A peer is configured with a different cluster name.',
   'peer.silent':
     'There is no quorum, and no packets arrive from a peer. Check its daemon, the firewalls and multicast.',
+  'peer.superseded': 'A machine from before the cluster was restored from a backup is running, and is kept out.',
   'peer.unknown': 'A machine is trying to join under a name that is not a member of the cluster.',
   'peer.wrongKey': 'A peer has a different cluster key.',
   'procedure.failed': 'A procedure on a node has failed. No other can start until it is resumed or cancelled.',

@@ -140,3 +140,6 @@ const pick = <Value>(record: Readonly<Record<string, Value>>, names: readonly st
 
 /** The content of `systole.yaml.member` on a node that is to join an existing cluster, until it has done so. */
 export const joiningNote = 'systole-joining/1\n';
+
+/** The same on a node that was set up from a backup. */
+export const restoredNote = 'systole-restored/1\n';

@@ -11,6 +11,7 @@
 import type { Instant, NodeId, QuorumMemory } from '@systole/kernel';
 import { checkConfiguration, type Configuration } from './context/configuration.ts';
 import { EngineContext, forever, never } from './context/engine-context.ts';
+import { generationOfView, impliedGeneration, noGeneration } from './context/generation.ts';
 import { DatagramReceiver } from './transport/datagram-receiver.ts';
 import { DuplicateNodeDetector } from './transport/duplicate-node.ts';
 import { NameHolders } from './transport/name-holders.ts';
@@ -112,6 +113,7 @@ class MessagingEngine implements Engine {
       this.#peers,
       (peer, link, to) => this.#outbox.toAddress(link, to, { type: 'staleIncarnation', mustExceed: peer.incarnation }),
       ({ node }) => this.#isElsewhere(node),
+      (by, generation) => this.#waitingForName.superseded(by, generation),
       duplicateNodes,
       this.#names,
     );
@@ -180,6 +182,7 @@ class MessagingEngine implements Engine {
       this.#membership.order.deliver();
       this.#quorum.refresh();
       this.#noteNames();
+      if (this.#learnGeneration(this.#quorum.memory)) this.#quorum.change(this.#quorum.memory, () => undefined);
     }
     const other = this.#nextDeadlineBesideHeartbeats();
     this.#prepared = this.#heartbeatSender.prepareNext(other);
@@ -308,9 +311,32 @@ class MessagingEngine implements Engine {
   }
 
   #record(incarnation: number, quorum: QuorumMemory): StateRecord {
-    const record = { incarnation, highestNumber: this.#membership.highestNumber, quorum, hosts: this.#names.hosts };
+    this.#learnGeneration(quorum);
+    const { number } = this.#context.generation;
+    const record = {
+      incarnation,
+      highestNumber: this.#membership.highestNumber,
+      quorum,
+      hosts: this.#names.hosts,
+      ...(number === impliedGeneration(quorum.lineage) ? {} : { generation: number }),
+    };
     const peerAddresses = this.#peers.addresses;
     return peerAddresses.length === 0 ? record : { ...record, peerAddresses };
+  }
+
+  /** Takes the generation of the current view, if it is quorate and this node has none. Returns whether it did. */
+  #learnGeneration({ lineage }: QuorumMemory): boolean {
+    const { generation, self } = this.#context;
+    if (generation.number !== noGeneration) return false;
+    const { tag, members } = this.#membership.view;
+    if (lineage === 0 || lineage !== tag.number) return false;
+    const announced = members.map(({ node, incarnation }) => ({
+      incarnation,
+      ...(node === self ? generation : (this.#peers.get(node)?.generation ?? generation)),
+    }));
+    const number = generationOfView(announced, this.#quorum.reports);
+    if (number !== noGeneration) this.#context.generation = { number, isRestored: false };
+    return number !== noGeneration;
   }
 
   #saved(token: number): void {

@@ -355,22 +355,6 @@ describe('joining and merging', () => {
     for (const { views } of many.up) expect(views.length).toBeLessThanOrEqual(2);
   });
 
-  test('a node with a different configuration revision is merged only once it has caught up', () => {
-    const cluster = settledCluster({ nodes: 3 });
-    cluster.crash(3);
-    cluster.run(1000);
-    cluster.machine(3).configuration = { ...cluster.machine(3).configuration, revision: 2 };
-    cluster.start(3);
-    cluster.run(3000);
-    expect(membersAt(cluster, 3)).toEqual([3]);
-    expect(membersAt(cluster, 1)).toEqual([1, 2]);
-    for (const id of [1, 2]) {
-      const { configuration } = cluster.machine(id);
-      cluster.input(cluster.machine(id), { type: 'reconfigure', configuration: { ...configuration, revision: 2 } });
-    }
-    expect(cluster.runUntil(() => cluster.isSettled(), 3000)).toBeDefined();
-  });
-
   test('a node that keeps crashing is readmitted with increasing delays, unless an operator overrides that', () => {
     const cluster = settledCluster({ nodes: 3 });
     for (let round = 0; round < 5; round++) {

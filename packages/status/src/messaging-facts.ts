@@ -11,6 +11,7 @@ type DeviceProblems = NonNullable<NonNullable<QuorumReport['device']>['problems'
 const arbiterVotesWithinMs = 5000;
 
 const nameTakenReason = "another machine is in the cluster under this node's name: this machine stays idle";
+const supersededReason = 'the cluster was restored from a backup without this machine, which stays idle';
 const nameCheckReason =
   "this node's address has changed: it is checking for a few seconds whether another machine uses its name";
 
@@ -20,7 +21,7 @@ const nameCheckReason =
  */
 export function quorumReport(
   known: QuorumReport,
-  { quorum, memory, deviceLeaseMs, isNameTaken = false, isNameUntold = false }: EngineStatus,
+  { quorum, memory, deviceLeaseMs, isNameTaken = false, isNameUntold = false, isSuperseded = false }: EngineStatus,
   settings: NodeConfiguration['quorum'],
   now: number,
   problems: DeviceProblems = [],
@@ -31,7 +32,7 @@ export function quorumReport(
   const own = quorum.state === known.state ? quorum.reason : known.reason;
   return {
     state: known.state,
-    reason: isNameUntold ? nameCheckReason : isNameTaken ? nameTakenReason : own,
+    reason: isSuperseded ? supersededReason : isNameUntold ? nameCheckReason : isNameTaken ? nameTakenReason : own,
     isTwoNode: twoNode !== undefined && isTwoNodeMode(memory.base, twoNode),
     ...(device === undefined
       ? {}

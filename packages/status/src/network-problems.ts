@@ -19,6 +19,7 @@ export function networkProblems(
 ): readonly NetworkProblem[] {
   const peers = status.peers.map((peer) => ({ ...peer, name: nameOf(peer.node) ?? `#${peer.node}` }));
   const rejected = rejections(status, peers);
+  if (status.isSuperseded === true) return [{ type: 'superseded' }];
   // The peers ignore a node that is waiting for its name, and the quorum finding reports that.
   if (links.length === 0 || status.isNameTaken === true) return rejected;
   const explained = new Set(rejected.flatMap((problem) => ('peer' in problem ? [problem.peer] : [])));
@@ -42,6 +43,8 @@ function rejections({ rejectedSenders = [] }: EngineStatus, peers: readonly Peer
   );
   return rejectedSenders.flatMap(({ reason, node, host }): readonly NetworkProblem[] => {
     if (reason === 'unknownNode' || reason === 'ownName') return [{ type: reason, host }];
+    if (reason === 'olderGeneration')
+      return [{ type: reason, peer: peers.find((one) => one.node === node)?.name ?? 'this node', host }];
     const peer = missing(node);
     if (peer === undefined || (reason === 'otherCluster' && hasNeighbour)) return [];
     return [{ type: reason, peer: peer.name, host }];

@@ -65,7 +65,6 @@ class Member {
       configuration: {
         clusterName: 'bench',
         self: node,
-        revision: 1,
         nodes,
         keys: [{ id: 0, key: new Uint8Array(32).fill(7), primary: true }],
         links:

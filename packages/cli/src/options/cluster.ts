@@ -41,6 +41,7 @@ export const tokenOptions = [
   ['--single-use', 'print a token that works once, and expires'],
   ['--expires DURATION', 'lifetime of a single-use token (default: 15m; at most 24h)'],
   ['--port N', 'TCP port for a single-use token (default: 5405)'],
+  ['--revoke', 'revoke the single-use tokens of this node that have not been used'],
   directoryOption,
 ] as const;
 

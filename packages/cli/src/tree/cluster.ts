@@ -53,10 +53,11 @@ export const cluster: Level = {
     {
       word: 'token',
       summary: 'print the join token for adding nodes',
-      usage: ['[--single-use [--expires DURATION] [--port N]] [--dir DIRECTORY]'],
+      usage: ['[--single-use [--expires DURATION] [--port N]] [--dir DIRECTORY]', '--revoke'],
       details:
         'The plain token contains the cluster key, and is valid until the key is rotated. A single-use token does not: ' +
-        'the new machine exchanges it for the key over TLS, on a TCP port that this node opens until then.',
+        'the new machine exchanges it for the key over TLS, on a TCP port that this node opens until then. ' +
+        'A new single-use token replaces an unused one on the same port.',
       options: tokenOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,

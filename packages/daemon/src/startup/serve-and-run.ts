@@ -226,6 +226,11 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   await daemon.finishAlerts(lastAlertsMs);
   server.close();
   answers.close();
+  const { procedure } = node.cib.status;
+  if (procedure?.node === self && ['remove', 'replace'].includes(procedure.kind))
+    await consoleHost
+      .retire()
+      .catch((error: unknown) => log.error({ event: 'console.failed', err: error }, 'cannot stop the console'));
   consoleHost.close();
   consolePeers.close();
   await daemon.finishSaves(history.close());

@@ -42,7 +42,8 @@ export interface FindingFacts {
 
 /** A reason why this node cannot communicate normally. `ports` is a phrase such as "UDP port 5405". */
 export type NetworkProblem =
-  | { readonly type: 'wrongKey' | 'otherCluster'; readonly peer: string; readonly host: string }
+  | { readonly type: 'superseded' }
+  | { readonly type: 'wrongKey' | 'otherCluster' | 'olderGeneration'; readonly peer: string; readonly host: string }
   | { readonly type: 'unknownNode' | 'ownName'; readonly host: string }
   | { readonly type: 'oneWay'; readonly peers: readonly string[]; readonly ports: string }
   /** `groups` is empty unless the peers can only be found by multicast. */

@@ -8,6 +8,8 @@ import { listed } from './names.ts';
 export const networkFindings = (self: string, problems: readonly NetworkProblem[] = []): readonly StatusFinding[] =>
   problems.map((problem) => ({ level: 'warning', about: {}, cures: [], ...describe(self, problem) }));
 
+const rejoin = 'stop its daemon, delete /etc/systole and /var/lib/systole, and run systole restore BACKUP there';
+
 function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'code' | 'text' | 'advice'> {
   switch (problem.type) {
     case 'wrongKey':
@@ -23,6 +25,18 @@ function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'c
         text: `${problem.peer} (${problem.host}) and ${self} have different cluster names, so they ignore each other's packets`,
         advice:
           'use the same cluster name in /etc/systole/systole.yaml on both, and restart the daemon that you changed: systole cluster restart',
+      };
+    case 'superseded':
+      return {
+        code: 'node.superseded',
+        text: `${self} is kept out: the cluster was restored from a backup without this machine, so its configuration is obsolete`,
+        advice: `power this machine off, or let it join: ${rejoin}`,
+      };
+    case 'olderGeneration':
+      return {
+        code: 'peer.superseded',
+        text: `the machine at ${problem.host}, which was ${problem.peer} before the cluster was restored from a backup, is kept out`,
+        advice: `power it off, or let it join: ${rejoin}`,
       };
     case 'unknownNode':
       return {

@@ -6,8 +6,6 @@ import type { ClusterKey } from '../wire/seal.ts';
 export interface Configuration {
   readonly clusterName: string;
   readonly self: NodeId;
-  /** Incremented on every configuration change, 0 … 2^32 − 1. Nodes with different revisions do not merge. */
-  readonly revision: number;
   /** All nodes of the cluster, including this one. Datagrams from any other node are dropped. */
   readonly nodes: readonly NodeId[];
   /** All keys are accepted for incoming datagrams. Exactly one is primary and encrypts outgoing ones. */

@@ -47,6 +47,8 @@ export interface StateRecord {
    */
   readonly highestNumber: number;
   readonly quorum: QuorumMemory;
+  /** See `generation.ts`. Absent in a cluster that was never restored. */
+  readonly generation?: number;
   /** The last known addresses of this node and of the members of its views. */
   readonly hosts?: readonly KnownHost[];
   /** Where to look for peers if multicast does not reach them. Unlike `hosts`, it includes nodes that have shut down. */
@@ -68,6 +70,8 @@ export interface SavedRecord extends Omit<StateRecord, 'quorum'> {
    * nodes.
    */
   readonly hasForgotten?: true;
+  /** This node was set up from a backup, and has not been in a quorate view since. */
+  readonly isRestored?: true;
 }
 
 export type QuorumState = {
@@ -287,7 +291,7 @@ export interface PeerLinkStatus {
 
 /** A machine whose datagrams keep being rejected. */
 export interface RejectedSender {
-  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName';
+  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName' | 'olderGeneration';
   /** The node id that the datagrams claim. */
   readonly node: NodeId;
   readonly host: string;
@@ -297,6 +301,7 @@ export interface PeerStatus {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly protocol: { readonly min: number; readonly max: number };
+  /** The peer's generation (`generation.ts`); 0 if it has none. */
   readonly configurationRevision: number;
   readonly heard: boolean;
   readonly hearsMe: boolean;
@@ -332,6 +337,8 @@ export interface EngineStatus {
   readonly quorum: QuorumState;
   /** Another machine is using this node's name, so this node is waiting. */
   readonly isNameTaken?: boolean;
+  /** The cluster was restored from a backup without this machine, which stays idle. `isNameTaken` is set too. */
+  readonly isSuperseded?: boolean;
   /** No name conflict is confirmed: this node is only checking for one, because its address has changed. */
   readonly isNameUntold?: boolean;
   /** Time remaining on the device's vote for this view; 0 if the view does not have the vote. */

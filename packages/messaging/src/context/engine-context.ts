@@ -5,6 +5,7 @@
 import { type NodeId, type Random, StepContext } from '@systole/kernel';
 import { type Configuration, type DerivedTiming, derivedTiming } from './configuration.ts';
 import { Counters } from './counters.ts';
+import { type Generation, savedGeneration } from './generation.ts';
 import type { QuorumPolicy } from './quorum-policy.ts';
 import type { Seal } from '../wire/seal.ts';
 import type { EngineEffect, EngineOptions } from './contract.ts';
@@ -52,6 +53,9 @@ export class EngineContext extends StepContext<EngineEffect> {
    * then.
    */
   nameTakenUntil: number | undefined;
+  generation: Generation;
+  /** A node of a later generation has been heard. This node then waits as if its name were taken, until it restarts. */
+  isSuperseded = false;
 
   constructor(options: EngineOptions) {
     super(options.now);
@@ -67,6 +71,7 @@ export class EngineContext extends StepContext<EngineEffect> {
       options.wall > this.previousIncarnation
         ? options.wall
         : this.previousIncarnation + 1 + options.random.integer(incarnationStepMax);
+    this.generation = savedGeneration(options.saved);
     this.startedAt = options.now;
     this.#sentAt.fill(never);
     this.configure(options.configuration);

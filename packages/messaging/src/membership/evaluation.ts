@@ -115,7 +115,6 @@ export class Evaluation {
     if (member !== undefined && member.incarnation !== peer.incarnation) return false;
     if (this.#damping.isEvicted(peer.node) || this.isRefused(peer.node)) return false;
     if (member !== undefined) return true;
-    if (peer.revision !== configuration.revision) return false;
     const { min: protocolMin, max: protocolMax } = configuration.protocol;
     if (!haveCommonProtocol(peer, { protocolMin, protocolMax })) return false;
     if (this.#damping.heldOutMs(peer.node) === 0 || this.#quorum.decision?.ok !== true) return true;

@@ -50,17 +50,12 @@ export class ProposalCheck {
     { attempt: tag, members }: ProposalFrame,
     promisedNumber: number,
   ): Pick<RefusalFrame, 'why' | 'missing'> | undefined {
-    const { counters, configuration, self } = this.#context;
+    const { counters, self } = this.#context;
     if (tag.number <= promisedNumber || tag.number > numberMax) {
       counters.add('refusedStale');
       return { why: 'stale', missing: [] };
     }
-    const initiator = this.#peers.get(from);
     const isForeign = from !== self && !this.#membership.isMember(from);
-    if (isForeign && initiator !== undefined && initiator.revision !== configuration.revision) {
-      counters.add('refusedConfiguration');
-      return { why: 'configuration', missing: [] };
-    }
     const missing = members.filter((member) => !this.#isAcceptable(member)).map(({ node }) => node);
     if (missing.length > 0) {
       counters.add('refusedCannotHear');

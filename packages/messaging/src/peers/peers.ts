@@ -7,6 +7,7 @@
  * advancing, which also exposes a peer that can send but not receive. The echo serves as a challenge-response without
  * extra frames.
  */
+import { type Generation, noGeneration } from '../context/generation.ts';
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never } from '../context/engine-context.ts';
 import type { KnownHost } from '../context/contract.ts';
@@ -100,7 +101,7 @@ export class Peer {
   protocolMax = 0;
   /** Set if the peer has no protocol version in common with this node. */
   release: 'earlier' | 'later' | undefined;
-  revision = 0;
+  generation: Generation = { number: noGeneration, isRestored: false };
   proven = false;
   lastHeard = never;
   /** The newest heartbeat of a proven session. */

@@ -344,7 +344,10 @@ export class QuorumTracker {
     const decision = this.decision;
     if (this.#context.nameTakenUntil !== undefined) {
       this.#leaseEnds = forever;
-      return this.#become('lost', view, "another machine is using this node's name");
+      const reason = this.#context.isSuperseded
+        ? 'the cluster was restored from a backup without this machine'
+        : "another machine is using this node's name";
+      return this.#become('lost', view, reason);
     }
     if (this.#frozen) {
       this.#leaseEnds = forever;

@@ -3,6 +3,8 @@
  * kind of rejection has a counter. An unauthenticated datagram costs at most one key derivation, and derivations are
  * rate-limited per claimed sender.
  */
+import type { NodeId } from '@systole/kernel';
+import { type Generation, noGeneration, readGeneration } from '../context/generation.ts';
 import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, forever } from '../context/engine-context.ts';
 import type { DuplicateNodeDetector } from './duplicate-node.ts';
@@ -51,6 +53,7 @@ export class DatagramReceiver {
   readonly #peers: Peers;
   readonly #answerStale: (peer: Peer, linkId: number, to: Address) => void;
   readonly #nameIsTaken: (by: Peer) => void;
+  readonly #superseded: (by: NodeId, generation: number) => void;
   readonly #duplicateNodes: DuplicateNodeDetector;
   readonly #names: NameHolders;
   #tag: number;
@@ -61,6 +64,7 @@ export class DatagramReceiver {
     peers: Peers,
     answerStale: (peer: Peer, linkId: number, to: Address) => void,
     nameIsTaken: (by: Peer) => void,
+    superseded: (by: NodeId, generation: number) => void,
     duplicateNodes: DuplicateNodeDetector,
     names: NameHolders,
   ) {
@@ -68,6 +72,7 @@ export class DatagramReceiver {
     this.#peers = peers;
     this.#answerStale = answerStale;
     this.#nameIsTaken = nameIsTaken;
+    this.#superseded = superseded;
     this.#duplicateNodes = duplicateNodes;
     this.#names = names;
     this.rejected = new RejectedSenders(context);
@@ -99,6 +104,8 @@ export class DatagramReceiver {
     }
 
     const prefix = readPrefix(plain);
+    const generation = readGeneration(prefix);
+    if (this.#isOtherGeneration(generation, header, datagram.from)) return undefined;
     const isEarlier = prefix.incarnation < peer.incarnation;
     if (prefix.incarnation === noIncarnation || prefix.incarnation > peer.incarnation) {
       const isExpectedElsewhere =
@@ -139,7 +146,7 @@ export class DatagramReceiver {
     session.window.mark(header.counter);
     if (known === undefined) this.#noteKey(peer, header.keyId);
     this.#noteProtocol(peer, prefix);
-    peer.revision = prefix.configurationRevision;
+    peer.generation = generation;
 
     const link = peer.links[header.link] as PeerLink;
     if (datagram.via === 'multicast') link.lastMulticast = this.#context.arrivedAt;
@@ -157,6 +164,14 @@ export class DatagramReceiver {
       restarted,
       isNew: known === undefined,
     };
+  }
+
+  #isOtherGeneration({ number }: Generation, header: Header, from: Address): boolean {
+    const own = this.#context.generation.number;
+    if (number === own || number === noGeneration || own === noGeneration) return false;
+    if (number > own) this.#superseded(header.sender, number);
+    else this.rejected.add('olderGeneration', header, from);
+    return true;
   }
 
   /** Records the peer's protocol versions. Nodes without a common version never share a view. */
@@ -206,7 +221,13 @@ export class DatagramReceiver {
         this.rejected.add('otherCluster', header, from);
     } else if (header.sender === self) {
       counters.add('datagramsOwn');
-      this.#duplicateNodes.consider(header, bytes, from, () => this.rejected.add('ownName', header, from));
+      this.#duplicateNodes.consider(
+        header,
+        bytes,
+        from,
+        (prefix) => this.#isOtherGeneration(readGeneration(prefix), header, from),
+        () => this.rejected.add('ownName', header, from),
+      );
     } else if (this.#peers.get(header.sender) === undefined) {
       counters.add('datagramsUnknownNode');
       this.rejected.add('unknownNode', header, from);

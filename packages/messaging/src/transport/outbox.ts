@@ -4,6 +4,7 @@
  *
  * Batching is per event-loop turn and uses no delay timer: everything that one turn produces is sent together.
  */
+import { type Generation, writeGeneration } from '../context/generation.ts';
 import { invariant, type NodeId } from '@systole/kernel';
 import { freshBytes } from '../wire/bytes.ts';
 import type { Configuration } from '../context/configuration.ts';
@@ -46,6 +47,7 @@ export class Outbox {
   #sessionNumber = 0;
   #sessionSince = 0;
   #describes: Configuration | undefined;
+  #describesGeneration: Generation | undefined;
   #counter = 0;
   /** The header and prefix shared by all datagrams of the session. The link and counter are filled in per datagram. */
   readonly #head = new Uint8Array(headerBytes + prefixBytes);
@@ -78,16 +80,16 @@ export class Outbox {
 
   /** Writes the prefix from the current configuration. Must be called again when the configuration changes. */
   #describeSelf(): void {
-    const { incarnation, nameTakenUntil, configuration } = this.#context;
+    const { incarnation, nameTakenUntil, configuration, generation } = this.#context;
     writePrefix(this.#head, headerBytes, {
       incarnation: nameTakenUntil === undefined ? incarnation : noIncarnation,
       sessionNumber: this.#sessionNumber,
       protocolMin: configuration.protocol.min,
       protocolMax: configuration.protocol.max,
-      configurationRevision: configuration.revision,
-      flags: 0,
+      ...writeGeneration(generation),
     });
     this.#describes = configuration;
+    this.#describesGeneration = generation;
   }
 
   /** Whether a datagram belongs to this node's current session, meaning that it is our own multicast looped back. */
@@ -168,7 +170,8 @@ export class Outbox {
     if (this.#count === 0) return;
     if (this.#counter >= sessionDatagramsMax || this.#context.now - this.#sessionSince >= sessionMsMax)
       this.newSession();
-    if (this.#describes !== this.#context.configuration) this.#describeSelf();
+    if (this.#describes !== this.#context.configuration || this.#describesGeneration !== this.#context.generation)
+      this.#describeSelf();
     const budget = this.#links.budget();
     for (const [where, frames] of this.#frames)
       this.#send(frames, budget, () => this.#targets(where), where === all && this.#allCanWait);

@@ -122,7 +122,7 @@ export class ArbiterChannel {
       sessionNumber: 0,
       protocolMin: 1,
       protocolMax: 1,
-      configurationRevision: 0,
+      generation: 0,
       flags: 0,
     });
     datagram.set(body, headerBytes + prefixBytes);

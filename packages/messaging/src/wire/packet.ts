@@ -37,8 +37,9 @@ export interface Prefix {
   readonly sessionNumber: number;
   readonly protocolMin: number;
   readonly protocolMax: number;
-  readonly configurationRevision: number;
-  /** Bit 0: answer by unicast on this link. */
+  /** See `context/generation.ts`. */
+  readonly generation: number;
+  /** Bit 0: answer by unicast on this link. Bits 1 and 2 qualify the generation. */
   readonly flags: number;
 }
 
@@ -93,7 +94,7 @@ export function readPrefix(plain: Uint8Array): Prefix {
     sessionNumber: u16At(plain, 6),
     protocolMin: plain[8] as number,
     protocolMax: plain[9] as number,
-    configurationRevision: u32At(plain, 10),
+    generation: u32At(plain, 10),
     flags: u16At(plain, 14),
   };
 }
@@ -105,6 +106,6 @@ export function writePrefix(bytes: Uint8Array, at: number, prefix: Prefix): void
   view.setUint16(at + 6, prefix.sessionNumber);
   view.setUint8(at + 8, prefix.protocolMin);
   view.setUint8(at + 9, prefix.protocolMax);
-  view.setUint32(at + 10, prefix.configurationRevision);
+  view.setUint32(at + 10, prefix.generation);
   view.setUint16(at + 14, prefix.flags);
 }

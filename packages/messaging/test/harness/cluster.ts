@@ -214,7 +214,6 @@ export class Cluster {
         new Machine(self, {
           clusterName: 'test',
           self,
-          revision: 1,
           nodes,
           keys: [aKey(1)],
           links: options.links ?? [aLink(0)],

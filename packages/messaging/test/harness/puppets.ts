@@ -51,7 +51,6 @@ export class PuppetTheatre {
       configuration: {
         clusterName: 'test',
         self: 1,
-        revision: 1,
         nodes,
         keys: [aKey(1)],
         links: [aLink(0)],
@@ -145,7 +144,7 @@ export class PuppetTheatre {
       sessionNumber: puppet.sessionNumber,
       protocolMin: 1,
       protocolMax: 1,
-      configurationRevision: 1,
+      generation: 1,
       flags: 0,
     });
     bytes.set(body, headerBytes + prefixBytes);

@@ -28,7 +28,7 @@ export interface NodeConfiguration {
   readonly nodes: readonly string[];
   /** `fencing-grace` for a cluster that forms for the first time. */
   readonly initialGraceMs?: number;
-  readonly messaging: Omit<Configuration, 'self' | 'nodes' | 'revision'>;
+  readonly messaging: Omit<Configuration, 'self' | 'nodes'>;
   /** The key rotation that was in progress when this node stopped, as recorded in the key file. */
   readonly rotation?: Rotation;
   readonly quorum: NodeQuorumSettings;

@@ -83,6 +83,11 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
         level: 'error',
         text: `${node('by')} reports that another machine is in the cluster under this node's name: this machine stays idle. Give it a different name (the node setting in its configuration file), or switch one of the two off`,
       };
+    case 'superseded':
+      return {
+        level: 'error',
+        text: `${node('by')} reports that the cluster was restored from a backup without this machine, whose configuration is therefore obsolete: it stays idle. To let it join, stop its daemon, delete /etc/systole and /var/lib/systole, and run systole restore`,
+      };
     case 'nameAsked':
       return info("this node's address has changed: checking whether another machine uses its name");
     case 'nameFree':

@@ -43,7 +43,6 @@ export function messagingSetup(
       protocol: { ...protocol, min },
       self,
       nodes: ids.all,
-      revision: 1,
     },
     quorum,
     names: ids.names.map((name) => [ids.id(name) ?? 0, name] as const),

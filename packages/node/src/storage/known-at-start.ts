@@ -26,6 +26,8 @@ export interface FoundRecords {
    * counts as having lost that configuration, so that new nodes cannot form an empty cluster of their own.
    */
   readonly isJoining?: boolean;
+  /** Whether the same note says that this node was set up from a backup. */
+  readonly isRestored?: boolean;
   /** The newest configuration epoch that this node has seen, according to the same note. */
   readonly seen?: Pick<CibVersion, 'adminEpoch' | 'epoch'>;
   /** Whether the records come from another machine, which may have advanced since they were copied. */
@@ -46,7 +48,7 @@ export interface KnownAtStart extends Pick<SavedNode, 'membership' | 'cib' | 'ha
 }
 
 export function knownAtStart(found: FoundRecords): KnownAtStart {
-  const { cib, membership, wasMember, seen, isFromElsewhere = false, isJoining = false } = found;
+  const { cib, membership, wasMember, seen, isFromElsewhere = false, isJoining = false, isRestored = false } = found;
   const memory = membership.type === 'present' ? membership.content : undefined;
   const stored = cib.type === 'present' ? cib.content : cib.type === 'damaged' ? cib.previous : undefined;
   const hasBeenQuorate = wasMember || (memory?.quorum.lineage ?? 0) > 0 || (stored?.lineage ?? 0) > 0;
@@ -69,7 +71,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
   // Later views must have higher numbers, even if only the CIB still records the last one.
   const highestNumber = Math.max(memory?.highestNumber ?? 0, stored === undefined ? 0 : lineageOf(stored));
   return {
-    ...(memory === undefined && !hasForgotten
+    ...(memory === undefined && !hasForgotten && !isRestored
       ? {}
       : {
           membership: {
@@ -77,6 +79,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
             ...memory,
             highestNumber,
             ...(hasForgotten ? { hasForgotten: true as const } : {}),
+            ...(isRestored ? { isRestored: true as const } : {}),
           },
         }),
     ...(stored === undefined ? {} : { cib: stored }),

@@ -8,11 +8,20 @@ const formatVersion = 1;
 /** Limit on the decompressed size; far larger than any real backup. */
 const bytesMax = 256 * 1024 * 1024;
 
-export interface ArchivedFile {
+/** Backups of earlier releases have no owners. */
+export interface Ownership {
+  readonly mode: number;
+  readonly user?: string;
+  readonly group?: string;
+}
+
+export interface ArchivedEntry extends Ownership {
   /** `settings`: relative to the directory of the configuration file. `secrets`: relative to the secrets directory. */
   readonly place: 'settings' | 'secrets' | 'absolute';
   readonly path: string;
-  readonly mode: number;
+}
+
+export interface ArchivedFile extends ArchivedEntry {
   /** Base64. */
   readonly content: string;
 }
@@ -32,6 +41,9 @@ export interface Backup {
   readonly settings: string;
   readonly directory: string;
   readonly files: readonly ArchivedFile[];
+  /** The directories that contain the files. Absent in backups of earlier releases, as is `settingsOwnership`. */
+  readonly directories?: readonly ArchivedEntry[];
+  readonly settingsOwnership?: Ownership;
 }
 
 export const packBackup = (backup: Backup): Uint8Array =>
@@ -69,21 +81,29 @@ function parseObject(text: string): Readonly<Record<string, unknown>> {
 const isText = (value: unknown): value is string => typeof value === 'string';
 
 function isBackup(value: object): value is Backup {
-  const { cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory, files } = value as Partial<
-    Record<keyof Backup, unknown>
-  >;
+  const fields = value as Partial<Record<keyof Backup, unknown>>;
+  const { cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory } = fields;
+  const { files, directories = [], settingsOwnership } = fields;
   return (
     [cluster, node, createdAt, cibVersion, configuration, settings, directory].every(isText) &&
     Array.isArray(nodes) &&
     nodes.every(isText) &&
     Array.isArray(files) &&
-    files.every(isFile)
+    files.every((file) => isEntry(file) && isText((file as Partial<ArchivedFile>).content)) &&
+    Array.isArray(directories) &&
+    directories.every(isEntry) &&
+    (settingsOwnership === undefined || isOwnership(settingsOwnership))
   );
 }
 
-function isFile(value: unknown): boolean {
-  const { place, path, mode, content } = (value ?? {}) as Partial<Record<keyof ArchivedFile, unknown>>;
-  if (!isText(path) || !isText(content) || !Number.isInteger(mode)) return false;
+function isOwnership(value: unknown): boolean {
+  const { mode, user = '', group = '' } = (value ?? {}) as Partial<Record<keyof Ownership, unknown>>;
+  return Number.isInteger(mode) && isText(user) && isText(group);
+}
+
+function isEntry(value: unknown): boolean {
+  const { place, path } = (value ?? {}) as Partial<Record<keyof ArchivedEntry, unknown>>;
+  if (!isText(path) || !isOwnership(value)) return false;
   if (place === 'absolute') return isAbsolute(path);
   const staysInside = !isAbsolute(path) && !normalize(path).startsWith('..');
   return (place === 'settings' || place === 'secrets') && staysInside;

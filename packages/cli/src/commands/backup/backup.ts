@@ -8,7 +8,8 @@ import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
 import { secretsDirectory } from '../../shell/secret-files.ts';
-import { type ArchivedFile, packBackup } from './archive.ts';
+import { type ArchivedEntry, type ArchivedFile, packBackup } from './archive.ts';
+import { ownershipOf } from './ownership.ts';
 
 /** Keys, certificates and scripts are far smaller. A larger file in the directory is probably an earlier backup. */
 const fileBytesMax = 1024 * 1024;
@@ -50,7 +51,7 @@ function collectFiles(context: Context, path: string, settings: string, output: 
       return [];
     }
     const name = place === 'absolute' ? file : relative(base, file);
-    return [{ place, path: name, mode: stats.mode & 0o777, content: readFileSync(file).toString('base64') }];
+    return [{ place, path: name, ...ownershipOf(stats), content: readFileSync(file).toString('base64') }];
   };
   const outside = new Set(named.filter((file) => !file.startsWith(`${directory}/`)));
   return [
@@ -60,6 +61,19 @@ function collectFiles(context: Context, path: string, settings: string, output: 
     ...[...outside].flatMap((file) => archived('absolute', '/', file)),
     ...filesIn(secretsDirectory).flatMap((file) => archived('secrets', secretsDirectory, file)),
   ];
+}
+
+/** The directories on the paths to the files, whose modes may be all that protects them. Parents come first. */
+function directoriesOf(files: readonly ArchivedFile[], directory: string): readonly ArchivedEntry[] {
+  const parentsOf = (path: string): readonly string[] => {
+    const parent = dirname(path);
+    return parent === path || parent === '/' ? [] : [...parentsOf(parent), parent];
+  };
+  const bases = { settings: directory, secrets: secretsDirectory, absolute: '/' };
+  const entries = [{ place: 'settings', path: 'systole.yaml' } as const, ...files].flatMap(({ place, path }) =>
+    parentsOf(path).map((parent) => [join(bases[place], parent), { place, path: parent }] as const),
+  );
+  return [...new Map(entries)].map(([full, entry]) => ({ ...entry, ...ownershipOf(statSync(full)) }));
 }
 
 /** Replaces an earlier backup only once the new one is complete. */
@@ -105,9 +119,21 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
   };
   const what = `configuration ${cibVersion} of cluster ${cluster}, and the settings, keys and secrets of ${node}, to ${file}`;
   if (context.options.isDryRun) return context.answer({ ...facts, isDryRun: true }, `would save ${what}`);
+  const ownerships = { directories: directoriesOf(files, directory), settingsOwnership: ownershipOf(statSync(path)) };
   writeArchive(
     file,
-    packBackup({ cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory, files }),
+    packBackup({
+      cluster,
+      node,
+      nodes,
+      createdAt,
+      cibVersion,
+      configuration,
+      settings,
+      directory,
+      files,
+      ...ownerships,
+    }),
   );
   context.answer(facts, `saved ${what}\nKeep it confidential, and copy it off the cluster.`);
 }

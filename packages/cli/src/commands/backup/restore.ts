@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { restoredNote } from '@systole/api';
 import { allPrimitives, type Cib, isEqual, type Json } from '@systole/cib';
 import { renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
@@ -21,7 +22,8 @@ import { present } from '../../shell/time-zone.ts';
 import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
 import { configurationAfter } from '../configure/cib-import.ts';
-import { type Backup, unpackBackup } from './archive.ts';
+import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
+import { restoreOwnership } from './ownership.ts';
 import { restoredSettings } from './restored-settings.ts';
 import { restoreOptions } from '../../options/root.ts';
 
@@ -53,32 +55,45 @@ interface WrittenSettings {
   readonly quorum?: { readonly device?: { readonly arbiter?: unknown } };
 }
 
-interface FileToWrite {
-  readonly path: string;
-  readonly mode: number;
-  readonly content: Buffer;
-}
+const pathOf = ({ place, path }: ArchivedEntry, directory: string): string =>
+  join({ settings: directory, secrets: secretsDirectory, absolute: '/' }[place], path);
+
+type FileToWrite = Ownership & { readonly path: string; readonly content: Buffer };
 
 const filesOf = ({ files }: Backup, directory: string): readonly FileToWrite[] =>
-  files.map(({ place, path, mode, content }) => ({
-    path: join({ settings: directory, secrets: secretsDirectory, absolute: '/' }[place], path),
-    mode: mode & 0o777,
-    content: Buffer.from(content, 'base64'),
-  }));
+  files.map((file) => ({ ...file, path: pathOf(file, directory), content: Buffer.from(file.content, 'base64') }));
 
-/** Writes all files and then calls `finish`. If anything fails, the files are removed again. */
-function writeAll(files: readonly FileToWrite[], finish: () => void): void {
+/** Creates the directories and writes the files. Nothing is readable by others before it has its owner and mode. */
+function writeAll(context: Context, backup: Backup, directory: string, files: readonly FileToWrite[]): void {
+  const saved = new Map((backup.directories ?? []).map((entry) => [pathOf(entry, directory), entry]));
+  const own = (path: string, ownership: Ownership): void => {
+    const warning = restoreOwnership(path, ownership);
+    if (warning !== undefined) context.remark(warning);
+  };
+  const prepared = new Set<string>();
+  const prepare = (path: string): void => {
+    if (prepared.has(path) || path === dirname(path)) return;
+    prepared.add(path);
+    prepare(dirname(path));
+    const entry = saved.get(path);
+    const isNew = !existsSync(path);
+    const isInside = [directory, secretsDirectory].some((base) => path.startsWith(`${base}/`));
+    if (isNew) mkdirSync(path, { mode: entry !== undefined || isInside ? 0o700 : 0o755 });
+    // An existing directory elsewhere, such as /etc/ssl, belongs to the new machine.
+    if (entry !== undefined && (isNew || entry.place !== 'absolute')) own(path, entry);
+    else if (isNew && path.startsWith(`${directory}/`))
+      context.remark(`warning: this backup does not record the mode of ${path}, so only its owner may enter it`);
+  };
   const written: string[] = [];
   try {
-    for (const { path, mode, content } of files) {
-      mkdirSync(dirname(path), { recursive: true, mode: dirname(dirname(path)) === secretsDirectory ? 0o700 : 0o755 });
-      writeFileSync(path, content, { mode, flag: 'wx', flush: true });
-      written.push(path);
+    for (const file of files) {
+      prepare(dirname(file.path));
+      writeFileSync(file.path, file.content, { mode: 0o600, flag: 'wx', flush: true });
+      written.push(file.path);
+      own(file.path, file);
     }
-    finish();
   } catch (error) {
     for (const path of written) rmSync(path, { force: true });
-    if (error instanceof SystoleError) throw error;
     const code = (error as NodeJS.ErrnoException).code === 'EACCES' ? 'permission' : 'failed';
     throw new SystoleError(code, `nothing was restored: ${(error as Error).message}`);
   }
@@ -115,12 +130,19 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   const paths = [...missing.map((one) => one.path), path];
   const facts = { cluster, node, createdAt: backup.createdAt, files: paths };
   if (context.options.isDryRun) return context.answer(facts, `would write:\n  ${paths.join('\n  ')}\n\n${settings}`);
-  writeAll(missing, () => {
+  writeAll(context, backup, directory, missing);
+  try {
     mkdirSync(directory, { recursive: true, mode: 0o755 });
     checkNodeFile(context, path, settings);
     rmSync(`${path}.member`, { force: true });
-    writeFileSync(path, settings, { mode: 0o644, flag: 'wx', flush: true });
-  });
+    writeAll(context, backup, directory, [
+      { path: `${path}.member`, mode: 0o644, content: Buffer.from(restoredNote) },
+      { path, mode: 0o644, ...backup.settingsOwnership, content: Buffer.from(settings) },
+    ]);
+  } catch (error) {
+    for (const one of missing) rmSync(one.path, { force: true });
+    throw error;
+  }
   const others = nodes.filter((one) => one !== node);
   const steps = [
     'Make sure that the old machines are powered off',
@@ -164,7 +186,7 @@ async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, 
   const secrets = filesOf({ ...backup, files: backup.files.filter(({ place }) => place === 'secrets') }, '');
   const missing = secrets.filter(({ path }) => !existsSync(path));
   if (missing.length > 0 && !isDryRun) {
-    writeAll(missing, () => undefined);
+    writeAll(context, backup, dirname(nodeFilePath(context)), missing);
     context.remark('restored missing secrets on this node; run the same command on the other nodes to restore theirs');
   }
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');

@@ -24,6 +24,9 @@ export function controlDaemon(action: ServiceAction, file = DEFAULT_CONFIG): voi
       cause: error,
     });
   }
+  // The console outlives the daemon, to report that it is down. That is of no use on a machine that is being retired.
+  if (status === 0 && action === 'disable' && spawnSync('systemctl', ['is-active', '--quiet', UNIT]).status !== 0)
+    spawnSync('systemctl', ['stop', 'systole-console.service'], { stdio: 'ignore' });
   if (status === 0) return;
   const errors = isStart ? startErrors(since) : [];
   if (errors.length === 0) throw new SystoleError('failed', `systemctl ${action} systoled: ${stderr.trim()}`);

@@ -1,13 +1,16 @@
 /**
  * Single-use join tokens. Such a token holds no cluster key, only an address and a random secret. A background process on
  * the inviting node hands the real join token to the first client that proves the secret in a TLS handshake, and then
- * exits. It also exits when the token expires, so nothing is stored and no port stays open.
+ * exits. It also exits when the token expires or is revoked, so no secret is stored and no port stays open.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
 import { text as readAll } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, createServer } from 'node:tls';
 import { SystoleError } from '@systole/kernel';
 
@@ -16,6 +19,8 @@ const mark = 'systole-once1.';
 const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 const identity = 'systole-join';
 const connectionTimeoutMs = 10_000;
+/** How often the background process checks whether its token was revoked. */
+const revocationCheckMs = 200;
 
 export interface Invitation {
   readonly host: string;
@@ -29,6 +34,31 @@ export interface Invitation {
 /** What the background process needs. */
 export interface Offer extends Invitation {
   readonly token: string;
+  /** The token is valid while this file contains `expiresAt`. */
+  readonly marker: string;
+}
+
+export const markerOf = (nodeFile: string, port: number | ''): string => `${nodeFile}.token-${port}`;
+
+function readMarker(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+/** Revokes the open tokens of this node, or the one on a port, and returns their number once the ports are free. */
+export async function revokeOffers(nodeFile: string, port?: number): Promise<number> {
+  const markers = readdirSync(dirname(nodeFile))
+    .filter((name) => name.startsWith(basename(markerOf(nodeFile, ''))))
+    .map((name) => join(dirname(nodeFile), name))
+    .filter((path) => port === undefined || path === markerOf(nodeFile, port));
+  const open = markers.filter((path) => Date.parse(readMarker(path) ?? '') > Date.now());
+  for (const path of markers) rmSync(path, { force: true });
+  if (open.length > 0) await sleep(5 * revocationCheckMs);
+  return open.length;
 }
 
 export const newInvitation = (host: string, port: number, lifetimeMs: number): Invitation => ({
@@ -64,22 +94,24 @@ function readInvitation(text: string): Invitation {
 export async function serveOffer(
   offer: Offer,
 ): Promise<{ readonly port: number; readonly finished: Promise<unknown> }> {
-  let isOpen = true;
+  const isCurrent = (): boolean => readMarker(offer.marker) === offer.expiresAt;
+  // Timers stand still while a machine is suspended, so the clock is checked.
+  const isOpen = (): boolean => isCurrent() && Date.now() < Date.parse(offer.expiresAt);
   const close = (): void => {
-    isOpen = false;
-    clearTimeout(expiry);
+    if (isCurrent()) rmSync(offer.marker);
+    clearInterval(check);
     server.close();
   };
   const pskCallback = (): Uint8Array => Buffer.from(offer.secret, 'hex');
   const server = createServer({ ...tlsOptions, pskCallback, handshakeTimeout: connectionTimeoutMs }, (socket) => {
     socket.on('error', () => socket.destroy()).setTimeout(connectionTimeoutMs, () => socket.destroy());
-    // Timers stand still while a machine is suspended, so the clock is checked too.
-    socket.end(isOpen && Date.now() < Date.parse(offer.expiresAt) ? offer.token : '');
+    socket.end(isOpen() ? offer.token : '');
     close();
   });
   server.on('tlsClientError', (_, socket) => socket.destroy());
   await once(server.listen(offer.port, offer.host), 'listening');
-  const expiry = setTimeout(close, Math.max(0, Date.parse(offer.expiresAt) - Date.now()));
+  writeFileSync(offer.marker, offer.expiresAt);
+  const check = setInterval(() => (isOpen() ? undefined : close()), revocationCheckMs);
   return { port: (server.address() as { readonly port: number }).port, finished: once(server, 'close') };
 }
 
@@ -103,9 +135,7 @@ export async function startOffer(offer: Offer): Promise<void> {
   child.unref();
   const problem = first instanceof Buffer ? first.toString().trim() : 'the background process has exited';
   if (problem === '') return;
-  const advice = problem.includes('EADDRINUSE')
-    ? '; if another single-use token is still open, use it first, or choose another --port'
-    : '';
+  const advice = problem.includes('EADDRINUSE') ? '; choose another with --port' : '';
   throw new SystoleError('failed', `cannot listen on TCP port ${offer.port}: ${problem}${advice}`);
 }
 
@@ -134,7 +164,7 @@ export async function redeem(text: string): Promise<string> {
   const why =
     Date.now() >= Date.parse(expiresAt)
       ? `the join token expired at ${expiresAt}`
-      : `the join token has already been used, or TCP port ${port} of ${host} is blocked (${problem})`;
+      : `the join token has already been used or revoked, or TCP port ${port} of ${host} is blocked (${problem})`;
   throw new SystoleError(
     'refused',
     `${why}; for a new one, run this on an existing node: systole cluster token --single-use`,

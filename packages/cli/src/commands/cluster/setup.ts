@@ -6,12 +6,13 @@ import { dirname, join as joinPath, resolve } from 'node:path';
 import {
   type FileSettings,
   joiningNote,
+  restoredNote,
   type SharedSettings,
   sharedSettingsOf,
   skipEmptySections,
   withSharedSettings,
 } from '@systole/api';
-import { formatDuration, parseDuration, SystoleError } from '@systole/kernel';
+import { counted, formatDuration, parseDuration, SystoleError } from '@systole/kernel';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
@@ -19,7 +20,15 @@ import { UsageError } from '../../shell/failure.ts';
 import { checkNodeFile } from './check-node-file.ts';
 import { detectPlatform } from '../../shell/platform.ts';
 import { readPacked } from '../../shell/compressed-file.ts';
-import { isInvitation, newInvitation, redeem, startOffer, writeInvitation } from './invitation.ts';
+import {
+  isInvitation,
+  newInvitation,
+  redeem,
+  startOffer,
+  writeInvitation,
+  markerOf,
+  revokeOffers,
+} from './invitation.ts';
 import { isKeyLine, tokenKey } from './key.ts';
 import { networkPreflight, preflight } from './preflight.ts';
 import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
@@ -348,6 +357,15 @@ export async function token(context: Context, args: readonly string[]): Promise<
       cause: error,
     });
   }
+  if (values.revoke === true) {
+    if (values['single-use'] === true) throw new UsageError('--revoke cannot be combined with --single-use');
+    if (context.options.isDryRun) throw new DryRunStop();
+    const revoked = await revokeOffers(file);
+    return context.answer(
+      { revoked },
+      revoked === 0 ? 'no single-use token is open' : `revoked ${counted(revoked, 'token')}`,
+    );
+  }
   const [link = {}] = settings.links ?? [];
   // Peer addresses are listed in the same order as the node names.
   const at = Math.max(0, settings.nodes?.indexOf(settings.node ?? '') ?? 0);
@@ -364,7 +382,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
     ...(grace.ok ? { graceMs: grace.value } : {}),
-    ...(existsSync(`${file}.member`) ? { isEstablished: true } : {}),
+    ...(isEstablished(file) ? { isEstablished: true } : {}),
     shared: sharedSettingsOf(settings, settings.node ?? shortHostName(), (one) => addressOfInterface(one.interface)),
   });
   if (values['single-use'] !== true) return context.answer({ token: result }, result);
@@ -372,11 +390,16 @@ export async function token(context: Context, args: readonly string[]): Promise<
   if (host === undefined) throw new SystoleError('refused', 'a single-use token requires a link with an address');
   const invitation = newInvitation(host, readPort(values.port), readLifetime(values.expires ?? '15m'));
   if (context.options.isDryRun) throw new DryRunStop();
-  await startOffer({ ...invitation, token: result });
   const { port, expiresAt } = invitation;
+  if ((await revokeOffers(file, port)) > 0) context.remark('the previous single-use token is no longer valid');
+  await startOffer({ ...invitation, token: result, marker: markerOf(resolve(file), port) });
   context.remark(`valid once, until ${expiresAt}; the new machine must be able to reach TCP port ${port} of ${host}`);
   context.answer({ token: writeInvitation(invitation), expiresAt }, writeInvitation(invitation));
 }
+
+/** Whether the cluster has had quorum. A restored node has a note before that. */
+const isEstablished = (file: string): boolean =>
+  existsSync(`${file}.member`) && readFileSync(`${file}.member`, 'utf8') !== restoredNote;
 
 const lifetimeMaxMs = 24 * 3_600_000;
 

@@ -156,6 +156,11 @@ export class ConsoleHost {
     this.#endServing = undefined;
   }
 
+  /** Makes the process exit, because the node is leaving the cluster permanently. The configuration file is unchanged. */
+  retire(): Promise<void> {
+    return this.#inTurn(() => ConsoleDirectory.clear(this.#directory));
+  }
+
   get may(): ConsoleCeiling {
     return this.#wanted.may;
   }

@@ -5,7 +5,7 @@
  * node still has the configuration.
  */
 import { readFile } from 'node:fs/promises';
-import { joiningNote } from '@systole/api';
+import { joiningNote, restoredNote } from '@systole/api';
 import { type CibVersion, compareVersions } from '@systole/cib';
 import { replaceFile } from '@systole/linux/system/replace-file';
 
@@ -20,6 +20,8 @@ export interface Noted {
   readonly wasMember: boolean;
   /** Set if `cluster join` wrote the note, with the token of a cluster that has already had quorum. */
   readonly isJoining?: true;
+  /** Set if `restore` wrote the note. */
+  readonly isRestored?: true;
   readonly seen?: Epochs;
   /** Set if another machine wrote the note, which means that the disk was moved or cloned. */
   readonly isFromElsewhere?: true;
@@ -55,6 +57,7 @@ export class MemberNote {
   async read(): Promise<Noted> {
     const text = await readFile(this.#path, 'utf8').catch(() => '');
     if (text === joiningNote) return { wasMember: false, isJoining: true };
+    if (text === restoredNote) return { wasMember: false, isRestored: true };
     const [of, ...lines] = text.split('\n');
     if (of !== this.#of) return { wasMember: false };
     const [, machine = this.#machine] = /^machine (\w+)$/mu.exec(lines.join('\n')) ?? [];

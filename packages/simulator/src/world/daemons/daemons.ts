@@ -2,7 +2,7 @@
  * Manages the daemons on all machines: starts them from their disks, wakes them, delivers their inputs, and executes
  * their effects in the simulated world.
  */
-import { type FileSettings, joiningNote } from '@systole/api';
+import { type FileSettings, joiningNote, restoredNote } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ScheduleOutcome } from '@systole/crm';
 import {
@@ -304,6 +304,7 @@ export class Daemons {
       cib: this.#load(machine, 'cib') as Found<CibRecord>,
       wasMember: typeof notedBy === 'number',
       isJoining: notedBy === joiningNote,
+      isRestored: notedBy === restoredNote,
       isFromElsewhere: typeof notedBy === 'number' && notedBy !== machine.id,
     });
     const { membership, cib, hasLostCib = false, isFromElsewhere = false } = known;

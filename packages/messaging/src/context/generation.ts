@@ -1,0 +1,59 @@
+/**
+ * The generation of the cluster. Restoring a cluster from a backup keeps its name and key but starts a new history, whose
+ * view numbers and votes cannot be compared with the old ones. Every datagram therefore names its sender's generation, and
+ * nodes of different generations ignore each other.
+ *
+ * A node without history has no generation, and joins any. It takes the generation of its first quorate view. A new one
+ * starts only if no member of that view has any history, so restoring one node of a running cluster changes nothing.
+ */
+import type { QuorumReport } from '@systole/kernel';
+import type { Member } from '../view/view.ts';
+import type { Prefix } from '../wire/packet.ts';
+import type { SavedRecord } from './contract.ts';
+
+/** The generation of a cluster that was never restored. Earlier releases always send it. */
+export const firstGeneration = 1;
+export const noGeneration = 0;
+
+/** Prefix flags. A node without a generation sends `firstGeneration`, because earlier releases accept no other. */
+const hasNoneFlag = 2;
+const isRestoredFlag = 4;
+
+export interface Generation {
+  readonly number: number;
+  /** The node has no generation, and was set up from a backup. */
+  readonly isRestored: boolean;
+}
+
+/** The generation of a record that names none. */
+export const impliedGeneration = (lineage = 0): number => (lineage > 0 ? firstGeneration : noGeneration);
+
+export const savedGeneration = (saved: SavedRecord | undefined): Generation => ({
+  number: saved?.generation ?? impliedGeneration(saved?.quorum?.lineage),
+  isRestored: saved?.isRestored === true,
+});
+
+export const writeGeneration = ({ number, isRestored }: Generation): Pick<Prefix, 'generation' | 'flags'> =>
+  number === noGeneration
+    ? { generation: firstGeneration, flags: hasNoneFlag | (isRestored ? isRestoredFlag : 0) }
+    : { generation: number, flags: 0 };
+
+export const readGeneration = ({ generation, flags }: Prefix): Generation => ({
+  number: (flags & hasNoneFlag) === 0 ? generation : noGeneration,
+  isRestored: (flags & isRestoredFlag) !== 0,
+});
+
+/**
+ * The generation of a quorate view, from what its members have announced and promised. A new one is numbered by the time
+ * at which the last member started, on which all agree. It stays unknown if all members have lost their records.
+ */
+export function generationOfView(
+  members: readonly (Pick<Member, 'incarnation'> & Generation)[],
+  reports: readonly QuorumReport[],
+): number {
+  const known = Math.max(...members.map(({ number }) => number));
+  if (known !== noGeneration || reports.some(({ memory }) => memory.lineage > 0)) return known;
+  if (members.some(({ isRestored }) => isRestored))
+    return Math.max(firstGeneration + 1, ...members.map(({ incarnation }) => Math.floor(incarnation / 1000)));
+  return reports.some(({ memory }) => memory.hasForgotten === true) ? noGeneration : firstGeneration;
+}
