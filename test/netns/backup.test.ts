@@ -1,11 +1,12 @@
 /** A cluster is backed up, stopped from one node, and restored on empty machines. A new node joins with a single-use token. */
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { chown, cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { tryRun } from '../lab/command.ts';
 import { root } from '../support/repository.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
+const nobody = 65_534;
 const nodes = ['n1', 'n2'];
 const configuration = `
 primitive power stonith:fence_netns params socket=POWER pcmk_reboot_action=off op monitor interval=60s
@@ -27,6 +28,9 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
     await cluster.runsOn('address');
     const before = await lab.systole('n1', 'configure', 'show');
     const backup = join(lab.folder, 'cluster.backup');
+    await mkdir(join(directoryOf('n1'), 'private'), { mode: 0o710 });
+    await writeFile(join(directoryOf('n1'), 'private', 'password'), 'secret', { mode: 0o644 });
+    await chown(join(directoryOf('n1'), 'private', 'password'), nobody, nobody);
     await lab.systole('n1', 'backup', backup);
 
     const logStart = lab.log.length;
@@ -36,12 +40,15 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
     expect(messages).toContain('stop of address on n1 done');
     expect(messages.filter((text) => /^start of|fencing n/u.test(text))).toEqual([]);
 
+    await cp(directoryOf('n2'), directoryOf('old'), { recursive: true, filter: (path) => !path.endsWith('.sock') });
     for (const node of nodes) await rm(directoryOf(node), { recursive: true });
     const damaged = join(lab.folder, 'damaged.backup');
     await writeFile(damaged, (await readFile(backup)).subarray(0, -20));
     expect((await restore('n1', damaged)).stderr).toContain('is damaged');
     await expect(readFile(join(directoryOf('n1'), 'systole.yaml'))).rejects.toThrow('ENOENT');
     for (const node of nodes) expect(await restore(node, backup)).toMatchObject({ code: 0 });
+    expect((await stat(join(directoryOf('n2'), 'private'))).mode & 0o777).toBe(0o710);
+    expect(await stat(join(directoryOf('n2'), 'private', 'password'))).toMatchObject({ uid: nobody, gid: nobody });
     for (const node of nodes) lab.restartDaemon(node);
     await lab.settled(nodes);
     expect(await lab.systole('n2', 'restore', backup)).toContain('restored the configuration');
@@ -50,7 +57,21 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
       before.split('\n').toSorted(),
     );
 
+    // The old n2 is powered on in place of the new one.
+    await lab.systole('n1', 'configure', 'property', 'batch-limit=7');
+    await lab.systole('n2', '--wait=30', 'cluster', 'stop');
+    await lab.daemon('n2').ended;
+    await rm(directoryOf('n2'), { recursive: true });
+    await cp(directoryOf('old'), directoryOf('n2'), { recursive: true });
+    lab.restartDaemon('n2');
+    const reports = (node: string, code: string) => async () =>
+      (await lab.trySystole(node, ['--json', 'status'])).stdout.includes(`"${code}"`);
+    await lab.until('the old n2 knows why it is kept out', reports('n2', 'node.superseded'), 30_000);
+    await lab.until('n1 names the old machine', reports('n1', 'peer.superseded'), 30_000);
+    expect(await lab.systole('n1', 'configure', 'show')).toContain('batch-limit=7');
+
     await lab.addMachine('n3');
+    await lab.systole('n1', 'cluster', 'token', '--single-use'); // replaced by the next one
     const token = await lab.file('token', await lab.systole('n1', 'cluster', 'token', '--single-use'));
     const joinWith = (name: string, own: string) =>
       shell(

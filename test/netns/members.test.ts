@@ -1,8 +1,10 @@
 /** Nodes, votes and addresses change from the shell, while the daemons and a service keep running. */
 import { appendFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
+import { childrenOf, sendSignal } from '../lab/processes.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -76,6 +78,39 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
       .filter(({ event, msg }) => event.startsWith('fencing.') || /\b(stop|start) of address\b/.test(msg));
     expect(disruptions).toEqual([]);
     expect(await cluster.runsOn('address')).toBe('n1');
+    expect(cluster.watch.overlaps()).toEqual([]);
+  });
+});
+
+describe.skipIf(notHere !== undefined)('a three-node cluster', () => {
+  test('runs one procedure at a time, and refuses to forget a node that left a service running', async () => {
+    await using cluster = await openCluster(service.replace('100: n1', '100: n3'));
+    const { lab } = cluster;
+    const status = (): Promise<StatusReport> => lab.ask('n1', 'GET', '/v1/status');
+    const procedure = async (): Promise<unknown> => (await status()).procedure;
+    expect(await cluster.runsOn('address')).toBe('n3');
+
+    // The shell is killed as soon as it has put the node in standby.
+    await lab.systole('n1', 'configure', 'property', 'transition-delay=3s');
+    const shell = lab.startSystole('n1', ['cluster', 'remove', 'n3', '--drain'], () => undefined);
+    const isInStandby = async (): Promise<boolean> => (await status()).nodes.some(({ standby }) => standby);
+    await lab.until('n3 is in standby', isInStandby, 60_000);
+    for (const pid of childrenOf(shell.process.pid)) sendSignal(pid, 'SIGKILL');
+    await lab.systole('n1', 'configure', 'property', 'transition-delay=0');
+    expect((await lab.trySystole('n2', ['status'])).stdout).toContain('systole cluster remove n3 --drain');
+    const second = await lab.trySystole('n1', ['cluster', 'remove', 'n2', '--drain']);
+    expect(second.stderr).toContain('"cluster remove n3 --drain" (started by root on n1) is in progress');
+    expect(await lab.systole('n2', '--wait=30', 'cluster', 'cancel')).toContain('n3 is no longer in standby');
+    expect(await procedure()).toBeUndefined();
+    expect(await cluster.runsOn('address')).toBe('n3');
+
+    await lab.systole('n1', '--wait=30', 'node', 'maintenance', 'n3');
+    await lab.signalDaemon('n3', 'SIGTERM');
+    await lab.daemon('n3').ended;
+    await lab.settled(['n1', 'n2']);
+    for (const command of ['cluster remove n3', 'cluster replace n3', '--force configure delete n3'])
+      expect((await lab.trySystole('n1', command.split(' '))).stderr).toContain('n3 may still be running address');
+    expect(await procedure()).toBeUndefined();
     expect(cluster.watch.overlaps()).toEqual([]);
   });
 });

@@ -79,6 +79,8 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('--dry-run cluster replace n3 --drain', { says: /stop its daemon, and prepare for its replacement/ }),
   fails('cluster add n3', 1, /already a member/),
   of('--dry-run cluster add n4', { says: /would add n4 in standby/ }),
+  of('cluster cancel', { says: /no procedure is in progress/ }),
+  of('cluster token --revoke', { says: /no single-use token is open/ }),
   fails('cluster address n2 10.77.0.99', 1, /10.77.0.99 is not an address of this machine/),
   of('cluster wait_for_startup'),
   fails('bogus', 2, /unknown command "bogus"/),

@@ -10,6 +10,7 @@ export class Allowances {
   readonly #fenceable = new Set<string>();
   readonly #absent = new Set<string>();
   readonly #evacuated = new Set<string>();
+  readonly #drained = new Set<string>();
   readonly #restartable = new Set<string>();
   readonly #badDisks = new Set<string>();
   readonly #pausedMs = new Map<string, number>();
@@ -29,6 +30,16 @@ export class Allowances {
   nodeLeaves(node: string): void {
     this.voteIsMissing(node);
     this.servicesMove(node);
+  }
+
+  /** Another node may tell this one to shut down. */
+  nodeIsDrained(node: string): void {
+    this.#drained.add(node);
+    this.nodeLeaves(node);
+  }
+
+  isDrained(node: string): boolean {
+    return this.#drained.has(node);
   }
 
   /** Any node may lose contact with any other. */
@@ -93,7 +104,15 @@ export class Allowances {
 
   /** The cluster has converged: the next round starts without allowances. */
   reset(): void {
-    for (const set of [this.#fenceable, this.#absent, this.#evacuated, this.#restartable, this.#badDisks]) set.clear();
+    for (const set of [
+      this.#fenceable,
+      this.#absent,
+      this.#evacuated,
+      this.#drained,
+      this.#restartable,
+      this.#badDisks,
+    ])
+      set.clear();
     this.#pausedMs.clear();
     this.#extraRecoveryMs = 0;
   }

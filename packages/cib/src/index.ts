@@ -202,7 +202,7 @@ export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
 export type { Procedure } from './model/status.ts';
 export { claimTurn, describeProcedure, type TurnClaim, withProcedure } from './changes/turn.ts';
-export { mayStillRun } from './configuration/may-still-run.ts';
+export { mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';

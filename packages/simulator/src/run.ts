@@ -56,7 +56,7 @@ const SETUP_MAX_MS = 70_000;
 
 export function run(plan: FaultPlan, subject: Subject): RunResult {
   const transcript = new Transcript();
-  const laws = safetyLaws(plan.settings);
+  let laws = safetyLaws(plan.settings);
   const settlement = new Settlement();
   let violation: Violation | undefined;
   const broken = (law: string, text: string): void => {
@@ -75,6 +75,8 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     }
     recordEvent(event, world, transcript);
     settlement.see(event, world.now);
+    // A restored cluster starts a new history, with its own view numbers and acknowledged changes.
+    if (event.type === 'disaster') laws = safetyLaws(plan.settings);
     for (const law of laws) {
       const text = law.see(event, world);
       if (text !== undefined) broken(law.id, text);
@@ -116,7 +118,8 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   /** Runs until the cluster has converged and stays converged. */
   const settle = (): void => {
     const quietAt = world.now;
-    const stableMs = share(plan.seed, 'rest') < LONG_STABLE_SHARE ? LONG_STABLE_MS : STABLE_MS;
+    const stableMs =
+      share(plan.seed, 'rest') < LONG_STABLE_SHARE && plan.settings.careless !== true ? LONG_STABLE_MS : STABLE_MS;
     let stableSince: number | undefined;
     while (isFine()) {
       advance(500);

@@ -25,6 +25,7 @@ class FakeWorld implements TrueWorld {
   now = 0;
   readonly settings = settings;
   full = 0;
+  isOperatorBusy = false;
   /** Paused machines whose arbiter lease has expired. */
   asleep: readonly number[] = [];
   isPowered = (): boolean => true;

@@ -2,7 +2,7 @@
  * After the faults the cluster becomes idle by itself, and its status matches the machines. After the routine cleanup
  * that the manual asks of an operator, every service runs and is monitored.
  */
-import { routes, type StatusReport } from '@systole/api';
+import { type NetworkReport, routes, type StatusReport } from '@systole/api';
 import { sleep } from '../../lab/command.ts';
 import type { SoakCluster } from '../rig/cluster.ts';
 import type { Soak } from '../soak.ts';
@@ -36,6 +36,7 @@ function whyNotIdle(cluster: SoakCluster, statuses: readonly StatusReport[], fir
 function whyIncomplete(cluster: SoakCluster, status: StatusReport): string | undefined {
   const badDisk = status.nodes.find(({ diskProblem }) => diskProblem !== undefined);
   if (badDisk !== undefined) return `the disk of ${badDisk.name} is still reported: ${badDisk.diskProblem}`;
+  if (status.procedure !== undefined) return `a procedure remains after cleanup: ${status.procedure.command}`;
   if (status.failures.length > 0) return `failures remain after cleanup: ${JSON.stringify(status.failures)}`;
   const running = cluster.running();
   const missing = expectedServices(cluster.topology.nodes).filter(
@@ -58,7 +59,11 @@ async function readmit({ cluster, report }: Soak, statuses: readonly StatusRepor
         .catch(({ message }: Error) => report.log(`${node} cannot readmit ${target}: ${message}`));
 }
 
-async function cleanUp(cluster: SoakCluster, { node, nodes, failures }: StatusReport): Promise<void> {
+async function cleanUp(cluster: SoakCluster, { node, nodes, failures, procedure }: StatusReport): Promise<void> {
+  if (procedure !== undefined) await cluster.shell(node, 'cluster', 'cancel');
+  const { members = [] } = await cluster.lab.ask<NetworkReport>(node, 'GET', routes.network);
+  for (const { name } of members.filter(({ votes }) => votes === 0))
+    await cluster.shell(node, 'quorum', 'votes', `${name}=1`);
   for (const { name } of nodes.filter(({ standby }) => standby)) await cluster.shell(node, 'node', 'online', name);
   if (failures.length > 0) await cluster.shell(node, 'resource', 'cleanup');
 }

@@ -13,10 +13,10 @@ const diskErrors = /^(?:messaging\.problem|record\.(?:damaged|lost)|cib\.(?:lost
 
 const limits = { 'MB of memory': 400, 'open files': 120, 'MB of state': 48 };
 
-function isExpected({ code, signal, received }: DaemonExit, hasBadDisk: boolean): boolean {
+function isExpected({ code, signal, received }: DaemonExit, hasBadDisk: boolean, isDrained: boolean): boolean {
   if (signal !== null) return received.has(signal); // a daemon that is still loading has no handler for SIGTERM
   // Status 1: a shutdown that could not be graceful, or a start on an unusable disk.
-  return received.has('SIGTERM') ? code === 0 || code === 1 : code === 1 && hasBadDisk;
+  return received.has('SIGTERM') || isDrained ? code === 0 || code === 1 : code === 1 && hasBadDisk;
 }
 
 export function watchDaemons({ cluster: { events }, allow, report }: Soak): void {
@@ -29,7 +29,7 @@ export function watchDaemons({ cluster: { events }, allow, report }: Soak): void
     if (isInternal) report.violation('daemon-health', `${node} logged ${event}: ${msg}`);
   });
   events.on('daemonExit', (node, exit) => {
-    if (!isExpected(exit, allow.hasBadDisk(node)))
+    if (!isExpected(exit, allow.hasBadDisk(node), allow.isDrained(node)))
       report.violation('daemon-health', `the daemon of ${node} exited unexpectedly with ${exit.signal ?? exit.code}`);
     if (exit.code !== 0) allow.nodeFails(node);
   });

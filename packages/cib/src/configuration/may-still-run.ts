@@ -1,6 +1,10 @@
 /** Tells whether an offline member may still be running resources. Removing or replacing it would start them twice. */
 import { sh } from '@systole/kernel';
+import type { AttributeSet } from '../model/attributes.ts';
+import { parseBoolean } from '../model/boolean.ts';
 import type { Cib } from '../model/cib.ts';
+import type { Configuration } from '../model/configuration.ts';
+import type { Resource } from '../model/resources.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import { clusterOption } from '../options/read.ts';
 
@@ -23,9 +27,50 @@ export function mayStillRun(
   }
   const isConfigured = configuration.nodes.some(({ name }) => name === node);
   const isUnseen = state === undefined && isConfigured && clusterOption(configuration, 'startup-fencing');
-  if (!(isUnseen || state?.expected === 'member') || !clusterOption(configuration, 'fencing-enabled')) return undefined;
+  if (!isUnseen && state?.expected !== 'member') return undefined;
+  // Without fencing, the resources of a lost node have been started elsewhere anyway, unless they are unmanaged.
+  if (!clusterOption(configuration, 'fencing-enabled'))
+    return state !== undefined && mayLeaveServices(configuration)
+      ? {
+          text: `${node} was lost, and may still be running resources that are unmanaged or in maintenance`,
+          advice: confirm,
+        }
+      : undefined;
   return {
     text: `${node} is unclean and must be fenced before it can be removed or replaced`,
     advice: `if it cannot be fenced, ${confirm}`,
   };
+}
+
+/**
+ * Whether a daemon that shuts down may leave resources running, because something is in maintenance or unmanaged. Rules
+ * are assumed to apply.
+ */
+export function mayLeaveServices({ options, nodes, resourceDefaults, resources }: Configuration): boolean {
+  const hasValue = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>
+    sets.some(({ pairs }) =>
+      pairs.some(({ name: one, value }) => one === name && (parseBoolean(value ?? '') === true) === wanted),
+    );
+  const isHandsOff = (meta: readonly AttributeSet[]): boolean =>
+    hasValue(meta, 'maintenance', true) || hasValue(meta, 'is-managed', false);
+  return (
+    hasValue(options, 'maintenance-mode', true) ||
+    nodes.some(({ attributes }) => hasValue(attributes, 'maintenance', true)) ||
+    isHandsOff(resourceDefaults) ||
+    resources.some((resource) => metaSets(resource).some(isHandsOff))
+  );
+}
+
+function metaSets(resource: Resource): readonly (readonly AttributeSet[])[] {
+  switch (resource.kind) {
+    case 'primitive':
+    case 'template':
+      return [resource.meta];
+    case 'group':
+      return [resource.meta, ...resource.members.map(({ meta }) => meta)];
+    case 'clone':
+      return [resource.meta, ...metaSets(resource.member)];
+    case 'bundle':
+      return [resource.meta, ...(resource.primitive === undefined ? [] : [resource.primitive.meta])];
+  }
 }

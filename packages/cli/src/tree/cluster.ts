@@ -103,7 +103,7 @@ export const cluster: Level = {
       summary: 'restart the daemon on this node',
       details:
         'The restart waits for any other procedure, so running it on all nodes at once restarts one after another. ' +
-        'With --force, or without quorum, it does not wait.',
+        'It is refused if the other nodes would lose quorum and stop resources. With --force, or without quorum, it starts at once.',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'restart'),
     },

@@ -3,15 +3,7 @@
  * even if resources keep running (in maintenance, or unmanaged). Nothing resets such a node any more, so only a fence
  * device or an operator can confirm that its resources have stopped.
  */
-import {
-  type AttributeSet,
-  type Cib,
-  clusterOption,
-  type Configuration,
-  type NodeState,
-  parseBoolean,
-  type Resource,
-} from '@systole/cib';
+import { type Cib, clusterOption, mayLeaveServices, type NodeState } from '@systole/cib';
 import { hasHistory } from './node-state.ts';
 
 const markKey = 'systole-unguarded';
@@ -44,37 +36,4 @@ export function persistentNodeStates(cib: Cib): readonly NodeState[] {
       },
     ];
   });
-}
-
-/**
- * Whether a daemon that shuts down may leave resources running, because something is in maintenance or unmanaged. Rules
- * are assumed to apply.
- */
-export function mayLeaveServices({ options, nodes, resourceDefaults, resources }: Configuration): boolean {
-  const hasValue = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>
-    sets.some(({ pairs }) =>
-      pairs.some(({ name: one, value }) => one === name && (parseBoolean(value ?? '') === true) === wanted),
-    );
-  const isHandsOff = (meta: readonly AttributeSet[]): boolean =>
-    hasValue(meta, 'maintenance', true) || hasValue(meta, 'is-managed', false);
-  return (
-    hasValue(options, 'maintenance-mode', true) ||
-    nodes.some(({ attributes }) => hasValue(attributes, 'maintenance', true)) ||
-    isHandsOff(resourceDefaults) ||
-    resources.some((resource) => metaSets(resource).some(isHandsOff))
-  );
-}
-
-function metaSets(resource: Resource): readonly (readonly AttributeSet[])[] {
-  switch (resource.kind) {
-    case 'primitive':
-    case 'template':
-      return [resource.meta];
-    case 'group':
-      return [resource.meta, ...resource.members.map(({ meta }) => meta)];
-    case 'clone':
-      return [resource.meta, ...metaSets(resource.member)];
-    case 'bundle':
-      return [resource.meta, ...(resource.primitive === undefined ? [] : [resource.primitive.meta])];
-  }
 }

@@ -101,12 +101,12 @@ function* moveResources(run: Run, node: string): Steps {
   const before = yield* run.observe();
   // A fence device may be allowed to run only on this node.
   const services = runningOn(before, node).filter(({ agent }) => agent?.startsWith('stonith:') !== true);
+  const watched = services.slice(0, watchedMax).map(({ rsc }) => rsc);
+  // The node's daemon watches these too, in case this command is killed (`failed-drain.ts` in `crm`).
   const data = {
-    services: services
-      .slice(0, watchedMax)
-      .map(({ rsc }) => rsc)
-      .join(' '),
+    services: watched.join(' '),
     ...run.procedure?.data,
+    ...(run.options.isForced ? { services: '' } : {}),
   };
   const { fields, ...standby } = standbyOf(before, node);
   yield* run.step(`moving resources off ${node}`, { ...standby, fields: { ...fields, data }, isLong: true });
@@ -120,6 +120,6 @@ function* moveResources(run: Run, node: string): Steps {
       !flags.includes('disabled') &&
       !resources.some((row) => row.rsc === rsc && row.nodes.length > 0),
   );
-  if (stopped.length > 0 && !run.options.isForced)
+  if (stopped.length > 0)
     throw refused(`${listed(stopped)} did not start on another node; for the cause, run: systole status`);
 }

@@ -49,7 +49,10 @@ function* quorumProblem(run: Run): Steps<string | undefined> {
   const isAlone = !status.nodes.some(
     ({ name, kind, state }) => name !== status.node && kind === 'member' && state === 'online',
   );
-  if (isAlone || status.resources.every(({ nodes }) => nodes.length === 0)) return undefined;
+  const isAtStake = status.resources.some(
+    ({ nodes, managed, agent }) => nodes.length > 0 && managed && agent?.startsWith('stonith:') !== true,
+  );
+  if (isAlone || !isAtStake) return undefined;
   const loss = yield* call('assess', status.node);
   const problem = typeof loss === 'string' ? undefined : loss.problems.find(({ kind }) => kind === 'quorum');
   return problem && `while ${status.node} restarts, ${problem.text}; ${problem.fix}`;

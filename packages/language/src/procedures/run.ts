@@ -69,13 +69,18 @@ export class Run {
     return this.options.timeoutMs ?? defaultTimeoutMs;
   }
 
-  /** @throws SystoleError `refused` if the procedure was cancelled, or resumed by another run. */
+  /** @throws SystoleError `refused` if the procedure was cancelled, resumed by another run, or failed by the cluster. */
   *observe(): Steps<Observation> {
     const seen = yield* call('observe');
     const { procedure } = seen.cib.status;
     // A daemon that has just started may not have the newest CIB yet.
     const isCurrent = this.#isStored && seen.status.quorate && isOnline(seen, seen.status.node);
-    if (this.procedure === undefined || !isCurrent || procedure?.runId === this.options.runId) return seen;
+    if (this.procedure === undefined || !isCurrent) return seen;
+    if (procedure?.runId === this.options.runId) {
+      if (procedure.failure === undefined || this.procedure.failure !== undefined) return seen;
+      this.procedure = procedure;
+      throw refused(procedure.failure);
+    }
     this.procedure = undefined;
     throw refused(
       procedure === undefined

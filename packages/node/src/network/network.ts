@@ -11,7 +11,7 @@ import { checksWitness, type Configuration, type EngineStatus } from '@systole/m
 import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
-import { stayingMembers } from '../quorum/departure.ts';
+import { replacementProblem, stayingMembers } from '../quorum/departure.ts';
 import { type FileChangeEffect, type FileChangeInput, FileChanges, type FileMessage } from './file-change.ts';
 import { type Introduction, writeIntroductions } from './introductions.ts';
 import {
@@ -283,7 +283,13 @@ export class Network {
     if (unknown !== undefined) return `there is no node "${unknown}"`;
     const voters = votersOf(forAnySize(quorum), [...names]);
     if (!voters.ok) return voters.error;
-    if (change.type === 'addNode') return undefined;
+    if (change.type === 'addNode') {
+      const status = { memory, deviceLeaseMs };
+      return replacementProblem(
+        { node: change.name, members: this.#members, settings: quorum, status },
+        this.#start.nameOf,
+      );
+    }
     const { disk, s3_credentials: s3 } = (change.type === 'setQuorum' ? change.settings.device : undefined) ?? {};
     if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
       return 'not all members can test this kind of witness; upgrade all nodes, then try again';

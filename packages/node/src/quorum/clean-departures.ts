@@ -3,8 +3,8 @@
  * not assume that the remaining nodes reset when they fall silent. Once all others have left this way, this node need
  * not reset itself on losing quorum, and its daemon may disarm the watchdog and leave too.
  */
-import type { Cib } from '@systole/cib';
-import { type DepartedMember, mayLeaveServices } from '@systole/crm';
+import { mayLeaveServices, type Cib } from '@systole/cib';
+import type { DepartedMember } from '@systole/crm';
 
 export class CleanDepartures {
   readonly #self: string;

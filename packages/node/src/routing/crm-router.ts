@@ -2,8 +2,8 @@
  * Routes the controller's effects: commands for this node to the local resource manager, fencing requests to the
  * fencer, messages to messaging, and CIB changes to every part that depends on them.
  */
-import type { Cib } from '@systole/cib';
-import { type Controller, type CrmEffect, mayLeaveServices, nodesGoneDown } from '@systole/crm';
+import { type Cib, mayLeaveServices } from '@systole/cib';
+import { type Controller, type CrmEffect, nodesGoneDown } from '@systole/crm';
 import { type Epoch, nodeIdOf, unreachable } from '@systole/kernel';
 import { sameGuards } from './fencer-settings.ts';
 import type { FencerRouter } from './fencer-router.ts';

@@ -5,6 +5,7 @@ import { defined, nodeIdOf } from '@systole/kernel';
 import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles } from '@systole/messaging';
 import type { DeviceOptions } from '@systole/quorum';
 import type { AgentPlaces } from '@systole/ra';
+import { addressOn } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -99,11 +100,11 @@ function linksOf({ corosync, multicast }: ClusterSettings, machine: Machine, fil
   const common = { mtu: 1500, family: 4 } as const;
   if (corosync === true) return [{ id: 0, mode: 'multicast', priority: 1, ...common }];
   return numberedLinks(file).map((link) => {
-    const own = hostOf(machine.id, link.id);
+    const own = addressOn(machine, link.id, file);
     const peers = Object.entries(peersOf(file, machine.name, link));
     return {
       id: link.id,
-      mode: multicast ? 'auto' : 'unicast',
+      mode: multicast && link['port'] === undefined ? 'auto' : 'unicast',
       priority: Number(link['priority'] ?? 1),
       ...common,
       host: own.host,
@@ -118,7 +119,7 @@ export function nodeConfigurationFor(
   machine: Machine,
   file: FileSettings,
 ): NodeConfiguration {
-  const { suspect = timingProfiles.lan.suspectMs } = file.timing ?? {};
+  const { heartbeat = timingProfiles.lan.heartbeatMs, suspect = timingProfiles.lan.suspectMs } = file.timing ?? {};
   return {
     self: machine.name,
     nodes: nodesOf(file, machine.name),
@@ -128,7 +129,10 @@ export function nodeConfigurationFor(
       keys: clusterKeys,
       links: linksOf(settings, machine, file),
       linkMode: 'passive',
-      timing: settings.corosync === true ? timingOverCorosync : { ...timingProfiles.lan, suspectMs: Number(suspect) },
+      timing:
+        settings.corosync === true
+          ? timingOverCorosync
+          : { ...timingProfiles.lan, heartbeatMs: Number(heartbeat), suspectMs: Number(suspect) },
       messageBytesMax: 1024 * 1024,
       protocol: machine.protocol ?? protocolRange,
     },

@@ -30,6 +30,7 @@ import { changesAreHarmless } from './s38-online-changes.ts';
 import { clusterStopsCleanly } from './s39-cluster-stop.ts';
 import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
+import { commandsAreHarmless } from './s41-careless-commands.ts';
 import { order } from './s5-order.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
 import { cibsAreIdentical } from './s6-identical-cibs.ts';
@@ -73,6 +74,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   keepsDeadlines(),
   clusterStopsCleanly(),
   ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),
+  ...(settings.careless === true ? [commandsAreHarmless()] : []),
   ...(settings.fencing ? [oneMachinePerName()] : []),
   ...(settings.alerts === true ? [alertsSentOnce()] : []),
   ...((settings.remotes ?? 0) + guestMachines(settings).length > 0

@@ -45,8 +45,7 @@ export class Settlement {
     const machines = world.machines;
     const down = [...machines, ...outside(world)].filter(({ id }) => !world.isRunning(id));
     if (down.length > 0) return `no daemon on ${down.map(({ name }) => name).join(', ')}`;
-    const { unfinished } = world.memberChanges;
-    if (unfinished !== undefined) return `the operator has not finished ${JSON.stringify(unfinished)}`;
+    if (world.unfinishedWork !== undefined) return `the operator has not finished ${world.unfinishedWork}`;
     const reports = this.#lastReports.all.filter(({ machine }) => world.isMember(machine));
     const [first] = reports;
     if (first?.view === undefined) return 'no view';

@@ -17,6 +17,8 @@ export interface Violation {
 export interface TrueWorld {
   readonly now: number;
   readonly settings: ClusterSettings;
+  /** Whether a command of the careless operator is running. */
+  readonly isOperatorBusy: boolean;
   isPowered(machine: number): boolean;
   isPaused(machine: number): boolean;
   nameOf(machine: number): string;

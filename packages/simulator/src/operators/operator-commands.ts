@@ -95,6 +95,10 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'quorumDevice':
     case 'quorumProceed':
     case 'stopCluster':
+    case 'procedure':
+    case 'renameCluster':
+    case 'heartbeat':
+    case 'restore':
     case 'addMember':
     case 'removeMember':
     case 'replaceMember':

@@ -18,9 +18,10 @@ import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts
 import { mistakeIn } from '../plan/mistakes.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
 import type { FaultPlan } from '../plan/fault-plan.ts';
-import { isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
+import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
 import { foundersOf } from '../plan/settings.ts';
 import type { MachineControl } from '../world/machines/machine-control.ts';
+import { CarelessOperator } from './careless-operator.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Roster } from './roster.ts';
 
@@ -49,6 +50,7 @@ export class Operator {
   readonly #parts: OperatorParts;
   readonly roster: Roster;
   readonly members: MemberChanges;
+  readonly careless: CarelessOperator | undefined;
   #isConfigured = false;
   #isStopped = false;
   #isMaintainingArbiterKey = false;
@@ -58,6 +60,7 @@ export class Operator {
     const rosterParts = { ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] };
     this.roster = new Roster(rosterParts);
     this.members = new MemberChanges(rosterParts, this.roster);
+    this.careless = parts.plan.settings.careless === true ? new CarelessOperator(rosterParts, this.roster) : undefined;
   }
 
   /** Loads the configuration as soon as a quorate node knows all others. */
@@ -89,6 +92,7 @@ export class Operator {
     this.#isStopped = true;
     this.roster.quietAt = this.#parts.events.now;
     this.members.quiesce();
+    this.careless?.quiesce();
     const { events, daemons, plan } = this.#parts;
     const nodes = Array.from({ length: plan.settings.nodes }, (_, index) => nodeIdOf(machineName(index + 1)));
     for (const after of CLEANUP_AFTER_MS) {
@@ -113,6 +117,7 @@ export class Operator {
 
   command(command: OperatorCommand): void {
     const { daemons, events, plan } = this.#parts;
+    if (isCarelessCommand(command)) return this.careless?.command(command);
     if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
       return this.members.command(command);
     const chosen = this.#someNode('operator', events.now);
@@ -226,7 +231,7 @@ export class Operator {
     daemons.ask(machine, { type: 'change', change, user: 'root', ...(isUnchecked && { isUnchecked }) }, (answer) => {
       if (answer.ok) see({ type: 'acknowledged', machine, marker, change });
       // A member of an earlier release would admit the rename of a running resource, and the cluster must survive it.
-      else if (answer.code === 'refused' && answer.details?.['findings'] !== undefined)
+      else if (answer.code === 'refused' && answer.details?.['findings'] !== undefined && this.careless === undefined)
         this.#change(machine, wanted, cib, marker, true);
       else if (answer.code !== 'timedOut' && marker !== undefined)
         see({ type: 'changeRefused', marker, reason: answer.message });

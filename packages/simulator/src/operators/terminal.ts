@@ -185,11 +185,18 @@ export class Terminal {
   #observe(node: ClusterNode): Observation {
     const machine = this.#machine;
     const { nodes, resources } = this.#reading(node);
-    const { quorum, isSettled } = node.controller.state;
+    const { quorum } = node.controller.state;
     const now = instant(machine.monotonic());
     const settings = networkReport({ node, now: () => now, ownAddress: (link) => addressOn(machine, link).host });
     const status = { node: node.self, quorate: quorum === 'held', nodes, resources };
-    return { cib: node.cib, status, settings, isIdle: isSettled, now: this.#parts.events.now, wall: machine.wall() };
+    return {
+      cib: node.cib,
+      status,
+      settings,
+      isIdle: node.isClusterIdle,
+      now: this.#parts.events.now,
+      wall: machine.wall(),
+    };
   }
 
   /** The part of the resilience analysis that a drain reads. The daemon's own entry point is asynchronous. */

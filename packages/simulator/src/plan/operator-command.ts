@@ -8,6 +8,7 @@ export type OperatorCommand =
   | { readonly type: 'clear'; readonly resource: string }
   | ResourceCommand
   | MemberCommand
+  | CarelessCommand
   /** Maintenance of one node or of the whole cluster. It is ended after the fault phase. */
   | { readonly type: 'maintenance'; readonly node?: number; readonly isOn: boolean }
   /** Clears a resource's whole history, on one node or on all. */
@@ -67,6 +68,27 @@ const memberCommands: ReadonlySet<string> = new Set<MemberCommand['type']>([
 ]);
 
 export const isMemberCommand = (command: OperatorCommand): command is MemberCommand => memberCommands.has(command.type);
+
+/** A command that starts at once, and is not repeated. */
+export type CarelessCommand =
+  | ProcedureCommand
+  | { readonly type: 'renameCluster' }
+  | { readonly type: 'heartbeat'; readonly heartbeatMs: number }
+  /** All machines are lost, and are rebuilt from a backup. The `old` ones are instead powered on again as they were. */
+  | { readonly type: 'restore'; readonly old: readonly number[]; readonly oldAfterMs: number };
+
+export const procedureKinds = ['add', 'replace', 'remove', 'restart', 'address', 'cancel'] as const;
+
+export interface ProcedureCommand {
+  readonly type: 'procedure';
+  readonly kind: (typeof procedureKinds)[number];
+  readonly node: number;
+  /** The shell is killed when it has sent this many requests. */
+  readonly killedAfter?: number;
+}
+
+export const isCarelessCommand = (command: OperatorCommand): command is CarelessCommand =>
+  ['procedure', 'renameCluster', 'heartbeat', 'restore'].includes(command.type);
 
 export const tieRules = ['none', 'twoNode', 'lowest', 'highest'] as const;
 type TieRule = (typeof tieRules)[number];

@@ -15,6 +15,7 @@ import {
   memberExits,
   type OperatorCommand,
   parameterNames,
+  procedureKinds,
   simulatedAgents,
   tieRules,
 } from './operator-command.ts';
@@ -71,6 +72,10 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   replaceMember: Type.Object({ node, exit: oneOf(...memberExits), isTokenOld: flag }),
   startRemoved: Type.Object({ node, forMs: ms }),
   timing: Type.Object({ suspectMs: ms }),
+  procedure: Type.Object({ kind: oneOf(...procedureKinds), node, killedAfter: Type.Optional(whole) }),
+  renameCluster: Type.Object({}),
+  heartbeat: Type.Object({ heartbeatMs: ms }),
+  restore: Type.Object({ old: nodes, oldAfterMs: ms }),
   stopCluster: Type.Object({ downMs: ms }),
   quorumProceed: Type.Object({}),
   parameter: Type.Object({ resource: id, name: Type.Optional(oneOf(...parameterNames)), value: Type.Number() }),
@@ -162,6 +167,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
 
 const settingsShape = Type.Object({
   nodes: Type.Integer({ minimum: 1, maximum: 32 }),
+  careless: flag,
   spares: Type.Optional(Type.Integer({ minimum: 0, maximum: 31 })),
   remotes: Type.Optional(Type.Integer({ minimum: 0, maximum: 250 })),
   links: Type.Integer({ minimum: 1, maximum: 8 }),

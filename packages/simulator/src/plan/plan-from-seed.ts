@@ -4,6 +4,7 @@
  */
 import { byNumber } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
+import { carelessFoundersFor, carelessPlan } from './careless-operator.ts';
 import { withClusterStops } from './cluster-stops.ts';
 import { leavesNodesAbleToStop } from './harmless-faults.ts';
 import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
@@ -71,6 +72,8 @@ export interface PlanLimits {
   readonly isStopped?: boolean;
   /** In every cluster, operators add, remove and replace nodes, and change the timing. Excludes Corosync and copies. */
   readonly isResized?: boolean;
+  /** An operator runs procedures at the worst moment. Excludes all other variations. */
+  readonly isCareless?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -81,6 +84,10 @@ export const soakLimits: PlanLimits = { faultsMs: 300_000, nodesMax: 16 };
 
 export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPlan {
   if (limits.hasMistakes === true) return mistakenOperatorPlan(seed, settingsFor(seed, limits));
+  if (limits.isCareless === true) {
+    const witness = limits.witness === undefined ? {} : { witness: limits.witness };
+    return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
+  }
   const isResized = limits.isResized === true;
   const chosen = isResized
     ? withSpares(settingsFor(seed, { ...limits, hasCorosync: false }, foundersFor(seed)))

@@ -31,6 +31,8 @@ export interface ClusterSettings {
    * machines that do not belong to the cluster at first.
    */
   readonly spares?: number;
+  /** The operator is that of `plan/careless-operator.ts`. Requires `spares`. */
+  readonly careless?: boolean;
   /** Number of remote nodes, whose machine numbers start at 31. Default: none. */
   readonly remotes?: number;
   readonly links: number;

@@ -30,6 +30,11 @@ export const variations = [
     text: 'every cluster has a quorum device whose vote passes between partitions',
   },
   { flag: 'members', limit: 'isResized', text: 'operators add, remove and replace nodes in every cluster' },
+  {
+    flag: 'careless',
+    limit: 'isCareless',
+    text: 'an operator runs procedures at the worst moment; never with --mixed',
+  },
   { flag: 'stop-all', limit: 'isStopped', text: 'every cluster is stopped as a whole, and started again' },
   { flag: 'mistakes', limit: 'hasMistakes', text: 'nothing fails, but an operator makes configuration mistakes' },
   { flag: 'unfenced', limit: 'isUnfenced', text: 'no cluster has fencing, and no fault keeps a node from stopping' },
@@ -46,7 +51,8 @@ const restricting: ReadonlySet<string> = new Set(['members', 'stop-all', 'mistak
 /** `limits` plus the variations that this seed chooses. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {
   const drawn = variations.filter(
-    ({ flag }) => share(seed, 'mixed', flag) < (restricting.has(flag) ? RESTRICTING_SHARE : MIXED_SHARE),
+    ({ flag }) =>
+      flag !== 'careless' && share(seed, 'mixed', flag) < (restricting.has(flag) ? RESTRICTING_SHARE : MIXED_SHARE),
   );
   return { ...limits, ...Object.fromEntries(drawn.map(({ limit }) => [limit, true])) };
 }

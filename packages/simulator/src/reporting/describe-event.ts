@@ -46,6 +46,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `the mistake is ${event.isAccepted ? 'accepted' : 'refused'}`;
     case 'answered':
       return `OPERATOR ${event.text}: ${event.problem ?? 'done'}`;
+    case 'disaster':
+      return 'OPERATOR restores the cluster from a backup';
     case 'roster':
       return `OPERATOR ${event.step}`;
     case 'changeRefused':

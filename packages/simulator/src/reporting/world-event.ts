@@ -91,6 +91,8 @@ export type WorldEvent =
       readonly machine: number;
       readonly step: 'retiring' | 'abandoned' | 'removed' | 'adding' | 'joined';
     }
+  /** All machines are off, and the cluster is about to be restored from a backup. */
+  | { readonly type: 'disaster' }
   /** A record on a machine's disk differed from what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }
   | { readonly type: 'threw'; readonly machine: number; readonly daemon: number; readonly error: unknown }

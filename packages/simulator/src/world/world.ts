@@ -211,6 +211,16 @@ export class World {
     return machines.all.filter(({ id }) => operator.roster.members.has(id));
   }
 
+  get isOperatorBusy(): boolean {
+    return this.#parts.operator.careless?.isBusy === true;
+  }
+
+  /** What the operator has yet to finish, if anything. */
+  get unfinishedWork(): string | undefined {
+    const { members, careless } = this.#parts.operator;
+    return careless?.unfinished ?? (members.unfinished && JSON.stringify(members.unfinished));
+  }
+
   isMember(machine: number): boolean {
     return this.#parts.operator.roster.members.has(machine);
   }

@@ -3,7 +3,14 @@
  *
  * It keeps the host's guarantees: datagrams are read before timers are checked, and effects are executed in order.
  */
-import { ClusterNode, type NodeEffect, type NodeInput, type NodeObservation, type NodeStart, witnessReleaseMs } from '@systole/node';
+import {
+  ClusterNode,
+  type NodeEffect,
+  type NodeInput,
+  type NodeObservation,
+  type NodeStart,
+  witnessReleaseMs,
+} from '@systole/node';
 import { type QueueUsage, instant, type Instant } from '@systole/kernel';
 import type { ClusterKey, Configuration, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';
@@ -166,6 +173,10 @@ export class DaemonRun {
   /** The voters that this node counts against, and any pending change to them. */
   get quorumMemory(): EngineStatus['memory'] | undefined {
     return this.#node.messagingStatus?.(instant(this.#host.now())).memory;
+  }
+
+  get isSuperseded(): boolean {
+    return this.#node.messagingStatus?.(instant(this.#host.now())).isSuperseded === true;
   }
 
   /** The production node, for the operator's commands. Undefined if a test has wrapped it. */

@@ -2,7 +2,7 @@
  * Manages the daemons on all machines: starts them from their disks, wakes them, delivers their inputs, and executes
  * their effects in the simulated world.
  */
-import { type FileSettings, joiningNote, restoredNote } from '@systole/api';
+import { type FileSettings, joiningNote, numberedLinks, restoredNote } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ScheduleOutcome } from '@systole/crm';
 import {
@@ -35,10 +35,10 @@ import { type DaemonHost, DaemonRun, type MakeNode } from './daemon-run.ts';
 import type { RemoteExecutors } from './remote-executors.ts';
 import { MembershipSaves } from './membership-saves.ts';
 import { frozen } from './frozen.ts';
-import { ConfigurationFile, fileOf, revisionOf } from '../machines/configuration-file.ts';
+import { addressOn, ConfigurationFile, fileOf, revisionOf } from '../machines/configuration-file.ts';
 import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
-import { arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
+import { type Address, arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
 import type { FenceDisks } from '../fencing/fence-disks.ts';
 import type { Client, QuorumDevice } from '../quorum-device/quorum-device.ts';
 import { type ResetMode, SelfFencing } from '../fencing/self-fencing.ts';
@@ -96,6 +96,8 @@ const RESTART_MAX_MS = 3000;
 export class Daemons {
   readonly #parts: DaemonsParts;
   readonly #running = new Map<number, Running>();
+  /** The addresses on which each machine's last daemon has listened, by link. */
+  readonly #addresses = new Map<number, ReadonlyMap<number, Address>>();
   readonly #runFiles = new Map<number, Map<string, SavedResource>>();
   readonly #bootOfLastDaemon = new Map<number, number>();
   readonly #requests = new Map<string, (answer: Answer) => void>();
@@ -157,6 +159,7 @@ export class Daemons {
   #start(machine: Machine, selfFencing: SelfFencing): void {
     const { makeNode, see, configurationOf } = this.#parts;
     const number = (this.#started += 1);
+    this.#openSockets(machine);
     see({ type: 'daemonStarted', machine: machine.id, daemon: number });
     let early: (() => void)[] | undefined = [];
     const isRunning = (): boolean => this.#running.get(machine.id)?.number === number;
@@ -360,7 +363,7 @@ export class Daemons {
       return;
     }
     const daemon = this.#running.get(to.id)?.daemon;
-    const datagram = { type: 'datagram', link, via, from: hostOf(from, link), bytes } as const;
+    const datagram = { type: 'datagram', link, via, from: this.#addressOf(from, link), bytes } as const;
     // Not every system can leave non-urgent datagrams in the kernel.
     const canKeep = draw(this.#parts.seed, 'kernel', to.id) % 4 !== 0;
     if (canKeep && canWait(bytes)) daemon?.keep(datagram);
@@ -405,7 +408,7 @@ export class Daemons {
         const { corosync } = this.#parts;
         if (corosync !== undefined) corosync.send(machine.id, effect);
         else if (effect.to === 'multicast') network.multicast(machine.id, effect.link, effect.bytes);
-        else network.unicast(machine.id, effect.link, numberOf(effect.to), effect.bytes);
+        else this.#unicast(machine, effect.link, effect.to, effect.bytes);
         break;
       }
       case 'saveCib':
@@ -426,7 +429,7 @@ export class Daemons {
         );
         break;
       case 'changeFile':
-        this.#changeFile(running, effect);
+        this.#changeFile(machine, running, effect);
         break;
       case 'saveResource': {
         const files = this.#runFiles.get(machine.id) ?? new Map<string, SavedResource>();
@@ -504,9 +507,31 @@ export class Daemons {
     }
   }
 
-  #changeFile({ daemon, file, followQuorum }: Running, effect: Extract<NodeEffect, { type: 'changeFile' }>): void {
+  /** A datagram to an address at which its machine does not listen is lost. */
+  #unicast(from: Machine, link: number, to: Address, bytes: Uint8Array): void {
+    const machine = numberOf(to);
+    const listening = this.#addresses.get(machine)?.get(link);
+    if (listening === undefined || listening.host === to.host)
+      this.#parts.network.unicast(from.id, link, machine, bytes);
+  }
+
+  #addressOf(machine: number, link: number): Address {
+    return this.#addresses.get(machine)?.get(link) ?? hostOf(machine, link);
+  }
+
+  #openSockets(machine: Machine): void {
+    const links = numberedLinks(fileOf(machine)).map(({ id }) => [id, addressOn(machine, id)] as const);
+    this.#addresses.set(machine.id, new Map(links));
+  }
+
+  #changeFile(
+    machine: Machine,
+    { daemon, file, followQuorum }: Running,
+    effect: Extract<NodeEffect, { type: 'changeFile' }>,
+  ): void {
     const { id, step } = effect;
     file.change(effect, (outcome) => {
+      this.#openSockets(machine);
       if (step !== 'check' && outcome.quorum !== undefined) followQuorum(outcome.quorum);
       daemon.give({ type: 'fileChanged', id, step, ...outcome });
     });

@@ -26,6 +26,10 @@ export const hostOf = (machine: number, link: number): Address => {
 };
 export const numberOf = ({ host }: Address): number => numbers.get(host) ?? Number.NaN;
 
+/** Each machine has a second address on every link, for `cluster address`. This converts either one to the other. */
+export const otherHostOf = ({ host }: Address): string =>
+  host.replace(/\.[01]\.(?=\d+$)/, (part) => (part === '.0.' ? '.1.' : '.0.'));
+
 /** The arbiter's number in the address space of the machines. */
 export const arbiterAddress = 63;
 
@@ -43,7 +47,11 @@ const RECORDED_MAX = 64;
 const addresses: readonly (readonly Address[])[] = Array.from({ length: LINKS }, (_, link) =>
   Array.from({ length: NODES }, (__, machine) => ({ host: `10.${link}.0.${machine}`, port: PORT })),
 );
-const numbers = new Map(addresses.flatMap((here) => here.map(({ host }, machine) => [host, machine] as const)));
+const numbers = new Map(
+  addresses.flatMap((here) =>
+    here.flatMap((address, machine) => [[address.host, machine] as const, [otherHostOf(address), machine] as const]),
+  ),
+);
 
 export class Network {
   readonly #seed: number;

@@ -1,0 +1,255 @@
+/**
+ * An operator who starts each command at once, whatever state the cluster is in, does not power machines off first, and
+ * does not repeat what fails. After the faults, this operator puts the cluster in order with the commands that the status
+ * and the manual offer. If that cannot be done, some state has no way out, and law L1 is broken.
+ */
+import { type NetworkChange, restoredNote } from '@systole/api';
+import { type Configuration, diff, mayStillRun } from '@systole/cib';
+import { changeAddress, permanentLinks, planAddressChange, temporaryPort } from '@systole/language/procedures/address';
+import { cancel } from '@systole/language/procedures/cancel';
+import type { Observation } from '@systole/language/procedures/host';
+import { restartNode } from '@systole/language/procedures/restart';
+import { isOnline } from '@systole/language/procedures/run';
+import { share } from '../determinism/random-choices.ts';
+import type { CarelessCommand, ProcedureCommand } from '../plan/operator-command.ts';
+import { addressOn, fileOf, joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
+import { machineName } from '../world/machines/machine-names.ts';
+import { otherHostOf } from '../world/network/network.ts';
+import type { Arbiter } from '../world/quorum-device/arbiter.ts';
+import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import type { Roster, RosterParts } from './roster.ts';
+import type { Terminal } from './terminal.ts';
+
+interface CarelessParts extends RosterParts {
+  readonly arbiter: Arbiter | undefined;
+}
+
+const POLL_MS = 300;
+
+export class CarelessOperator {
+  readonly #parts: CarelessParts;
+  readonly #roster: Roster;
+  #running = 0;
+  /** What the operator is doing after the faults; undefined once the cluster is in order. */
+  #repair: string | undefined = 'waiting for the faults to end';
+
+  constructor(parts: CarelessParts, roster: Roster) {
+    this.#parts = parts;
+    this.#roster = roster;
+  }
+
+  get unfinished(): string | undefined {
+    return this.#repair;
+  }
+
+  get isBusy(): boolean {
+    return this.#running > 0;
+  }
+
+  command(command: CarelessCommand): void {
+    runProcedure(this.#counted(this.#run(command)));
+  }
+
+  quiesce(): void {
+    runProcedure(this.#putInOrder());
+  }
+
+  *#counted(command: Procedure<unknown>): Procedure {
+    this.#running += 1;
+    yield* command;
+    this.#running -= 1;
+  }
+
+  *#run(command: CarelessCommand): Procedure<unknown> {
+    const { events } = this.#parts;
+    const isLocal = command.type === 'procedure' && command.kind === 'restart';
+    const terminal = isLocal ? this.#roster.terminal(command.node) : this.#terminalBeside(command);
+    if (terminal?.seen === undefined) return undefined;
+    switch (command.type) {
+      case 'procedure':
+        return yield* this.#procedure(terminal, command);
+      case 'renameCluster':
+        return yield* terminal.changeSettings({ type: 'rename', name: `renamed-${events.now}` });
+      case 'heartbeat':
+        return yield* terminal.changeSettings({
+          type: 'setValue',
+          name: 'timing.heartbeat',
+          value: command.heartbeatMs,
+        });
+      case 'restore':
+        return yield* this.#restore(terminal.machine, terminal.seen.cib.configuration, command);
+    }
+  }
+
+  /** A terminal on another member than the command's node, chosen anew for each of two simultaneous commands. */
+  #terminalBeside(command: CarelessCommand): Terminal | undefined {
+    const { daemons, plan, events } = this.#parts;
+    const others = [...this.#roster.members].filter(
+      (id) => daemons.of(id) !== undefined && !('node' in command && command.node === id),
+    );
+    const index = Math.floor(share(plan.seed, 'terminal', events.now, this.#running) * others.length);
+    return this.#roster.terminal(others[index]);
+  }
+
+  *#procedure(terminal: Terminal, { kind, node, killedAfter }: ProcedureCommand, isForced = false): Procedure<boolean> {
+    const { daemons, machines, see } = this.#parts;
+    const name = machineName(node);
+    const progress = (): void => {
+      see({ type: 'roster', machine: node, step: kind === 'add' ? 'adding' : 'retiring' });
+      if (kind !== 'add' && !this.#isQuiet) daemons.setDowntime(node, Infinity);
+    };
+    const options = { killedAfter, isForced };
+    const { seen } = terminal;
+    if (seen === undefined) return false;
+    switch (kind) {
+      case 'restart':
+        return yield* terminal.command('cluster restart', restartNode, { ...options, progress });
+      case 'cancel': {
+        const { procedure } = seen.cib.status;
+        return (
+          procedure !== undefined &&
+          (yield* terminal.command('cluster cancel', (run) => cancel(run, procedure), options))
+        );
+      }
+      case 'address': {
+        const [link = 0] = permanentLinks(seen.settings);
+        if (!this.#roster.members.has(node)) return false;
+        const request = {
+          node: name,
+          address: otherHostOf(addressOn(machines.get(node), link)),
+          link,
+          port: temporaryPort,
+        };
+        return yield* terminal.command(
+          `cluster address ${name} ${request.address}`,
+          function* (run) {
+            yield* planAddressChange(run, request);
+            yield* changeAddress(run, request);
+          },
+          options,
+        );
+      }
+      case 'remove':
+        if (!(yield* this.#roster.changeMember(terminal, { kind, node, mayDrain: true }, { ...options, progress })))
+          return false;
+        this.#roster.members.delete(node);
+        see({ type: 'roster', machine: node, step: 'removed' });
+        return true;
+      case 'add':
+      case 'replace': {
+        const request = { kind, node, mayDrain: kind === 'replace' };
+        if (!(yield* this.#roster.changeMember(terminal, request, { ...options, progress }))) return false;
+        // The manual says to power the old machine off. This operator would notice if it had rejoined meanwhile.
+        if (terminal.seen === undefined || isOnline(terminal.seen, name)) return true;
+        see({ type: 'roster', machine: node, step: 'adding' });
+        this.#roster.join(node, terminal.machine);
+        return true;
+      }
+    }
+  }
+
+  /** Disaster recovery as in the manual, except that the `old` machines are not rebuilt, and are powered on again later. */
+  *#restore(
+    source: number,
+    configuration: Configuration,
+    command: Extract<CarelessCommand, { type: 'restore' }>,
+  ): Procedure {
+    const { events, machines, arbiter, see } = this.#parts;
+    const members = [...this.#roster.members];
+    const settings = sharedOf(machines.get(source));
+    for (const { id } of machines.all) machines.unplug(id);
+    see({ type: 'disaster' });
+    arbiter?.stop();
+    arbiter?.start();
+    for (const id of members) {
+      const machine = machines.get(id);
+      const isOld = command.old.includes(id);
+      if (!isOld) machine.disk.reinstall({ settings: joinedFile(machine, settings), memberNote: restoredNote });
+      events.after(isOld ? command.oldAfterMs : 1, () => machines.switchOn(id));
+    }
+    for (; ; yield* sleep(events, POLL_MS)) {
+      const terminal = this.#roster.terminal();
+      const { cib, status } = terminal?.seen ?? {};
+      if (terminal === undefined || cib === undefined || status?.quorate !== true) continue;
+      if (cib.configuration.nodes.length < members.length) continue;
+      const change = diff(cib, { ...cib, configuration: { ...configuration, tags: cib.configuration.tags } });
+      if (yield* terminal.request('restore', { type: 'change', change, user: 'root', override: 'import' })) return;
+    }
+  }
+
+  get #isQuiet(): boolean {
+    return this.#roster.quietAt <= this.#parts.events.now;
+  }
+
+  *#putInOrder(): Procedure {
+    const { events } = this.#parts;
+    for (let calm = 0; calm < 3; yield* sleep(events, POLL_MS)) {
+      this.#reinstallObsolete();
+      const terminal = this.#roster.terminal();
+      const seen = terminal?.seen;
+      if (terminal !== undefined && seen?.status.quorate === false)
+        yield* this.#roster.continueWithout(terminal.machine, terminal);
+      const isReady = terminal !== undefined && seen?.status.quorate === true && seen.isIdle && this.#running === 0;
+      const repair = isReady ? this.#nextRepair(terminal, seen) : undefined;
+      this.#repair = repair?.text ?? (isReady ? 'checking the cluster' : 'waiting for an idle cluster with quorum');
+      calm = isReady && repair === undefined ? calm + 1 : 0;
+      if (repair !== undefined) yield* repair.steps;
+    }
+    this.#repair = undefined;
+  }
+
+  /** Follows the advice of a machine that reports that the cluster was restored without it. */
+  #reinstallObsolete(): void {
+    const { daemons, machines } = this.#parts;
+    for (const id of this.#roster.members) {
+      if (daemons.of(id)?.daemon.isSuperseded !== true) continue;
+      const machine = machines.get(id);
+      const settings = fileOf(machine);
+      machines.unplug(id);
+      machine.disk.reinstall({ settings, memberNote: restoredNote });
+      machines.switchOn(id);
+    }
+  }
+
+  #nextRepair(
+    terminal: Terminal,
+    seen: Observation,
+  ): { readonly text: string; readonly steps: Procedure<unknown> } | undefined {
+    const { machines, plan, events } = this.#parts;
+    const { members } = this.#roster;
+    const run = (kind: ProcedureCommand['kind'], node: number) => ({
+      text: `cluster ${kind} ${machineName(node)}`,
+      steps: this.#procedure(terminal, { type: 'procedure', kind, node }, true),
+    });
+    const change = (settings: NetworkChange) => ({
+      text: JSON.stringify(settings),
+      steps: terminal.changeSettings(settings),
+    });
+    const { procedure } = seen.cib.status;
+    if (procedure !== undefined) {
+      const node = machines.all.find(({ name }) => name === procedure.node)?.id ?? 0;
+      const isResumed =
+        ['add', 'replace', 'remove'].includes(procedure.kind) && share(plan.seed, 'resume', events.now) < 0.5;
+      return run(isResumed ? (procedure.kind as ProcedureCommand['kind']) : 'cancel', node);
+    }
+    const listed = sharedOf(machines.get(terminal.machine)).nodes;
+    for (const { id, name } of machines.all) {
+      const isConfigured = seen.status.nodes.some((row) => row.name === name);
+      if (!isConfigured && !listed.includes(name)) {
+        members.delete(id);
+        machines.unplug(id);
+      } else if (!isOnline(seen, name) && mayStillRun(seen.cib, name) !== undefined && !members.has(id)) {
+        machines.unplug(id);
+        const request = { type: 'confirmDown', target: name, user: 'root' } as const;
+        return { text: `node clearstate ${name}`, steps: terminal.request(`node clearstate ${name}`, request) };
+      } else if (!listed.includes(name) && members.has(id)) return run('remove', id);
+      else if (!members.has(id)) return run('add', id);
+    }
+    if (permanentLinks(seen.settings).length < seen.settings.links.length)
+      return change({ type: 'removeLink', link: 7 });
+    const uneven = seen.settings.members.filter(({ votes }) => votes !== 1).map(({ name }) => [name, 1] as const);
+    if (uneven.length > 0) return change({ type: 'setQuorum', settings: { votes: Object.fromEntries(uneven) } });
+    const standby = seen.status.nodes.find((row) => row.standby === true);
+    return standby && { text: `node online ${standby.name}`, steps: terminal.online(standby.name) };
+  }
+}

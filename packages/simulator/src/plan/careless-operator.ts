@@ -1,0 +1,138 @@
+/**
+ * Plans of an operator who runs procedures at the worst moment: in a degraded cluster, in maintenance, two at once, and
+ * killed halfway. The clusters are small and the plans short. Most have no further fault once the commands begin, so that
+ * law S41 applies.
+ */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import type { Fault } from './fault.ts';
+import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
+import { withSpares } from './member-changes.ts';
+import { type OperatorCommand, tieRules } from './operator-command.ts';
+import { type ClusterSettings, foundersOf, hasArbiter, hasDevice, primitivesOf } from './settings.ts';
+
+/** Time for the resources to start, and for the cluster to react to the degradation. */
+const START_MS = 1500;
+const DEGRADED_MS = 4000;
+const ROUND_MS = 2500;
+/** Longer than the fault phase. */
+const LASTING_MS = 100_000;
+const TROUBLED_SHARE = 0.35;
+const RESTORE_SHARE = 0.15;
+
+export const carelessFoundersFor = (seed: number): number => pick([2, 2, 3, 3, 3, 4], seed, 'founders');
+
+const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
+
+export function carelessPlan(seed: number, drawn: ClusterSettings): FaultPlan {
+  const resources = drawn.resources.slice(0, 2);
+  const settings = { ...withSpares({ ...drawn, resources, loadMs: 700 }), careless: true };
+  const rounds = between(1, 3, seed, 'rounds');
+  const plan = { seed, settings, faultsMs: START_MS + DEGRADED_MS + rounds * ROUND_MS + 1000, entries: [] };
+  const degraded = degradationFor(seed, settings).map((fault, index) => ({ at: START_MS + 700 * index, fault }));
+  const commands = Array.from({ length: rounds }, (_, round) =>
+    roundFor(seed, settings, round).map(({ at, fault }) => ({
+      at: at + START_MS + DEGRADED_MS + round * ROUND_MS,
+      fault,
+    })),
+  );
+  return withEntries(plan, [...degraded, ...commands.flat()]);
+}
+
+function degradationFor(seed: number, settings: ClusterSettings): readonly Fault[] {
+  const node = between(1, foundersOf(settings), seed, 'degradedNode');
+  const resource = pick(primitivesOf(settings.resources), seed, 'degradedResource');
+  const forMs = LASTING_MS;
+  const stop: Fault = { kind: 'leave', node, forMs };
+  const maintenance = operator({ type: 'maintenance', isOn: true, node });
+  const device: Fault = hasArbiter(settings) ? { kind: 'arbiterDown', forMs } : stop;
+  const unfenceable = ['fence1', 'fence2'].map((id): Fault => ({
+    kind: 'fence',
+    fault: { kind: 'fails', device: id },
+    forMs,
+  }));
+  return pick<readonly Fault[]>(
+    [
+      [],
+      [],
+      [],
+      [stop],
+      [device],
+      [device],
+      [{ kind: 'power', node, forMs }],
+      [...unfenceable, { kind: 'crash', node, forMs }],
+      [maintenance],
+      [maintenance, stop],
+      [operator({ type: 'maintenance', isOn: true }), stop],
+      [operator({ type: 'managed', resource, isOn: false }), stop],
+      [operator({ type: 'standby', node })],
+      [{ kind: 'agent', fault: { kind: 'fails', resource, operation: 'start', machine: node }, forMs }],
+    ],
+    seed,
+    'degradation',
+  );
+}
+
+function roundFor(seed: number, settings: ClusterSettings, round: number): readonly PlanEntry[] {
+  const entries = [{ at: 0, fault: operator(commandFor(seed, settings, round, 0)) }];
+  if (share(seed, 'isConcurrent', round) < 0.5)
+    entries.push({
+      at: pick([0, 0, 30, 300, 900], seed, 'gap', round),
+      fault: operator(commandFor(seed, settings, round, 1)),
+    });
+  if (share(seed, 'troubled') >= TROUBLED_SHARE) return entries;
+  const node = between(1, foundersOf(settings), seed, 'victim', round);
+  const forMs = pick([500, 3000], seed, 'troubleFor', round);
+  const kind = pick(['crash', 'power', 'pause', 'leave', 'partition', 'arbiterDown'] as const, seed, 'trouble', round);
+  const fault: Fault =
+    kind === 'partition'
+      ? { kind, side: [node], forMs }
+      : kind === 'arbiterDown'
+        ? { kind, forMs }
+        : { kind, node, forMs };
+  return [...entries, { at: between(0, 1500, seed, 'troubleAt', round), fault }];
+}
+
+function commandFor(seed: number, settings: ClusterSettings, round: number, index: number): OperatorCommand {
+  const name = `${round}.${index}`;
+  const founders = foundersOf(settings);
+  // Half of the commands concern the node that is degraded.
+  const node = between(
+    1,
+    founders,
+    seed,
+    ...(share(seed, 'isSameNode', name) < 0.5 ? ['degradedNode'] : ['node', name]),
+  );
+  if (round === 0 && index === 0 && share(seed, 'restore') < RESTORE_SHARE) {
+    const old = founders > 2 ? [node] : [];
+    return { type: 'restore', old, oldAfterMs: pick([0, 1500, 4000, 4000], seed, 'oldAfter') };
+  }
+  const kind = pick(
+    [
+      ...(['remove', 'remove', 'remove', 'remove', 'replace', 'replace', 'add', 'add', 'restart', 'restart'] as const),
+      ...(['address', 'address', 'cancel', 'votes', 'removeNode', 'renameCluster', 'heartbeat', 'quorum'] as const),
+    ],
+    seed,
+    'command',
+    name,
+  );
+  switch (kind) {
+    case 'votes':
+      return { type: kind, node, votes: pick([0, 0, 2], seed, 'votes', name) };
+    case 'removeNode':
+      return { type: kind, node };
+    case 'renameCluster':
+      return { type: kind };
+    case 'heartbeat':
+      return { type: kind, heartbeatMs: pick([30, 80], seed, 'heartbeat', name) };
+    case 'quorum':
+      return hasDevice(settings)
+        ? { type: 'quorumDevice', isOn: false }
+        : { type: 'tieRule', rule: pick(tieRules, seed, 'tieRule', name) };
+    default: {
+      const killed =
+        share(seed, 'isKilled', name) < 0.35 ? { killedAfter: between(1, 9, seed, 'killedAfter', name) } : {};
+      const isSpare = kind === 'add' && share(seed, 'isSpare', name) < 0.8;
+      return { type: 'procedure', kind, node: isSpare ? settings.nodes : node, ...killed };
+    }
+  }
+}

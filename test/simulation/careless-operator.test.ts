@@ -1,0 +1,88 @@
+/** Procedures at the worst moment. `npm run sim -- --careless` runs random plans of this kind. */
+import { type ClusterSettings, type Fault, planFor, quickLimits, run, shipped } from '@systole/simulator';
+import { expect, test } from 'vitest';
+import { plan } from './plan.ts';
+
+type Command = Extract<Fault, { kind: 'operator' }>['command'];
+
+const operator = (command: Command): Fault => ({ kind: 'operator', command });
+const remove = (node: number, killedAfter?: number): Fault =>
+  operator({ type: 'procedure', kind: 'remove', node, ...(killedAfter === undefined ? {} : { killedAfter }) });
+
+const web = { id: 'web0', kind: 'primitive', members: [], stickiness: 100, migrationThreshold: 0, prefers: 2 } as const;
+const forMs = 100_000;
+
+/** The transcript up to the end of the faults. Times are in seconds. */
+function transcriptOf(settings: Partial<ClusterSettings>, ...faults: readonly (readonly [number, Fault])[]): string {
+  const given = plan(faults, { spares: 0, careless: true, resources: [web], noQuorumPolicy: 'stop', ...settings });
+  const { violation, transcript } = run({ ...given, faultsMs: 1000 * (faults.at(-1)?.[0] ?? 0) + 5000 }, shipped);
+  expect(violation).toBeUndefined();
+  return transcript.lines().join('\n').split('QUIET')[0] ?? '';
+}
+
+test('a node that left a service running is neither removed nor deleted from the CIB', () => {
+  const text = transcriptOf(
+    {},
+    [2, operator({ type: 'maintenance', node: 2, isOn: true })],
+    [3, { kind: 'leave', node: 2, forMs }],
+    [7, remove(2)],
+    [8, operator({ type: 'removeNode', node: 2 })],
+  );
+  expect(text).toContain('cluster remove n2 --drain: n2 may still be running web0');
+  expect(text).not.toContain('enter n2\n');
+});
+
+test('a pair whose arbiter is down refuses a drain, and the loss of a vote', () => {
+  const text = transcriptOf(
+    { nodes: 2, quorum: 'arbiter' },
+    [2, { kind: 'arbiterDown', forMs }],
+    [12, remove(2)],
+    [13, operator({ type: 'votes', node: 2, votes: 0 })],
+  );
+  expect(text).toMatch(/cluster remove n2 --drain: .*because the arbiter is not voting/);
+});
+
+test('a node is not replaced while the absence of another would then cost quorum', () => {
+  const replace = operator({ type: 'procedure', kind: 'replace', node: 3 });
+  const text = transcriptOf({ nodes: 4, quorum: 'arbiter' }, [2, { kind: 'leave', node: 1, forMs }], [7, replace]);
+  expect(text).toContain('would lose quorum when the new n3 joins; start or remove n1 first');
+});
+
+test('of two simultaneous removals, the second is refused and names the first', () => {
+  const text = transcriptOf({}, [4, remove(2)], [4, remove(3)]);
+  expect(text.match(/cluster remove n\d --drain: done/g)).toHaveLength(1);
+  expect(text).toMatch(/only one procedure can run at a time, and "cluster remove n\d --drain"/);
+});
+
+test.for([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('a removal that is killed after %i requests is resumed', (requests) => {
+  const text = transcriptOf({}, [2, remove(2, requests)], [5, remove(2)]);
+  expect(text).toContain('2 of 2 votes: one is enough with two_node');
+});
+
+test.for([undefined, 2])(
+  'a drain is rolled back if the service does not start elsewhere (killed after %s)',
+  (requests) => {
+    const fails: Fault = {
+      kind: 'agent',
+      fault: { kind: 'fails', resource: 'web0', operation: 'start', machine: 1 },
+      forMs,
+    };
+    const text = transcriptOf({ nodes: 2, quorum: 'twoNode' }, [2, fails], [6, remove(2, requests)]);
+    expect(text).toMatch(/cluster remove n2 --drain: (?:killed|web0 did not start on another node)/);
+    expect(text.split('start of web0 on n1 failed').at(-1)).toContain('start of web0 on n2 done');
+  },
+);
+
+test('an old machine is kept out of a restored cluster, and is told why', () => {
+  const text = transcriptOf(
+    {},
+    [2, operator({ type: 'restore', old: [3], oldAfterMs: 4000 })],
+    [6, { kind: 'replay' }],
+  );
+  expect(text).toMatch(/n3 +quorum lost: the cluster was restored from a backup|n3 .*superseded/);
+  expect(text.split('restores the cluster')[1]).not.toContain('3 of 3 members');
+});
+
+test.for([1, 2, 3, 4, 5, 6, 7, 8])('seed %i with a careless operator keeps every law', (seed) => {
+  expect(run(planFor(seed, { ...quickLimits, isCareless: true }), shipped).violation).toBeUndefined();
+});
