@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
@@ -32,6 +32,12 @@ describe.skipIf(notHere !== undefined)('two nodes with a disk witness', () => {
     });
     const first = await cluster.runsOn('address');
     const survivor = first === 'n1' ? 'n2' : 'n1';
+    // A drain does not rely on the last periodic check of the witness.
+    const disk = join(cluster.lab.folder, 'witness');
+    await rename(disk, `${disk}.away`);
+    const drain = await cluster.lab.trySystole(survivor, ['cluster', 'replace', first, '--drain']);
+    expect(drain).toMatchObject({ code: 1, stderr: expect.stringContaining('witness') as string });
+    await rename(`${disk}.away`, disk);
     await cluster.lab.powerOff(first);
     expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
     expect(cluster.watch.overlaps()).toEqual([]);

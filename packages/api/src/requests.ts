@@ -114,6 +114,12 @@ export type NetworkChange =
     }
   | { readonly type: 'setQuorum'; readonly settings: QuorumSettingsChange };
 
+/** A change without effect. Its dry run makes every member test the witness. */
+export const witnessTest: NetworkChange = { type: 'setQuorum', settings: {} };
+
+export const isWitnessTest = (change: { readonly type: string; readonly settings?: object }): boolean =>
+  change.type === 'setQuorum' && Object.keys(change.settings ?? {}).length === 0;
+
 export type TieBreakerSetting = 'lowest' | 'highest' | readonly string[];
 
 /** Settings of the `quorum` section. An omitted one is left unchanged, and null restores the default. */

@@ -406,6 +406,8 @@ export interface NetworkReport {
     /** The setting that gives quorum to a partition without a majority of the nodes' votes, if there is one. */
     readonly tieRule?: 'two_node' | 'auto_tie_breaker' | 'last_man_standing' | 'allow_downscale';
     readonly device?: 'arbiter' | 'disk' | 'http';
+    /** The votes of a witness that is not voting now. It is asked only once its vote is needed. */
+    readonly idleWitnessVotes?: number;
     /** Whether the votes in effect are those of the settings, so that no change is in progress. */
     readonly isSettled: boolean;
   };

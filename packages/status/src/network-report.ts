@@ -30,6 +30,9 @@ export function networkReport(
   const quorum = {
     ...(tieRule === undefined ? {} : { tieRule }),
     ...(settings.device === undefined ? {} : { device: settings.device.kind }),
+    ...((settings.device?.kind ?? 'arbiter') !== 'arbiter' && status.deviceLeaseMs === 0
+      ? { idleWitnessVotes: status.memory.base.deviceVotes }
+      : {}),
     isSettled: isSettled(settings, members, status, (id) => node.nodeName(id)),
   };
   return { ...node.network, ...(sources.isOverCorosync === true ? { isOverCorosync: true } : {}), members, quorum };

@@ -2,8 +2,9 @@
  * `--drain`: takes an online node out of the cluster from another node. The resources move while the node is still a
  * member, so the outage is that of a planned move.
  */
-import type { Loss, ResourceRow } from '@systole/api';
+import { type Loss, type ResourceRow, witnessTest } from '@systole/api';
 import { parseBoolean } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
 import { Draft } from '../draft.ts';
 import { setNodeAttribute } from '../edits/edits.ts';
 import { nodeItem } from '../edits/find.ts';
@@ -76,7 +77,21 @@ export function* planDrain(run: Run, node: string): Steps<DrainPlan> {
   if (needsVote && offline.length > 0)
     throw refused(`without ${node}, the cluster would lose quorum; start or remove ${offline.join(', ')} first`);
   if (needsVote) yield* run.changeSettings({ type: 'setQuorum', settings: { votes: { [node]: 0 } } }, true);
+  else yield* testWitness(run, settings, node);
   return { resources: running.map(({ id }) => id), needsVote };
+}
+
+/** The periodic test of a witness may be half a minute old, so it is repeated if the other nodes will need the vote. */
+function* testWitness(run: Run, { members, quorum }: ClusterSettings, node: string): Steps {
+  const sum = (some: typeof members): number => some.reduce((total, { votes }) => total + votes, 0);
+  const staying = members.filter((member) => member.isOnline && member.name !== node);
+  if (quorum.idleWitnessVotes === undefined || 2 * sum(staying) > sum(members) + quorum.idleWitnessVotes) return;
+  try {
+    yield* run.changeSettings(witnessTest, true);
+  } catch (error) {
+    if (!(error instanceof SystoleError) || error.code !== 'refused') throw error;
+    throw refused(`without ${node}, quorum depends on the witness: ${error.message}`);
+  }
 }
 
 /** Needs the turn. The plan is made again before the node stops, because moving the resources can take minutes. */

@@ -10,7 +10,7 @@
  * example, an address that is not on the machine, the removal of the last link to a peer, or a new link over which a
  * peer does not respond.
  */
-import type { NetworkChange, SettingsRefusal } from '@systole/api';
+import { isWitnessTest, type NetworkChange, type SettingsRefusal } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { FileStep } from '../context/contract.ts';
 
@@ -139,7 +139,7 @@ export class FileChanges {
     if (subject !== undefined && this.#members.includes(subject) && !(isDryRun && change.type === 'addNode'))
       return refuse('refused', `${subject} is currently a member of the cluster; stop its daemon first`);
     const offline = this.#nodes.filter((node) => !this.#members?.includes(node));
-    const risk = riskToOfflineNodes(change);
+    const risk = isDryRun && isWitnessTest(change) ? undefined : riskToOfflineNodes(change);
     if (offline.length > 0 && risk !== undefined) {
       const [is, it] = offline.length === 1 ? ['is', 'it'] : ['are', 'them'];
       return refuse(

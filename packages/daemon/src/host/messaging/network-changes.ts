@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
-import { type SharedSettings, sharedSettingsOf } from '@systole/api';
+import { isWitnessTest, type SharedSettings, sharedSettingsOf } from '@systole/api';
 import { defined } from '@systole/kernel';
 import type { LinkConfiguration } from '@systole/messaging';
 import type { FileEdit, NodeEffect, NodeInput, SettingsRevision } from '@systole/node';
@@ -136,7 +136,7 @@ export class NetworkFile {
   async #check(change: FileEdit): Promise<Outcome> {
     const result = await this.#file.check(change);
     if (!result.ok) return { problem: result.error };
-    const problem = this.#addsDevice(change) ? await witnessProblem(result.value) : undefined;
+    const problem = this.#addsDevice(change) || isWitnessTest(change) ? await witnessProblem(result.value) : undefined;
     if (problem !== undefined) return { problem };
     if (affectsQuorum(change)) return { quorum: quorumSettings(result.value) };
     const missing = preparedLinks(result.value).sockets.find(
