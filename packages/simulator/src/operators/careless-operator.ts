@@ -1,6 +1,6 @@
 /**
  * An operator who starts each command at once, whatever state the cluster is in, does not power machines off first, and
- * does not repeat what fails. After the faults, this operator puts the cluster in order with the commands that the status
+ * does not repeat what fails. After the faults, this operator repairs the cluster with the commands that the status
  * and the manual offer. If that cannot be done, some state has no way out, and law L1 is broken.
  */
 import { type NetworkChange, restoredNote } from '@systole/api';
@@ -30,7 +30,7 @@ export class CarelessOperator {
   readonly #parts: CarelessParts;
   readonly #roster: Roster;
   #running = 0;
-  /** What the operator is doing after the faults; undefined once the cluster is in order. */
+  /** What the operator is doing after the faults; undefined once the cluster is repaired. */
   #repair: string | undefined = 'waiting for the faults to end';
 
   constructor(parts: CarelessParts, roster: Roster) {
@@ -51,7 +51,7 @@ export class CarelessOperator {
   }
 
   quiesce(): void {
-    runProcedure(this.#putInOrder());
+    runProcedure(this.#repairAll());
   }
 
   *#counted(command: Procedure<unknown>): Procedure {
@@ -81,7 +81,7 @@ export class CarelessOperator {
     }
   }
 
-  /** A terminal on another member than the command's node, chosen anew for each of two simultaneous commands. */
+  /** A terminal on another member than the command's node. Two simultaneous commands may get different ones. */
   #terminalBeside(command: CarelessCommand): Terminal | undefined {
     const { daemons, plan, events } = this.#parts;
     const others = [...this.#roster.members].filter(
@@ -181,7 +181,7 @@ export class CarelessOperator {
     return this.#roster.quietAt <= this.#parts.events.now;
   }
 
-  *#putInOrder(): Procedure {
+  *#repairAll(): Procedure {
     const { events } = this.#parts;
     for (let calm = 0; calm < 3; yield* sleep(events, POLL_MS)) {
       this.#reinstallObsolete();
