@@ -59,7 +59,7 @@ describe.skipIf(notHere !== undefined)('the cluster', () => {
     expect(await lab.systole(home, 'configure', 'show')).toBe(before);
   });
 
-  test('refuses one of two simultaneous changes that are invalid together, and no unrelated ones', async () => {
+  test('refuses a bad parameter and one of two changes that are invalid together, but no unrelated changes', async () => {
     const lab = await Lab.open({ nodes, timing: { profile: 'wan' } });
     try {
       await Promise.all(nodes.map((node) => lab.startDaemon(node)));
@@ -82,6 +82,14 @@ describe.skipIf(notHere !== undefined)('the cluster', () => {
       await lab.signalDaemon('n3', 'CONT');
       const refusals = (await both).flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []));
       expect(refusals).toEqual([expect.stringMatching(/a → b|b → a/)]);
+
+      for (const dryRun of [[], ['--dry-run']])
+        expect(await lab.trySystole('n2', [...dryRun, 'resource', 'param', 'a', 'set', 'delay', '5sec'])).toMatchObject(
+          {
+            code: 1,
+            stderr: expect.stringContaining('ocf:systole:dummy rejects this configuration') as string,
+          },
+        );
 
       const writers = [...nodes, ...nodes].map(async (node, writer) => {
         for (let count = 0; count < 20; count += 1)

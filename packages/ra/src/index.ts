@@ -8,3 +8,4 @@ export * from './lsb-info.ts';
 export * from './metadata.ts';
 export * from './places.ts';
 export * from './result.ts';
+export * from './validation.ts';

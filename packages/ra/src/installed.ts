@@ -11,6 +11,7 @@ import { type AgentCommand, describeCommand } from './command.ts';
 import { describeLsb } from './lsb-info.ts';
 import { type AgentDescription, parseDescription } from './metadata.ts';
 import type { AgentPlaces, LocatedAgent } from './places.ts';
+import { type Validation, validationCommand, validationTimeoutMs, type Verdict, verdictOf } from './validation.ts';
 
 /** The timeout of the meta-data action, as in the daemon. */
 const DESCRIBE_MS = 30_000;
@@ -102,4 +103,30 @@ export function run(
   if (error !== undefined)
     throw new SystoleError('failed', `cannot run ${program}: ${error.message}`, { cause: error });
   return { code: status ?? 1, stdout, stderr };
+}
+
+/** Returns a function that validates the parameters of one change. All its calls together have one timeout. */
+export function parameterValidator(places: AgentPlaces, now: () => number): (validation: Validation) => Verdict {
+  const verdicts = new Map<string, Verdict>();
+  let leftMs = validationTimeoutMs;
+  const validate = (validation: Validation): Verdict => {
+    const command = validationCommand(validation, places, (paths) => paths.find((path) => existsSync(path)));
+    if (command === undefined || leftMs <= 0) return { type: command === undefined ? 'accepted' : 'unknown' };
+    const began = now();
+    try {
+      const { code, stderr } = run(command, Math.ceil(leftMs));
+      return verdictOf(code, stderr);
+    } catch (error) {
+      if (error instanceof SystoleError) return { type: 'unknown' };
+      throw error;
+    } finally {
+      leftMs -= now() - began;
+    }
+  };
+  return (validation) => {
+    const key = JSON.stringify(validation);
+    const verdict = verdicts.get(key) ?? validate(validation);
+    verdicts.set(key, verdict);
+    return verdict;
+  };
 }

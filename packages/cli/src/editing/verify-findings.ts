@@ -3,7 +3,7 @@
  * agents.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { allPrimitives, type Configuration } from '@systole/cib';
+import { allPrimitives, type Configuration, emptyConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { type Finding, formatLintFinding } from '@systole/diagnostics/lint/finding';
@@ -63,12 +63,14 @@ async function sizeFindings(context: Context): Promise<readonly Finding[]> {
  * skipped.
  */
 async function agentFindings(configuration: Configuration): Promise<readonly Finding[]> {
-  const [{ lintAlerts }, { lintParameters }, { lintTimeouts }, { describeAgent }] = await Promise.all([
-    import('@systole/diagnostics/lint/alerts'),
-    import('@systole/diagnostics/lint/parameters'),
-    import('@systole/diagnostics/lint/timeouts'),
-    import('../shell/installed-agents.ts'),
-  ]);
+  const [{ lintAlerts }, { lintParameters }, { lintTimeouts }, { describeAgent, localValidator }, own] =
+    await Promise.all([
+      import('@systole/diagnostics/lint/alerts'),
+      import('@systole/diagnostics/lint/parameters'),
+      import('@systole/diagnostics/lint/timeouts'),
+      import('../shell/installed-agents.ts'),
+      import('@systole/diagnostics/lint/own-agents'),
+    ]);
   const known = new Map<string, AgentDescription | undefined>();
   const describe = (agent: AgentName): AgentDescription | undefined => {
     const name = formatAgentName(agent);
@@ -83,8 +85,12 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
     }
     return known.get(name);
   };
+  const byMetadata = lintParameters(configuration, describe);
+  const incomplete = new Set(byMetadata.flatMap(({ level, id }) => (level === 'error' ? [id] : [])));
+  const complete = own.parameterChanges(emptyConfiguration, configuration).filter(({ id }) => !incomplete.has(id));
   return [
-    ...lintParameters(configuration, describe),
+    ...byMetadata,
+    ...own.rejectedParameters(complete, localValidator()),
     ...lintTimeouts(configuration, describe),
     ...lintDrbd(allPrimitives(configuration.resources), drbdSettings),
     ...lintAlerts(configuration, programProblem),

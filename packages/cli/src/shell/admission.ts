@@ -18,7 +18,7 @@ export async function admitLocally(
   after: Cib,
   override: Override | undefined,
 ): Promise<readonly Finding[]> {
-  const [{ admitChange }, { limited, refusalOf }, { agentMetadata }] = await Promise.all([
+  const [{ admitChange }, { limited, refusalOf }, { agentMetadata, localValidator }] = await Promise.all([
     import('@systole/diagnostics/admission/admit-change'),
     import('@systole/diagnostics/admission/refusal'),
     import('./installed-agents.ts'),
@@ -26,6 +26,7 @@ export async function admitLocally(
   const facts: AdmissionFacts = {
     now: Date.now(),
     agents: agentMetadata,
+    validate: localValidator(),
     ...(override === undefined ? {} : { override }),
   };
   const admission = admitChange(before, after, facts);

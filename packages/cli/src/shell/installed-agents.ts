@@ -14,7 +14,7 @@ import {
   searchedFirst,
   standardPlaces,
 } from '@systole/ra';
-import { agentsIn, describeLocated } from '@systole/ra/installed';
+import { agentsIn, describeLocated, parameterValidator } from '@systole/ra/installed';
 import { didYouMean } from '@systole/language/suggest';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import { agentDirectories } from './agent-directories.ts';
@@ -114,3 +114,5 @@ export function agentMetadata(agent: AgentName): AgentMetadata {
     throw error;
   }
 }
+
+export const localValidator = (): ReturnType<typeof parameterValidator> => parameterValidator(places(), () => performance.now());

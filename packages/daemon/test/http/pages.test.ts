@@ -139,6 +139,14 @@ describe('a draft', () => {
     expect(await page.does({ lines: ['resource stop web'] })).toMatchObject({ status: 422 });
   });
 
+  test('with a value that the agent rejects names the field, and cannot be applied', async () => {
+    const { body } = await new Page().post<Plan>(consoleRoutes.plan, {
+      lines: ['configure primitive ip ocf:systole:vip params ip=10.0.0.1000'],
+    });
+    expect(body.findings).toContainEqual(expect.objectContaining({ level: 'error', parameter: 'ip' }));
+    expect(body.refusal).toContain('is not an IP address');
+  });
+
   test('that restarts a resource keeps its preview over time', async () => {
     const page = new Page();
     await page.does(unfenced);

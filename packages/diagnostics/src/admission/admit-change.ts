@@ -19,6 +19,7 @@ import { ticketViolations } from './tickets.ts';
 import { unsatisfiable } from '../lint/constraints.ts';
 import { addedFindings } from '../lint/finding.ts';
 import { unknownMembers } from '../lint/references.ts';
+import { type ParameterChange, parameterChanges, rejectedParameters, type Validate } from '../lint/own-agents.ts';
 
 /** What the decision depends on besides the two CIBs. */
 export interface AdmissionFacts {
@@ -32,6 +33,8 @@ export interface AdmissionFacts {
   readonly agents?: AgentLookup;
   /** The nodes in the configuration file. Absent: the removal of members is not checked. */
   readonly listedNodes?: readonly string[];
+  /** The verdicts of our own agents on what `parametersToValidate` names. Absent: they are not asked. */
+  readonly validate?: Validate;
   readonly override?: Override;
   /** Present if the configuration has changed since the author read it: returns the result that they expected. */
   readonly intended?: () => Configuration | undefined;
@@ -76,6 +79,10 @@ export function agentsToDescribe(before: Cib, after: Cib): readonly AgentName[] 
   if (before.configuration === after.configuration || newFormProblems(before, after).length > 0) return [];
   return changedPrimitives(before.configuration, after.configuration).map(({ agent }) => agent);
 }
+
+/** The parameters that `admitChange` will have validated. */
+export const parametersToValidate = (before: Cib, after: Cib): readonly ParameterChange[] =>
+  newFormProblems(before, after).length > 0 ? [] : parameterChanges(before.configuration, after.configuration);
 
 /** Transient attributes are part of the CIB and are sent as one message, so the same limits apply to them. */
 export function admitAttributes(
@@ -125,12 +132,20 @@ const schemaViolation = ({ path, message, advice = 'correct or remove it' }: Pro
 function ruleViolations(
   { configuration: old }: Cib,
   { configuration }: Cib,
-  { agents, intended }: AdmissionFacts,
+  { agents, validate, intended }: AdmissionFacts,
 ): readonly Violation[] {
   if (old === configuration) return [];
+  const byMetadata = agents === undefined ? [] : parameterViolations(old, configuration, agents);
+  const refused = new Set(byMetadata.flatMap(({ level, id }) => (level === 'error' ? [id] : [])));
   return [
     ...addedViolations(old, configuration),
-    ...(agents === undefined ? [] : parameterViolations(old, configuration, agents)),
+    ...byMetadata,
+    ...(validate === undefined
+      ? []
+      : rejectedParameters(
+          parameterChanges(old, configuration).filter(({ id }) => !refused.has(id)),
+          validate,
+        )),
     ...(intended === undefined ? [] : clashes(old, configuration, intended)),
   ];
 }

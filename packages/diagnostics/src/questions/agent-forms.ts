@@ -5,11 +5,14 @@ import { type AgentDescription, formatAgentName } from '@systole/ra';
 import type { Item } from '@systole/language/items';
 import { hidden, isSecretName, withoutSecrets } from '@systole/language/redaction';
 import { readValues } from '@systole/language/values';
+import type { Validate } from '../lint/own-agents.ts';
 
 /** The agents installed on the local node. */
 export interface AgentCatalog {
   readonly names: () => readonly string[];
   readonly describe: (name: string) => Result<AgentDescription, string>;
+  /** Returns a validator for one change. */
+  readonly validator?: () => Validate;
 }
 
 /** The operations and timing proposed for a new resource. The agent's recommendations take precedence. */

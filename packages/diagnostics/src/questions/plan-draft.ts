@@ -74,10 +74,14 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const admission = admitChange(
     cib,
     { ...cib, configuration },
-    { now: present.now, ...(agents === undefined ? {} : { agents: lookUpIn(agents) }) },
+    {
+      now: present.now,
+      ...(agents === undefined ? {} : { agents: lookUpIn(agents) }),
+      ...(agents?.validator === undefined ? {} : { validate: agents.validator() }),
+    },
   );
   const refusal = refusalOf(admission);
-  // Never run the policy engine on an invalid configuration. Missing parameters are shown in the form instead.
+  // Never run the policy engine on an invalid configuration. Missing and rejected parameters are shown in the form instead.
   if (refusal !== undefined && admission.errors.some(({ parameter }) => parameter === undefined))
     throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
   const secrets = [...secretsIn(cib.configuration), ...secretsIn(configuration)];

@@ -1,6 +1,6 @@
 /**
  * Passes every change of the CIB through admission control before the controller sees it. A change that touches agent
- * parameters first waits, for a bounded time, for the metadata of those agents.
+ * parameters first waits, for a bounded time, for the metadata of those agents, and for our own agents to validate them.
  *
  * Two changes that are each valid can be invalid together. A configuration change therefore applies only to the epoch
  * that it was checked against. If another change is ordered first, it is checked and sent again.
@@ -10,6 +10,7 @@ import {
   admitAttributes,
   admitChange,
   agentsToDescribe,
+  parametersToValidate,
 } from '@systole/diagnostics/admission/admit-change';
 import { limited, refusalOf } from '@systole/diagnostics/admission/refusal';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
@@ -23,17 +24,19 @@ import {
   touchesConfiguration,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { elapsed, type Instant, later, type ProcessEnded, type Result } from '@systole/kernel';
+import { elapsed, type Instant, later, type ProcessEnded, type Result, type StartProcess } from '@systole/kernel';
 import { Descriptions } from '@systole/lrm';
 import { type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
 import type { ChangeRequest, NodeRequest } from '../context/contract.ts';
 import type { NodePorts } from '../context/node-start.ts';
 import type { NodeContext } from './node-context.ts';
+import { ParameterVerdicts } from './parameter-verdicts.ts';
+import type { ParameterChange } from '@systole/diagnostics/lint/own-agents';
 
 /** How long metadata is cached. A script of many changes runs each agent once, and an updated agent is noticed soon. */
 const metadataCacheMs = 30_000;
 
-/** Maximum number of agents that print their metadata concurrently. */
+/** Maximum number of agents that print their metadata or validate parameters concurrently. */
 const metadataProcessesMax = 4;
 
 /** Maximum number of changes that wait for metadata; further ones proceed without it. */
@@ -59,6 +62,8 @@ interface Waiting {
   readonly deadline: Instant;
   /** The agents whose metadata it waits for. */
   agents: readonly AgentName[];
+  /** The parameters whose validation it waits for. */
+  parameters: readonly ParameterChange[];
   readonly needsTurn: boolean;
   /** Set while the controller has the change. */
   isSent?: boolean;
@@ -68,6 +73,7 @@ export class ChangeGate {
   readonly #parts: GateParts;
   readonly #context: NodeContext;
   readonly #metadata: Descriptions;
+  readonly #verdicts: ParameterVerdicts;
   #processes = 0;
   #isCacheExpiring = false;
   /** By request id, in order of arrival. */
@@ -82,6 +88,7 @@ export class ChangeGate {
   constructor(parts: GateParts, context: NodeContext) {
     this.#parts = parts;
     this.#context = context;
+    this.#verdicts = new ParameterVerdicts(parts.places, parts.ports.firstExisting);
     this.#metadata = new Descriptions(parts.places, parts.ports.firstExisting, {
       prefix: 'admission/describe/',
       classes: ['ocf', 'stonith'],
@@ -99,11 +106,19 @@ export class ChangeGate {
       const after = applyChange(before, request.change);
       const needed = after.ok && this.#waiting.size < waitingMax ? agentsToDescribe(before, after.value) : [];
       const agents = [...new Map(needed.map((agent) => [formatAgentName(agent), agent])).values()];
+      const parameters = after.ok && agents.length > 0 ? parametersToValidate(before, after.value) : [];
       const deadline = later(this.#context.now(), attemptsTimeoutMs);
-      const waiting: Waiting = { request, agents, deadline, needsTurn: touchesConfiguration(request.change) };
+      const waiting: Waiting = {
+        request,
+        agents,
+        parameters,
+        deadline,
+        needsTurn: touchesConfiguration(request.change),
+      };
       this.#waiting.set(requestId, waiting);
       this.#context.startTimer(timerOf(requestId), metadataTimeoutMs, () => {
         waiting.agents = [];
+        waiting.parameters = [];
         this.#isDirty = true;
         this.#context.startTimer(
           timerOf(requestId),
@@ -125,6 +140,7 @@ export class ChangeGate {
   processEnded(input: ProcessEnded): void {
     this.#processes -= 1;
     this.#metadata.ended(input);
+    this.#verdicts.ended(input);
     this.#expireCacheLater();
     this.#isDirty = true;
   }
@@ -157,27 +173,42 @@ export class ChangeGate {
     this.#isDirty = false;
     let isFirst = true;
     for (const [requestId, waiting] of this.#waiting) {
-      const { request, agents, deadline, needsTurn, isSent } = waiting;
+      const { request, deadline, needsTurn, isSent } = waiting;
       // Clients use an empty change as a barrier, so it must not overtake a change that may still be sent.
       const isBlocked = request.change.edits.length === 0 ? !isFirst : needsTurn && this.#turn !== undefined;
       if (isSent !== true) {
         if (elapsed(this.#context.now(), deadline) <= 0) this.#answer(requestId, tooBusy);
-        else if (!isBlocked && agents.filter((agent) => this.#load(agent)).length === 0)
-          this.#decide(requestId, waiting);
+        else if (this.#hasFacts(waiting) && !isBlocked) this.#decide(requestId, waiting);
       }
       if (this.#waiting.has(requestId) && (waiting.isSent !== true || needsTurn)) isFirst = false;
     }
+  }
+
+  /** Starts the agents whose answers a change still needs. Returns whether there are none. */
+  #hasFacts(waiting: Waiting): boolean {
+    const loading = waiting.agents.filter((agent) => this.#load(agent));
+    const isOutstanding = (change: ParameterChange): boolean => {
+      for (const validation of this.#verdicts.missingFor(change))
+        if (this.#processes < metadataProcessesMax) this.#start(this.#verdicts.wanted(validation));
+      return this.#verdicts.missingFor(change).length > 0;
+    };
+    waiting.parameters = waiting.parameters.filter(
+      (change) => this.#processes >= metadataProcessesMax || isOutstanding(change),
+    );
+    return loading.length + waiting.parameters.length === 0;
+  }
+
+  #start(process: StartProcess | undefined): void {
+    if (process === undefined) return;
+    this.#processes += 1;
+    this.#context.startProcess('admission', process);
   }
 
   /** Starts reading the agent's metadata if necessary. Returns whether it is still outstanding. */
   #load(agent: AgentName): boolean {
     if (this.#metadata.isBeingRead(agent)) return true;
     if (!this.#metadata.isWanted(agent)) return false;
-    const process = this.#processes < metadataProcessesMax ? this.#metadata.wanted(agent) : undefined;
-    if (process !== undefined) {
-      this.#processes += 1;
-      this.#context.startProcess('admission', process);
-    }
+    if (this.#processes < metadataProcessesMax) this.#start(this.#metadata.wanted(agent));
     return true;
   }
 
@@ -199,6 +230,7 @@ export class ChangeGate {
         isBesidePacemaker: ports.isBesidePacemaker?.() ?? false,
         listedNodes: this.#parts.network.listedNodes,
         agents: (agent) => this.#metadataOf(agent),
+        validate: (validation) => this.#verdicts.of(validation),
         ...(request.change.base.epoch < before.version.epoch ? { intended: () => this.#intended(request) } : {}),
         ...(request.override === undefined ? {} : { override: request.override }),
       });
@@ -220,7 +252,7 @@ export class ChangeGate {
     this.#context.startTimer('admission.cache', metadataCacheMs, () => {
       this.#isCacheExpiring = false;
       if (this.#waiting.size > 0) this.#expireCacheLater();
-      else this.#metadata.forget();
+      else for (const cache of [this.#metadata, this.#verdicts]) cache.forget();
     });
   }
 

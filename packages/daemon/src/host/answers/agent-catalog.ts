@@ -7,7 +7,7 @@ import type { AgentCatalog } from '@systole/diagnostics/questions/agent-forms';
 import { fail, ok, SystoleError } from '@systole/kernel';
 import { firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
 import { type AgentDescription, type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
-import { agentsIn, describeLocated } from '@systole/ra/installed';
+import { agentsIn, describeLocated, parameterValidator } from '@systole/ra/installed';
 
 /** Timeout for reading an agent's metadata: half of the timeout for the whole query. */
 const describeMs = 5000;
@@ -29,5 +29,5 @@ export function agentCatalog(places: AgentPlaces): AgentCatalog {
       throw error;
     }
   };
-  return { names, describe };
+  return { names, describe, validator: () => parameterValidator(places, () => performance.now()) };
 }
