@@ -1,9 +1,11 @@
 /**
  * Regular expressions from the configuration: POSIX extended syntax with the GNU escapes, as Pacemaker accepts it, matched in
- * linear time by RE2. JavaScript's own engine backtracks, so one pattern could occupy a thread for hours.
+ * linear time by RE2. JavaScript's own engine backtracks, so one pattern could occupy a thread for hours. It is used only for simple
+ * patterns that RE2 cannot express (`backtracking-regex.ts`).
  */
 import { RE2JS, RE2JSException } from 're2js';
 import { fail, ok, type Result } from './result.ts';
+import { compileBacktracking } from './backtracking-regex.ts';
 
 export interface PosixRegex {
   /** The leftmost longest match, followed by its groups. Unanchored and case-sensitive. */
@@ -32,6 +34,10 @@ export function compilePosixRegex(pattern: string, options: RegexOptions = {}): 
 
 function compile(pattern: string, options: RegexOptions): Result<PosixRegex, string> {
   const translated = translate(pattern, options);
+  if (!translated.ok && /\(\?<?[=!]|\\[1-9]/.test(pattern)) {
+    const regex = compileBacktracking(pattern, options.hasDigitEscapes === true);
+    return regex.ok ? ok({ match: (text) => regex.value.exec(text)?.slice() }) : regex;
+  }
   if (!translated.ok) return translated;
   try {
     const regex = RE2JS.compile(translated.value, RE2JS.LONGEST_MATCH | RE2JS.DOTALL);
@@ -83,7 +89,7 @@ function translate(pattern: string, { hasDigitEscapes = false }: RegexOptions): 
       isRepeated = true;
       continue;
     }
-    if (word === '(?') return fail('lookahead, lookbehind and flags, which begin with "(?", are not supported');
+    if (word === '(?') return fail('flags and named groups, which begin with "(?", are not supported');
     isRepeated = false;
     operand = text.length;
     if (word.startsWith('(')) {

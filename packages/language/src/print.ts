@@ -43,8 +43,8 @@ export interface PrintOptions {
 /** Prints `items`. `all` is the configuration that contains them, which determines which IDs are referenced. */
 export function printItems(items: readonly Item[], all: readonly Item[] = items, options: PrintOptions = {}): string {
   const chosen = options.showsChosenIds === true ? items.flatMap(chosenIds) : [];
-  const referenced = new Set([...referencedIds(all), ...chosen]);
-  const byId = new Map(all.map((item) => [item.id, item]));
+  const { ids, byId } = indexOf(all);
+  const referenced = chosen.length === 0 ? ids : new Set([...ids, ...chosen]);
   const inXml = new Set<string>();
   const statements: string[] = [];
   const sorted = items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
@@ -60,11 +60,23 @@ export function printItems(items: readonly Item[], all: readonly Item[] = items,
   return statements.map((text) => `${text}\n`).join('');
 }
 
-/** Returns the IDs that an id-ref points to. */
-function referencedIds(items: readonly Item[]): ReadonlySet<string> {
+interface Index {
+  /** The IDs that an id-ref points to. */
+  readonly ids: ReadonlySet<string>;
+  readonly byId: ReadonlyMap<string, Item>;
+}
+
+/** A diff prints the items of one configuration one at a time, and must not search the whole of it for each. */
+const indexes = new WeakMap<readonly Item[], Index>();
+
+function indexOf(items: readonly Item[]): Index {
+  const known = indexes.get(items);
+  if (known !== undefined) return known;
   const ids = new Set<string>();
   for (const item of items) forEachReference(item, (name) => ids.add(name));
-  return ids;
+  const index = { ids, byId: new Map(items.map((item) => [item.id, item])) };
+  indexes.set(items, index);
+  return index;
 }
 
 /** Returns the nested IDs that appear to be user-chosen instead of generated. */

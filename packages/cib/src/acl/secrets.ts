@@ -19,6 +19,10 @@ export const isSecretName = (name: string): boolean => secretName.test(name);
 const passwordInUrl = /(:\/\/[^\s/:@]*:)([^\s/]+)(?=@)/g;
 const option = /(?<![\w.-])([\w.-]+=)([^\s,;&]+)/g;
 
+/** A password on a command line: after an option with such a name, or after the short option of a common client. */
+const passwordArgument =
+  /(--(?:password|passwd|pass|token|secret) +|\b(?:mysql|mariadb)[\w-]{0,16} (?:[^;|&\n]{0,200}? )?-p|\b(?:redis|valkey)-cli (?:[^;|&\n]{0,200}? )?-a +|\bsshpass -p *|\bipmitool (?:[^;|&\n]{0,200}? )?-P *|\bcurl (?:[^;|&\n]{0,200}? )?(?:-u|--user) +[^\s:]{0,256}:)('[^']+'|"[^"]+"|[^\s;|&'"-][^\s;|&'"]*)/g;
+
 type Replace = (secret: string) => string;
 
 /**
@@ -30,6 +34,7 @@ export function maskValue(name: string, value: string, replace: Replace = () => 
   if (isSecretName(name)) return replace(value);
   return value
     .replace(passwordInUrl, (_, start: string, password: string) => `${start}${replace(password)}`)
+    .replace(passwordArgument, (_, start: string, password: string) => `${start}${replace(password)}`)
     .replace(option, (whole, start: string, inner: string) =>
       isSecretName(start.slice(0, -1)) ? `${start}${replace(inner)}` : whole,
     );

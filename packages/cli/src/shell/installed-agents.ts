@@ -115,4 +115,5 @@ export function agentMetadata(agent: AgentName): AgentMetadata {
   }
 }
 
-export const localValidator = (): ReturnType<typeof parameterValidator> => parameterValidator(places(), () => performance.now());
+export const localValidator = (): ReturnType<typeof parameterValidator> =>
+  parameterValidator(places(), () => performance.now());

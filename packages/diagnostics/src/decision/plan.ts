@@ -1,7 +1,7 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
-import { type Cib, withClusterFacts } from '@systole/cib';
+import { type Cib, resourceIdOf, withClusterFacts } from '@systole/cib';
 import { type Change, schedule, summarize } from '@systole/pe';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration, type Item } from '@systole/language/items';
 import { readValue } from '@systole/language/values';
 import { changedStatements, diffItems } from './diff.ts';
 
@@ -17,7 +17,11 @@ export interface Present {
 export function renderPlan(before: Cib, after: Cib, present: Present): string {
   const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
   const changes = plannedChanges(after, present).map((change) => changeText(change, after));
-  const plan = changes.length === 0 ? 'the cluster would do nothing' : changes.map((line) => `  ${line}`).join('\n');
+  const isFile = after.configuration.nodes.length > 0 && after.status.nodes.length === 0;
+  const nothing = isFile
+    ? 'no actions can be predicted, because this CIB has no status section'
+    : 'the cluster would do nothing';
+  const plan = changes.length === 0 ? nothing : changes.map((line) => `  ${line}`).join('\n');
   return `${text === '' ? 'the configuration would not change\n' : text}\n${changes.length === 0 ? plan : `the cluster would:\n${plan}`}\n`;
 }
 
@@ -83,7 +87,9 @@ export function changeText(change: Change, cib?: Cib): string {
   const reason = reasonText(change, cib);
   const blocked = change.blocked === true ? ' (blocked)' : '';
   if (change.change === 'fence') return `fence ${change.node ?? ''} (${change.fence ?? ''})${reason}`;
-  const role = (name: string | undefined): string => (name === undefined ? '' : ` (${name})`);
+  // The instances of a deleted clone count as one resource, which has the role of only one of them.
+  const isDeleted = cib !== undefined && change.change === 'stop' && itemOf(change, cib) === undefined;
+  const role = (name: string | undefined): string => (name === undefined || isDeleted ? '' : ` (${name})`);
   const from = change.from === undefined ? '' : `${change.from}${role(change.from_role)}`;
   const to = change.to === undefined ? '' : `${change.to}${role(change.to_role)}`;
   const where = from === to || to === '' ? ` on ${from}` : from === '' ? ` on ${to}` : ` from ${from} to ${to}`;
@@ -98,12 +104,20 @@ function reasonText(change: Change, cib?: Cib): string {
   return `, ${change.change === 'fence' ? 'because' : 'due to'} ${change.reason}`;
 }
 
+/** A plan may stop thousands of resources, and each is looked up. */
+const itemsById = new WeakMap<Cib['configuration'], ReadonlyMap<string, Item>>();
+
+function itemOf({ rsc = '' }: Change, { configuration }: Cib): Item | undefined {
+  const items =
+    itemsById.get(configuration) ?? new Map(fromConfiguration(configuration).map((each) => [each.id, each]));
+  itemsById.set(configuration, items);
+  return items.get(resourceIdOf(rsc));
+}
+
 /** The policy engine only reports that no node is available. This finds the more useful underlying reason. */
-function whyStopped({ change, rsc }: Change, cib: Cib): string | undefined {
-  if (change !== 'stop' || rsc === undefined) return undefined;
-  const id = rsc.replace(/:\d+$/, '');
-  const items = fromConfiguration(cib.configuration);
-  const item = items.find((each) => each.id === id);
+function whyStopped(change: Change, cib: Cib): string | undefined {
+  if (change.change !== 'stop' || change.rsc === undefined) return undefined;
+  const item = itemOf(change, cib);
   if (item === undefined) return 'it is no longer configured';
   return readValue(item, 'meta', 'target-role')?.toLowerCase() === 'stopped' ? 'its target-role is Stopped' : undefined;
 }

@@ -328,59 +328,73 @@ export class SiteTickets {
   }
 
   #acquire(ticket: SiteTicket, now: number): void {
-    const { id, order, isAutomatic } = ticket;
-    const loan = this.#voter?.loanOf(id);
-    const isEntitled = order?.type === 'grant' || (loan?.state === 'open' && loan.to === this.#options.self);
-    const mayTake =
-      isAutomatic &&
-      loan !== undefined &&
-      loan.state !== 'closed' &&
-      loan.pin === undefined &&
-      this.#voter?.leftMs(id, now) === 0;
-    const own = this.#ownLease(id);
-    const isReclaiming = own !== undefined && (own.pin !== undefined || this.#wantsPin(ticket));
-    let present = this.#terms.get(id);
+    const { id } = ticket;
+    const earlier = this.#terms.get(id);
     // Start a new term if the ticket was released, or if the request predates the operator's grant and may be refused
     // for that reason.
-    if (present?.returnedSince !== undefined || (isEntitled && present?.isEntitled === false)) {
+    if (earlier?.returnedSince !== undefined || (earlier?.isEntitled === false && this.#isEntitled(ticket)))
       this.#terms.delete(id);
-      present = undefined;
-    }
-    if (present === undefined && isReclaiming) {
-      this.#request(ticket, this.#begin(id, { term: own.term, isEntitled: true, wasClosed: false }, now), now);
-      return;
-    }
-    if (present === undefined) {
-      if (!isEntitled && (!mayTake || now < (this.#backOffUntil.get(id) ?? 0))) return;
-      const term = Math.max(loan?.term ?? 0, ticket.term ?? 0, this.#highest.get(id) ?? 0) + 1;
-      const wasClosed = loan === undefined || loan.state === 'closed';
-      this.#request(ticket, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
-      return;
-    }
-    if (this.#heldUntil(present) > now) {
-      const expiresAt = this.#expiresAt(this.#heldUntil(present), now);
-      present.isEntitled = true;
-      this.#change(id, { isGranted: true, isStandby: false, term: present.term, expiresAt, order: null, note: null });
-      return;
-    }
-    const refusals = [...present.refused.values()];
-    const isRefused = refusals.length > this.#options.voters.length - this.#needed;
-    if (!isRefused && (isReclaiming || now - present.since < requestTimeoutMs)) {
-      this.#request(ticket, present, now);
-      return;
-    }
+    const term = this.#terms.get(id);
+    if (term === undefined) return this.#start(ticket, now);
+    if (this.#heldUntil(term) > now) return this.#win(id, term, now);
+    const isRefused = term.refused.size > this.#options.voters.length - this.#needed;
+    const isReclaiming = this.#reclaimedLease(ticket) !== undefined;
+    if (!isRefused && (isReclaiming || now - term.since < requestTimeoutMs)) return this.#request(ticket, term, now);
     this.#terms.delete(id);
     // The ticket is free and was refused only because of a higher term. The next request uses a higher one.
-    const isOutbid = (answer: TicketAnswer): boolean =>
-      answer.term >= present.term && answer.leftMs === 0 && answer.isPinned !== true;
-    if (isRefused && !isReclaiming && refusals.some(isOutbid)) return;
+    const isOutbid = [...term.refused.values()].some(
+      (answer) => answer.term >= term.term && answer.leftMs === 0 && answer.isPinned !== true,
+    );
+    if (!isRefused || isReclaiming || !isOutbid) this.#lose(ticket, term, now);
+  }
+
+  /** Whether the operator has granted the ticket to this site, or another site has moved it here. */
+  #isEntitled({ id, order }: SiteTicket): boolean {
+    const loan = this.#voter?.loanOf(id);
+    return order?.type === 'grant' || (loan?.state === 'open' && loan.to === this.#options.self);
+  }
+
+  /** This site's own lease, if a pin lets it have the ticket back under the same term. */
+  #reclaimedLease(ticket: SiteTicket): TicketLease | undefined {
+    const own = this.#ownLease(ticket.id);
+    return own !== undefined && (own.pin !== undefined || this.#wantsPin(ticket)) ? own : undefined;
+  }
+
+  /** Whether this site may ask for an automatic ticket, because its last lease has run out. */
+  #mayTake({ id, isAutomatic }: SiteTicket, now: number): boolean {
+    const loan = this.#voter?.loanOf(id);
+    if (!isAutomatic || loan === undefined || loan.state === 'closed' || loan.pin !== undefined) return false;
+    return this.#voter?.leftMs(id, now) === 0 && now >= (this.#backOffUntil.get(id) ?? 0);
+  }
+
+  /** Begins a term and asks for votes, if this site has a claim to the ticket. */
+  #start(ticket: SiteTicket, now: number): void {
+    const { id } = ticket;
+    const own = this.#reclaimedLease(ticket);
+    if (own !== undefined)
+      return this.#request(ticket, this.#begin(id, { term: own.term, isEntitled: true, wasClosed: false }, now), now);
+    const isEntitled = this.#isEntitled(ticket);
+    if (!isEntitled && !this.#mayTake(ticket, now)) return;
+    const loan = this.#voter?.loanOf(id);
+    const term = Math.max(loan?.term ?? 0, ticket.term ?? 0, this.#highest.get(id) ?? 0) + 1;
+    const wasClosed = loan === undefined || loan.state === 'closed';
+    this.#request(ticket, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
+  }
+
+  #win(id: string, term: Term, now: number): void {
+    const expiresAt = this.#expiresAt(this.#heldUntil(term), now);
+    term.isEntitled = true;
+    this.#change(id, { isGranted: true, isStandby: false, term: term.term, expiresAt, order: null, note: null });
+  }
+
+  /** Immediately releases the leases granted by a minority, restoring the previous state. */
+  #lose({ id, order }: SiteTicket, term: Term, now: number): void {
     this.#backOff(id, now);
-    // Immediately release the leases granted by a minority, restoring the previous state.
-    const isClosed = present.wasClosed || refusals.some(({ isRevoked }) => isRevoked === true);
-    const message = this.#returnOf(id, present, isClosed ? { isRevoked: true } : {});
+    const isClosed = term.wasClosed || [...term.refused.values()].some(({ isRevoked }) => isRevoked === true);
+    const message = this.#returnOf(id, term, isClosed ? { isRevoked: true } : {});
     for (const voter of this.#others) this.#send(voter, message);
     const returned = this.#voter?.take(message, now)?.loan;
-    const ended = order?.type === 'grant' ? { order: null, note: this.#refusalReason(present) } : {};
+    const ended = order?.type === 'grant' ? { order: null, note: this.#refusalReason(term) } : {};
     if (returned === undefined && order?.type !== 'grant') return;
     this.#change(id, { ...ended, ...(returned === undefined ? {} : { loan: returned }) }, message.number);
   }
