@@ -38,6 +38,9 @@ if (!existsSync(join(dist, 'bin', 'systoled'))) throw new Error('dist/ does not 
 export const version = manifestVersion(dist);
 export const release = manifestVersion(root);
 
+/** The only configuration file that a package installs. */
+export const needrestartFile = '/etc/needrestart/conf.d/systole.conf';
+
 export const description = {
   summary: 'high-availability cluster manager',
   text: [
@@ -72,6 +75,7 @@ export function withContents<Result>(
     nativePrograms(tree, architecture, runtime);
     completions(writerTo(tree), directories);
     copy(tree, 'packaging/monitoring', '/usr/share/systole/monitoring');
+    copy(tree, 'packaging/needrestart.conf', needrestartFile);
     documents(tree, runtime);
     return pack(tree);
   } finally {
@@ -113,6 +117,8 @@ function programs(tree: string, { units }: InstallDirectories): void {
     'systole-arbiter.service',
     'systole-console.service',
     'systole-remote.service',
+    'systole-reboot.service',
+    'systole-reboot.timer',
   ]) {
     copy(tree, `packaging/${unit}`, `${units}/${unit}`);
   }

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { description, withContents, writerTo } from './contents.ts';
+import { description, needrestartFile, withContents, writerTo } from './contents.ts';
 import { buildDeb } from './dpkg-deb.ts';
 import { readOptions } from './options.ts';
 
@@ -16,6 +16,7 @@ const source = (name: string): string => readFileSync(join(import.meta.dirname, 
 const directories = { units: '/lib/systemd/system', zsh: '/usr/share/zsh/vendor-completions' };
 const file = withContents(options.architecture, directories, (tree) => {
   const write = writerTo(tree);
+  write('/DEBIAN/conffiles', `${needrestartFile}\n`);
   for (const script of ['postinst', 'prerm', 'postrm']) write(`/DEBIAN/${script}`, source(script), 0o755);
   write('/usr/share/lintian/overrides/systole', source('lintian-overrides'));
   const relations = {

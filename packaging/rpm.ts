@@ -6,7 +6,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { description, version, withContents } from './contents.ts';
+import { description, needrestartFile, version, withContents } from './contents.ts';
 import { readOptions } from './options.ts';
 import { buildRpm } from './rpmbuild.ts';
 
@@ -44,6 +44,7 @@ cp -a "$SYSTOLE_TREE"/. %{buildroot}/
 
 %files
 %defattr(-,root,root,-)
+%config(noreplace) ${needrestartFile}
 /usr/bin/*
 /usr/lib/systole
 /usr/lib/systemd/system/*

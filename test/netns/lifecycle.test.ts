@@ -107,7 +107,7 @@ async function reboot(administrator: Administrator, node: string): Promise<void>
 }
 
 async function rebootInStandby(administrator: Administrator, node: string): Promise<void> {
-  const [standby = '', online = ''] = manual('maintenance', 'Patch or reboot a node', { n1: node });
+  const [standby = '', online = ''] = manual('maintenance', 'Take a node out of service', { n1: node });
   await administrator.run(node, standby);
   await reboot(administrator, node);
   await administrator.run(node, online);

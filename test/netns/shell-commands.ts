@@ -92,6 +92,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('--wait=60 node standby n2'),
   asks('status', /n2 is in standby/),
   of('--wait=60 node online n2'),
+  of('--dry-run node reboot --run true', { says: /would run: true/ }),
   of('node maintenance n3'),
   asks('status', /n3 is in maintenance/),
   of('--wait=60 node ready n3'),

@@ -67,7 +67,7 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
       const serverPid = await sh('n1', 'pgrep -o nginx');
       const answers = await startProbe(lab, `http://${address}/`, 100);
 
-      const [install = '', ...restart] = blocksIn('docs/how-to/upgrade.md', 'Upgrade Systole');
+      const [install = '', ...restart] = blocksIn('docs/how-to/upgrade.md', 'Upgrade without moving services');
       const outdated = /the daemon on n\d is still running version/u;
       await sh(arbiter, `${install}\nsystemctl restart systole-arbiter`);
       expect(await sh(arbiter, 'ps -o user:20= -p "$(systemctl show --value -p MainPID systole-arbiter)"')).toBe(

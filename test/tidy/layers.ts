@@ -62,7 +62,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'configuration',
     'host/policy host/replica host/storage',
   ],
-  diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
+  diagnostics: ['questions incidents reboot', 'admission decision findings history', 'lint', 'text'],
   language: ['procedures', 'edits', '.'],
   linux: ['native', 'processes', 'system'],
   messaging: [

@@ -1,5 +1,5 @@
 /** Describes an event in one short line, for logs and notifications. */
-import { diskHealthAttribute, parseDiskHealth, resilienceAttribute } from '@systole/crm';
+import { diskHealthAttribute, parseDiskHealth, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { describeOutcome } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
@@ -25,6 +25,7 @@ export function describeEvent(event: NotifiableEvent): string {
         ? `${event.resource} is running again`
         : `${event.resource} should be running but is not running on any node`;
     case 'attribute':
+      if (event.name === procedureAttribute) return event.value ?? 'the stopped procedure was resumed or cancelled';
       if (event.name === resilienceAttribute)
         return event.value ?? 'the cluster survives the loss of any one node again';
       if (event.name === diskHealthAttribute) {

@@ -2,7 +2,7 @@
  * Composes a notification from the events since the previous one: what happened, why, and what to do. Successful
  * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
-import { diskHealthAttribute, resilienceAttribute } from '@systole/crm';
+import { diskHealthAttribute, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
 import { defined, describeOutcome, printable, sh } from '@systole/kernel';
@@ -154,6 +154,7 @@ function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' |
     case 'outage':
       return lasting(`outage/${event.resource}`, event.isOver);
     case 'attribute':
+      if (event.name === procedureAttribute) return lasting('procedure', event.value === null);
       if (event.name === resilienceAttribute) return lasting('resilience', event.value === null);
       return event.name === diskHealthAttribute ? lasting(`disk/${event.node}`, event.value === null) : {};
     case 'resource':
@@ -226,6 +227,8 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
       };
     }
     case 'attribute':
+      if (event.name === procedureAttribute && event.value !== null)
+        return { level: 'error', text: describeEvent(event) };
       if (event.name === resilienceAttribute && event.value !== null)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };
       if (event.name === diskHealthAttribute && event.value !== null)

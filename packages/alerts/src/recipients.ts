@@ -1,5 +1,5 @@
 /** Reads the recipients of alerts from the configuration, each with the settings that currently apply to it. */
-import { diskHealthAttribute, resilienceAttribute } from '@systole/crm';
+import { diskHealthAttribute, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import {
   type Alert,
   alertMeta,
@@ -75,7 +75,7 @@ function isSelected({ select }: Alert, event: NotifiableEvent): boolean {
     case 'outage':
       return resources || !isAny;
     case 'attribute':
-      if (event.name === diskHealthAttribute || event.name === resilienceAttribute) return nodes || !isAny;
+      if ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name)) return nodes || !isAny;
       return attributes?.length === 0 || attributes?.some(({ name }) => name === event.name) === true;
   }
 }

@@ -108,6 +108,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'quorum.held': 'This node has quorum.',
   'quorum.lost': 'This node has no quorum.',
   'quorum.uncertain': 'This node cannot confirm its quorum at the moment.',
+  'reboot.error': 'The daemon could not advance `systole node reboot`. It tries again.',
   'readiness.failed': 'This node could not check its installed software and services for the resilience analysis.',
   'record.damaged': 'A state file is damaged.',
   'record.failed': 'A state file could not be written.',

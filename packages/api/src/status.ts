@@ -217,6 +217,10 @@ export interface NodeRow {
   readonly dnsProblem?: string;
   /** The versions of the node's daemon and of its installed package. Absent if they are the same. */
   readonly pendingRestart?: { readonly running: string; readonly installed: string };
+  /** The daemon's unit and managed units, if they run a program or library that an update has replaced. */
+  readonly outdatedUnits?: readonly string[];
+  /** An installed update requires a reboot. */
+  readonly isRebootRequired?: true;
   /** Why the node's watchdog is unreliable although `fencing-watchdog-timeout` depends on it. */
   readonly watchdogProblem?: string;
   /** Remaining quarantine of a running node that was lost too often. */

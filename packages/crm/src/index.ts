@@ -39,3 +39,4 @@ export { notedCopies, secondCopies } from './status/second-copies.ts';
 export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';
+export { procedureAttribute } from './status/procedure-attribute.ts';

@@ -14,7 +14,7 @@ import {
 } from '@systole/cib';
 import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
-import { printable, sh } from '@systole/kernel';
+import { defined, printable, sh } from '@systole/kernel';
 import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
@@ -26,6 +26,7 @@ import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
 import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
 import { policyMessages } from './policy-problems.ts';
+import { readinessIn } from './resilience/readiness.ts';
 import { failureRows, statusRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
@@ -60,13 +61,16 @@ export function readCib(
   const { adminEpoch, epoch, updates } = cib.version;
   const moving = movingResources(cib);
   const { isMaintenance, stopsAll } = clusterState.options;
+  const readiness = readinessIn(cib);
   const rows = asObserved(
     { clusterState, cib, at },
     statusRows(clusterState, dc, (name) => {
       const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
       const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
       const pendingRestart = pendingRestartOf(cib, name);
+      const { outdatedUnits, isRebootRequired } = readiness.get(name) ?? {};
       return {
+        ...defined({ outdatedUnits, isRebootRequired }),
         ...(disk === undefined ? {} : { diskProblem: disk }),
         ...(health === undefined ? {} : { disk: health }),
         ...(dns === undefined ? {} : { dnsProblem: dns }),

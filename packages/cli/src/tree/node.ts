@@ -1,5 +1,6 @@
 /** The `node` level. */
 import { any, type Level, one, optional, valueCommand } from '../interpreter/command-tree.ts';
+import { rebootOptions } from '../options/node-reboot.ts';
 
 const nodeCommands = () => import('../commands/cluster/node.ts');
 const valueCommands = () => import('../commands/resource/values.ts');
@@ -42,6 +43,22 @@ export const node: Level = {
       summary: 'take nodes out of maintenance mode',
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).ready(context, args),
+    },
+    {
+      word: 'reboot',
+      summary: 'drain, update and reboot this node, one node at a time',
+      details:
+        'Waits until no other node is being rebooted and the cluster can run without this one. Once the node is ' +
+        'back, its standby checks pass and its replicas have caught up, it returns to service and the next node may ' +
+        'start. All nodes can therefore run this command at the same time.\n\nAny failure stops the rollout. To ' +
+        'resume, repeat the command on the failed node; to cancel, run "systole cluster cancel". With --force, ' +
+        'resources that no other node can run are stopped, and failed standby checks are ignored.',
+      options: rebootOptions,
+      examples: ['systole node reboot --if-needed --run "apt-get -y upgrade"'],
+      arguments: [],
+      isRaw: true,
+      needsCluster: true,
+      run: async (context, args) => (await import('../commands/cluster/reboot.ts')).reboot(context, args),
     },
     {
       word: 'fence',

@@ -5,6 +5,7 @@ import type { DepartedMember } from '../contract/contract.ts';
 import type { ControllerMessage, Position } from '../contract/messages.ts';
 import { causeOfLoss } from '../contract/reports.ts';
 import { diskHealthAttribute } from './disk-health.ts';
+import { procedureAttribute } from './procedure-attribute.ts';
 import { resilienceAttribute } from './resilience-attribute.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { outageEvents } from './outages.ts';
@@ -56,7 +57,9 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
       const changed = changedAttributes(before, after, message.node, { from, position });
       if (message.isPrivate !== true) return changed;
       return changed.filter(
-        (event) => event.kind === 'attribute' && [diskHealthAttribute, resilienceAttribute].includes(event.name),
+        (event) =>
+          event.kind === 'attribute' &&
+          [diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name),
       );
     }
     default:

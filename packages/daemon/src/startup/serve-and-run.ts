@@ -11,6 +11,7 @@ import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { correctFailureDates } from '../host/failure-dates.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
+import { reportProcedures } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
 import { scheduleStandbyChecks } from '../http/request/standby-checks.ts';
@@ -31,6 +32,7 @@ import { createConsoleApp } from '../http/console-app.ts';
 import { SignIn } from '../http/sessions/sign-in.ts';
 import { pendingRestart } from '../host/installed-version.ts';
 import { SiteService } from '../host/sites/site-service.ts';
+import { driveReboots } from './reboot-driver.ts';
 import type { StartedNode } from './start-node.ts';
 
 /** How long a node that has stopped waits for its last alerts to be delivered. */
@@ -193,12 +195,15 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const readiness = new ReadinessReporter({
     sources: backend,
     places: started.places,
+    runDirectory: configuration.run,
     deviceProblem: () => messaging.deviceProblem,
     request: backend.request,
     log,
   });
   daemon.afterTurn(() => readiness.update());
   const stopStandbyChecks = scheduleStandbyChecks(backend, log);
+  const stopProcedureAlerts = reportProcedures(backend);
+  const stopReboots = driveReboots({ backend, ownChecks: () => started.standbyChecks.fresh(), log });
   const addresses = new AddressTracker({
     ...started.addresses,
     node,
@@ -216,6 +221,8 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   resilience.stop();
   readiness.stop();
   stopStandbyChecks();
+  stopReboots();
+  stopProcedureAlerts();
   addresses.stop();
   hostNames.resolver.close();
   site?.close();

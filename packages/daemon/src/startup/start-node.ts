@@ -67,6 +67,7 @@ export interface StartedNode {
   readonly version: string;
   readonly packages: string;
   readonly disk: DiskWatch;
+  readonly standbyChecks: LocalStandbyChecks;
   readonly hostNames: ClusterNames;
   readonly answers: Answers;
   readonly places: AgentPlaces;
@@ -301,6 +302,7 @@ export async function startNode(
     dialer,
     disk,
     hostNames,
+    standbyChecks,
     addresses: { events, agentState: places.agentState ?? '', announceAgain: (id) => announcer?.announceAgain(id) },
   };
 }

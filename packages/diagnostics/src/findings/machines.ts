@@ -77,9 +77,32 @@ export const outdatedDaemon = (
   cures: [],
 });
 
+function updateFinding({
+  name,
+  outdatedUnits = [],
+  isRebootRequired,
+  pendingRestart,
+}: NodeRow): readonly StatusFinding[] {
+  // An outdated daemon has a finding of its own.
+  const units = outdatedUnits.filter((unit) => pendingRestart === undefined || unit !== 'systoled.service');
+  if (units.length === 0 && isRebootRequired !== true) return [];
+  const pending = isRebootRequired === true ? 'a reboot' : `a restart of ${units.join(', ')}`;
+  return [
+    {
+      code: 'node.restartPending',
+      level: 'note',
+      text: `updates on ${name} require ${pending}`,
+      advice: `on ${name}, run: systole node reboot --if-needed`,
+      about: { node: name },
+      cures: [],
+    },
+  ];
+}
+
 export const machineFindings = (report: StatusReport): readonly StatusFinding[] =>
   report.nodes.flatMap((node) => [
     ...diskFinding(node, report),
     ...nameFinding(node),
+    ...updateFinding(node),
     ...(node.pendingRestart === undefined ? [] : [outdatedDaemon(node.name, node.pendingRestart)]),
   ]);

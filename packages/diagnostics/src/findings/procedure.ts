@@ -3,7 +3,10 @@ import type { StatusFinding, StatusReport } from '@systole/api';
 import { describeProcedure } from '@systole/cib';
 
 /** `now` is Unix time in milliseconds. */
-export function procedureFindings({ procedure }: StatusReport, now: number): readonly StatusFinding[] {
+export function procedureFindings(
+  { procedure }: Pick<StatusReport, 'procedure'>,
+  now: number,
+): readonly StatusFinding[] {
   if (procedure === undefined) return [];
   const { node, holder, command, step, startedAt, deadline = Infinity, failure } = procedure;
   const name = describeProcedure(procedure);

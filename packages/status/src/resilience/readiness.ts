@@ -18,6 +18,9 @@ export interface Readiness {
   /** Units that systemd starts at boot, although the cluster manages them. */
   readonly enabledUnits?: readonly { readonly unit: string; readonly resource: string }[];
   readonly isDisabledAtBoot?: true;
+  /** The daemon's unit and managed units, if they run a program or library that an update has replaced. */
+  readonly outdatedUnits?: readonly string[];
+  readonly isRebootRequired?: true;
 }
 
 export interface MissingSoftware {
@@ -31,7 +34,7 @@ export interface MissingSoftware {
 
 /** Keeps the attribute small, however many resources a mistake affects. */
 const listedMax = 50;
-const lists = ['missing', 'unknownHosts', 'downLinks', 'enabledUnits'] as const;
+const lists = ['missing', 'unknownHosts', 'downLinks', 'enabledUnits', 'outdatedUnits'] as const;
 
 /** Returns null if there is nothing to report. */
 export function formatReadiness(readiness: Readiness): string | null {

@@ -13,6 +13,7 @@ import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { type ConfiguredService, configuredServices, lastAction } from './configured-services.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
+import { PendingUpdates } from './pending-updates.ts';
 import { SoftwareWatch } from './software.ts';
 import { UnitWatch } from './units.ts';
 
@@ -27,6 +28,7 @@ const daemonUnit = 'systoled.service';
 interface ReadinessParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
   readonly places: AgentPlaces;
+  readonly runDirectory: string;
   readonly deviceProblem: () => string | undefined;
   readonly request: Backend['request'];
   readonly log: Logger;
@@ -36,6 +38,7 @@ export class ReadinessReporter {
   readonly #parts: ReadinessParts;
   readonly #units: UnitWatch;
   readonly #software: SoftwareWatch;
+  readonly #updates: PendingUpdates;
   readonly #fenceHosts: FenceHostWatch;
   #timer: NodeJS.Timeout | undefined;
   #isChecking = false;
@@ -48,6 +51,7 @@ export class ReadinessReporter {
     this.#parts = parts;
     this.#units = new UnitWatch(parts.places.systemdUnits);
     this.#software = new SoftwareWatch(parts.places);
+    this.#updates = new PendingUpdates(parts.runDirectory);
     this.#fenceHosts = new FenceHostWatch(parts.request, () => this.#isIdle);
   }
 
@@ -116,6 +120,7 @@ export class ReadinessReporter {
       enabledUnits: owners
         .filter(({ unit, service }) => service.isSingle && units.get(unit)?.fileState === 'enabled')
         .map(({ unit, service }) => ({ unit, resource: service.id })),
+      ...(units.size === 0 ? {} : await this.#updates.check([...units.keys()], at)),
       ...defined({ deviceProblem: this.#parts.deviceProblem() }),
       ...(units.get(daemonUnit)?.fileState === 'disabled' ? { isDisabledAtBoot: true } : {}),
     };

@@ -1,0 +1,77 @@
+/** What `node reboot` asks of and does to this machine. */
+import { spawn, spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import process from 'node:process';
+import type { ResourceRow } from '@systole/api';
+import { unitsOf } from '@systole/diagnostics/findings/service-units';
+import type { Restart } from '@systole/diagnostics/reboot/reboot';
+import { rebootRequiredFiles, runsReplacedCode } from '@systole/diagnostics/reboot/replaced-code';
+import { sh } from '@systole/kernel';
+
+const DAEMON_UNIT = 'systoled.service';
+const QUERY_TIMEOUT_MS = 120_000;
+
+const query = (program: string, ...args: readonly string[]): SpawnSyncReturns<string> =>
+  spawnSync(program, args, { encoding: 'utf8', timeout: QUERY_TIMEOUT_MS, env: { ...process.env, LC_ALL: 'C' } });
+
+const unitProperty = (unit: string, name: string): string =>
+  query('systemctl', 'show', '--value', `--property=${name}`, '--', unit).stdout?.trim() ?? '';
+
+export const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+
+/** Why this machine could not reboot and rejoin safely. */
+export function machineProblem(resources: readonly ResourceRow[]): string | undefined {
+  if (process.getuid?.() !== 0) return 'only root can reboot a node';
+  if (!existsSync('/run/systemd/system') || unitProperty(DAEMON_UNIT, 'ActiveState') !== 'active')
+    return `the daemon is not running as the systemd unit ${DAEMON_UNIT}`;
+  if (unitProperty(DAEMON_UNIT, 'UnitFileState') === 'disabled')
+    return 'the daemon is not enabled at boot, so the node would not rejoin; run: systole cluster enable';
+  const single = resources.filter(
+    ({ rsc, managed }) => managed && resources.filter((row) => row.rsc === rsc).length === 1,
+  );
+  const units = new Set(single.flatMap(({ agent = '' }) => unitsOf(agent)));
+  const enabled = [...units].find((unit) => unitProperty(unit, 'UnitFileState') === 'enabled');
+  return (
+    enabled &&
+    `${enabled} is enabled at boot, so a reboot would start a second copy; run: ${sh`systemctl disable ${enabled}`}`
+  );
+}
+
+/** What the installed updates require. Services need no restart of their own, because the drain stops them. */
+export function neededRestart(): Restart {
+  const isRebootNeeded =
+    rebootRequiredFiles.some((path) => existsSync(path)) ||
+    // RHEL. dnf also exits with 1 if it lacks the plugin.
+    [query('needs-restarting', '-r'), query('dnf', 'needs-restarting', '-r')].some(
+      ({ status, stdout }) => status === 1 && /reboot is (?:probably )?required/i.test(stdout),
+    ) ||
+    // On Debian, a new kernel creates no file unless unattended-upgrades is installed.
+    /^NEEDRESTART-KSTA: [23]$/m.test(query('needrestart', '-b', '-k').stdout ?? '');
+  if (isRebootNeeded) return 'machine';
+  const maps = `/proc/${unitProperty(DAEMON_UNIT, 'MainPID')}/maps`;
+  return !existsSync(maps) || runsReplacedCode(readFileSync(maps, 'latin1')) ? 'daemon' : 'nothing';
+}
+
+/**
+ * Runs the update, with its output on standard error. It ignores SIGHUP, because a lost SSH session must not interrupt a package
+ * manager. Returns why it failed.
+ */
+export function runUpdate(command: string): Promise<string | undefined> {
+  const child = spawn('/bin/sh', ['-c', `trap '' HUP\n${command}`], { stdio: ['inherit', process.stderr, 'inherit'] });
+  return new Promise((resolve) => {
+    child.once('error', ({ message }) => resolve(`the command could not be run: ${message}`));
+    child.once('exit', (code, signal) => {
+      if (code === 0) resolve(undefined);
+      else resolve(code === null ? `the command was killed by ${signal}` : `the command exited with status ${code}`);
+    });
+  });
+}
+
+/** Starts a graceful reboot. Returns why it failed. */
+export function rebootMachine(): string | undefined {
+  const { status, signal, stderr, error } = query('systemctl', 'reboot');
+  // The shutdown may terminate systemctl before it exits.
+  return status === 0 || (signal !== null && error === undefined)
+    ? undefined
+    : `systemctl reboot failed: ${error?.message ?? stderr.trim()}`;
+}

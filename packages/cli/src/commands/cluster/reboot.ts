@@ -1,0 +1,244 @@
+/**
+ * `systole node reboot`: waits for the turn, runs the update and reboots this machine. The decisions are in
+ * `diagnostics/src/reboot`. Nothing is imported lazily, because the update may replace this program's files.
+ */
+import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StatusReport } from '@systole/api';
+import { type Cib, diff, type Procedure, withQuorum } from '@systole/cib';
+import {
+  type ClusterFacts,
+  failReboot,
+  finishPhase,
+  obstacleTo,
+  phaseOf,
+  type RebootRequest,
+  type Restart,
+} from '@systole/diagnostics/reboot/reboot';
+import { TurnWaiter } from '@systole/diagnostics/reboot/turn-waiter';
+import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
+import { rebootOptions } from '../../options/node-reboot.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
+import type { Context } from '../../shell/context.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { newRun } from '../../shell/turn.ts';
+import { controlDaemon } from './daemon-service.ts';
+import { bootId, machineProblem, neededRestart, rebootMachine, runUpdate } from './reboot-machine.ts';
+
+const POLL_MS = 500;
+/** The analysis runs the standby checks on all nodes. */
+const ANALYSIS_POLL_MS = 2000;
+const COMMAND_CHARACTERS_MAX = 2000;
+
+interface Reboot {
+  readonly context: Context;
+  readonly request: RebootRequest;
+  readonly update: string | undefined;
+  readonly isIfNeeded: boolean;
+  /** Prints a line of progress, unless it is the same as the last. */
+  readonly say: (text: string) => void;
+}
+
+export async function reboot(context: Context, args: readonly string[]): Promise<void> {
+  const {
+    run: update,
+    'if-needed': isIfNeeded = false,
+    timeout = '30m',
+  } = readCommandOptions(args, rebootOptions).values;
+  const timeoutMs = parseDuration(timeout);
+  if (!timeoutMs.ok || timeoutMs.value < 1000)
+    throw new UsageError(`--timeout: ${timeoutMs.ok ? 'use at least 1s' : timeoutMs.error}`);
+  if (update !== undefined && (update.trim() === '' || update.length > COMMAND_CHARACTERS_MAX))
+    throw new UsageError(
+      `--run needs a command of at most ${COMMAND_CHARACTERS_MAX} characters; put a longer one in a script`,
+    );
+  const report = await context.client.status();
+  // An earlier daemon would never advance the procedure.
+  if (report.version === undefined)
+    throw new SystoleError('refused', 'node reboot needs a daemon of version 0.4.0 or later; restart the daemon first');
+  const { runId, holder: node, user } = await newRun(context);
+  const command = `node reboot${isIfNeeded ? ' --if-needed' : ''}${update === undefined ? '' : sh` --run ${update}`}`;
+  const { isForced, isDryRun } = context.options;
+  const request = {
+    runId,
+    node,
+    user,
+    command,
+    timeoutMs: timeoutMs.value,
+    bootId: bootId(),
+    client: String(process.pid),
+    isForced,
+  };
+  let last = '';
+  const say = (text: string): void => {
+    if (text !== last) context.remark(printable((last = text)));
+  };
+  const run = { context, request, update, isIfNeeded, say };
+  const isResuming = phaseOf(report.procedure) !== undefined && report.procedure?.node === node;
+  if (isIfNeeded && update === undefined && !isResuming && !isRestartPending(report))
+    return context.answer({ node, result: 'unchanged' }, `${node} needs no restart`);
+  const problem = machineProblem(report.resources);
+  if (isDryRun) return await describe(run, problem);
+  if (problem !== undefined) throw new SystoleError('refused', `cannot reboot ${node}: ${problem}`);
+  await waitForTurn(run);
+  // From here on, the loss of the terminal must not leave the node drained.
+  const ignore = (): void => undefined;
+  process.on('SIGHUP', ignore);
+  try {
+    const result = await follow(run);
+    context.answer(
+      { node, result },
+      result === 'rebooting'
+        ? `${node} is rebooting; the cluster checks it when it is back`
+        : `${node} is back in service`,
+    );
+  } finally {
+    process.off('SIGHUP', ignore);
+  }
+}
+
+const isRestartPending = ({ node, nodes }: StatusReport): boolean =>
+  nodes.some(
+    ({ name, outdatedUnits, pendingRestart }) => name === node && (outdatedUnits ?? pendingRestart) !== undefined,
+  ) || neededRestart() !== 'nothing';
+
+async function factsOf({ context, request }: Reboot, needsAnalysis: (cib: Cib) => boolean): Promise<ClusterFacts> {
+  const { client } = context;
+  const [stored, { quorate, transition, timeZone = 'UTC' }] = await Promise.all([client.cib(), client.status()]);
+  const cib = withQuorum(stored, quorate);
+  const facts = { cib, present: { now: Date.now(), timeZone }, isIdle: quorate && transition.state === 'idle' };
+  if (!facts.isIdle || !needsAnalysis(cib)) return facts;
+  const { standbyProblems = [] } = await client.previewResilience({ stoppedNode: request.node });
+  const { losses } = await client.resilience({ wait: true });
+  const loss = losses.find(({ kind, name }) => kind === 'node' && name === request.node)?.problems;
+  return { ...facts, loss, standbyProblems };
+}
+
+async function describe(run: Reboot, problem: string | undefined): Promise<void> {
+  const { context, request, update, isIfNeeded } = run;
+  const { node } = request;
+  const facts = await factsOf(run, () => true);
+  const decision = new TurnWaiter(request, facts.present.now).decide(facts);
+  const isBehind = facts.cib.status.procedure !== undefined && decision.type !== 'commit';
+  const obstacle = problem ?? (isBehind ? decision.reason : obstacleTo(request, facts));
+  const { resources: rows } = await context.client.status();
+  const resources = [...new Set(rows.filter(({ nodes }) => nodes.includes(node)).map(({ id }) => id))];
+  const steps = [
+    `put ${node} in standby${resources.length === 0 ? '' : `, which moves or stops ${resources.join(', ')}`}`,
+    ...(update === undefined ? [] : [`run: ${update}`]),
+    isIfNeeded ? `reboot ${node} or restart its daemon, if an update requires it` : `reboot ${node}`,
+    'run its standby checks, restore its earlier state, and wait for its replicas',
+  ];
+  const isResumed = decision.type === 'commit' && phaseOf(decision.cib.status.procedure) === 'checking';
+  const planned = isResumed ? steps.slice(-1) : steps;
+  warnOfDrift(run, facts);
+  context.answer(
+    { node, steps: planned, ...(obstacle === undefined ? {} : { obstacle }), isDryRun: true },
+    [
+      ...(obstacle === undefined ? [] : [`could not start now: ${obstacle}`]),
+      ...planned.map((text) => `would ${text}`),
+    ].join('\n'),
+  );
+}
+
+function warnOfDrift({ say }: Reboot, { standbyProblems = [] }: ClusterFacts): void {
+  for (const { resource, node, text } of standbyProblems)
+    say(`warning: ${resource} would move to ${node}, but ${text}`);
+}
+
+async function waitForTurn(run: Reboot): Promise<void> {
+  const { request, say } = run;
+  const waiter = new TurnWaiter(request, Date.now());
+  for (;;) {
+    const facts = await patiently(run, () => factsOf(run, (cib) => waiter.needsAnalysis(cib)));
+    // The reply to an earlier attempt may have been lost.
+    if (facts.cib.status.procedure?.runId === request.runId) return;
+    const decision = waiter.decide(facts);
+    if (decision.type === 'giveUp')
+      throw new SystoleError(decision.code, `${request.node} was not changed: ${decision.reason}`);
+    if (decision.type === 'wait') say(`waiting: ${decision.reason}`);
+    else if (await tryCommit(run, facts.cib, decision.cib)) return warnOfDrift(run, facts);
+    await sleep(decision.type === 'wait' && facts.loss !== undefined ? ANALYSIS_POLL_MS : POLL_MS);
+  }
+}
+
+/** Does this machine's part of each phase, until the machine reboots or the turn is released. */
+async function follow(run: Reboot): Promise<'rebooting' | 'finished'> {
+  const { context, request, say } = run;
+  let seen: Procedure | undefined;
+  let done: { readonly step: string; readonly outcome: Outcome } | undefined;
+  for (; ; await sleep(POLL_MS)) {
+    const cib = await patiently(run, () => context.client.cib());
+    const { procedure } = cib.status;
+    if (procedure?.runId !== request.runId) {
+      if (phaseOf(seen) === 'syncing') return 'finished';
+      throw new SystoleError('conflict', `the reboot of ${request.node} was cancelled`);
+    }
+    const { step, failure } = (seen = procedure);
+    if (failure !== undefined) {
+      const advice =
+        'The other nodes will not be rebooted. To resume, repeat this command; to cancel, run: systole cluster cancel';
+      throw new SystoleError('failed', `the reboot of ${request.node} failed while ${step}: ${failure}. ${advice}`);
+    }
+    say(`${request.node}: ${step}`);
+    if (done?.step !== step) {
+      done = { step, outcome: await act(run, procedure) };
+      if (phaseOf(procedure) === 'rebooting' && done.outcome === undefined) return 'rebooting';
+    } else if (done.outcome !== undefined) {
+      const { outcome } = done;
+      await tryCommit(
+        run,
+        cib,
+        'failure' in outcome
+          ? failReboot(cib, procedure, outcome.failure)
+          : finishPhase(cib, procedure, outcome.restart, Date.now()),
+      );
+    }
+  }
+}
+
+/** Undefined if the next step is the daemon's. */
+type Outcome = { readonly restart: Restart } | { readonly failure: string } | undefined;
+
+async function act(run: Reboot, procedure: Procedure): Promise<Outcome> {
+  const { context, update, isIfNeeded } = run;
+  const phase = phaseOf(procedure);
+  if (phase === 'updating') {
+    const { resources } = await patiently(run, () => context.client.status());
+    // Package scripts sometimes enable their units.
+    const failure = (update === undefined ? undefined : await runUpdate(update)) ?? machineProblem(resources);
+    return failure === undefined ? { restart: isIfNeeded ? neededRestart() : 'machine' } : { failure };
+  }
+  if (phase === 'restarting') {
+    controlDaemon('restart');
+    return { restart: 'nothing' };
+  }
+  const failure = phase === 'rebooting' ? rebootMachine() : undefined;
+  return failure === undefined ? undefined : { failure };
+}
+
+const isTransient = (error: unknown): boolean =>
+  error instanceof SystoleError && ['conflict', 'unavailable', 'noQuorum', 'timedOut'].includes(error.code);
+
+/** Retries a query while the daemon restarts. */
+async function patiently<T>({ request }: Reboot, query: () => Promise<T>): Promise<T> {
+  for (const end = performance.now() + request.timeoutMs; ; await sleep(POLL_MS)) {
+    try {
+      return await query();
+    } catch (error) {
+      if (!isTransient(error) || performance.now() > end) throw error;
+    }
+  }
+}
+
+/** Returns false if the caller has to read the CIB again to learn what happened. */
+async function tryCommit({ context, request }: Reboot, before: Cib, after: Cib): Promise<boolean> {
+  const { step = '', failure = step } = after.status.procedure ?? {};
+  try {
+    await context.client.change(diff(before, after), { command: `${request.command}: ${failure}` });
+    return true;
+  } catch (error) {
+    if (isTransient(error)) return false;
+    throw error;
+  }
+}

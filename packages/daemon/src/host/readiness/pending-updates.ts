@@ -1,0 +1,70 @@
+/**
+ * Finds the units of the cluster that still run code from before an update. Automatic restarts are disabled for them
+ * (`packaging/needrestart.conf`), so the status has to report them.
+ */
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { rebootRequiredFiles, runsReplacedCode } from '@systole/diagnostics/reboot/replaced-code';
+import { replaceFile } from '@systole/linux/system/replace-file';
+import type { Readiness } from '@systole/status/resilience/readiness';
+
+/** Reading all processes is expensive, so it is done after one of these has changed, and otherwise rarely. */
+const packageDatabases = ['/var/lib/dpkg/status', '/var/lib/rpm/rpmdb.sqlite', '/etc/ld.so.cache'];
+/** The services that agents start directly. */
+const resourcesUnit = 'systole-resources.service';
+const rescanMs = 600_000;
+/** While a restart is pending. */
+const confirmMs = 15_000;
+
+export class PendingUpdates {
+  readonly #runDirectory: string;
+  #listed: string | undefined;
+  #stamp = '';
+  #validUntil = 0;
+  #outdated: readonly string[] = [];
+
+  constructor(runDirectory: string) {
+    this.#runDirectory = runDirectory;
+  }
+
+  async check(units: readonly string[], now: number): Promise<Pick<Readiness, 'outdatedUnits' | 'isRebootRequired'>> {
+    const names = [...new Set(units)];
+    const listed = names.map((unit) => `${unit}\n`).join('');
+    if (listed !== this.#listed) await replaceFile(join(this.#runDirectory, 'managed-units'), listed, 0o644);
+    this.#listed = listed;
+    const stamp = (await modificationTimes(packageDatabases)).join();
+    if (stamp !== this.#stamp || now >= this.#validUntil) {
+      this.#outdated = await outdatedAmong([...names, resourcesUnit]);
+      this.#stamp = stamp;
+      this.#validUntil = now + (this.#outdated.length === 0 ? rescanMs : confirmMs);
+    }
+    const isRebootRequired = (await modificationTimes(rebootRequiredFiles)).some((time) => time > 0);
+    return { outdatedUnits: this.#outdated, ...(isRebootRequired ? { isRebootRequired } : {}) };
+  }
+}
+
+/** 0 for a file that does not exist. */
+async function modificationTimes(paths: readonly string[]): Promise<readonly number[]> {
+  const times: number[] = [];
+  for (const path of paths)
+    times.push(
+      await stat(path).then(
+        ({ mtimeMs }) => mtimeMs,
+        () => 0,
+      ),
+    );
+  return times;
+}
+
+async function outdatedAmong(units: readonly string[]): Promise<readonly string[]> {
+  const outdated = new Set<string>();
+  // A process may exit at any moment.
+  const read = (pid: string, name: string): Promise<string> =>
+    readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
+  for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
+    const groups = (await read(pid, 'cgroup')).split(/[/\n]/);
+    const unit = units.find((name) => !outdated.has(name) && groups.includes(name));
+    if (unit !== undefined && runsReplacedCode(await read(pid, 'maps'))) outdated.add(unit);
+  }
+  return [...outdated].toSorted();
+}

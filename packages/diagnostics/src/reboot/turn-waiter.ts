@@ -1,0 +1,82 @@
+/** Decides, for a reboot command that does not have the turn yet, whether to take it, wait or give up. */
+import { type Cib, describeProcedure, type Procedure } from '@systole/cib';
+import { formatDuration } from '@systole/kernel';
+import {
+  type ClusterFacts,
+  isServing,
+  obstacleTo,
+  phaseOf,
+  type RebootRequest,
+  resumeReboot,
+  serverDelayMs,
+  startReboot,
+} from './reboot.ts';
+
+export type WaiterDecision =
+  | { readonly type: 'commit'; readonly cib: Cib }
+  | { readonly type: 'wait'; readonly reason: string }
+  | { readonly type: 'giveUp'; readonly code: 'refused' | 'timedOut'; readonly reason: string };
+
+export class TurnWaiter {
+  readonly #request: RebootRequest;
+  #seen: Procedure | undefined;
+  /** The timeout counts from the last progress of another procedure. */
+  #progressAt: number;
+  #readySince: number | undefined;
+
+  constructor(request: RebootRequest, now: number) {
+    this.#request = request;
+    this.#progressAt = now;
+  }
+
+  /** Whether `decide` needs the node's loss and the standby checks. */
+  needsAnalysis({ status: { procedure } }: Cib): boolean {
+    return procedure === undefined || this.#isResumable(procedure);
+  }
+
+  decide(facts: ClusterFacts): WaiterDecision {
+    const { cib, present } = facts;
+    const { procedure } = cib.status;
+    const previous = this.#seen;
+    if (procedure?.runId !== previous?.runId || procedure?.step !== previous?.step) this.#progressAt = present.now;
+    this.#seen = procedure;
+    const isReleased =
+      previous !== undefined && procedure?.runId !== previous.runId && previous.node !== procedure?.node;
+    if (isReleased && previous.node !== this.#request.node && (phaseOf(previous) ?? 'syncing') !== 'syncing')
+      return { type: 'giveUp', code: 'refused', reason: `${describeProcedure(previous)} was cancelled` };
+    if (procedure !== undefined && !this.#isResumable(procedure)) return this.#behind(procedure, present.now);
+    const resumed = resumeReboot(this.#request, cib, present.now);
+    if (resumed !== undefined) return { type: 'commit', cib: resumed };
+    const obstacle = obstacleTo(this.#request, facts);
+    if (obstacle !== undefined) return this.#wait(obstacle, present.now);
+    this.#readySince ??= present.now;
+    if (present.now - this.#readySince < serverDelayMs && isServing(this.#request.node, cib, present))
+      return { type: 'wait', reason: 'nodes without services go first' };
+    return { type: 'commit', cib: startReboot(this.#request, facts) };
+  }
+
+  #isResumable({ kind, node, failure }: Procedure): boolean {
+    return kind === 'reboot' && node === this.#request.node && failure !== undefined;
+  }
+
+  #behind(procedure: Procedure, now: number): WaiterDecision {
+    const { kind, node, holder, command, step, failure } = procedure;
+    const name = describeProcedure(procedure);
+    if (failure !== undefined) {
+      const advice = `Resume it on ${holder} with "systole ${command}", or run "systole cluster cancel"`;
+      return { type: 'giveUp', code: 'refused', reason: `${name} failed: ${failure}. ${advice}` };
+    }
+    if (kind === 'reboot' && node === this.#request.node)
+      return { type: 'giveUp', code: 'refused', reason: `${name} is already in progress` };
+    // A reboot fails by itself when it times out, which is the more useful reason.
+    return this.#wait(`${name} is ${step}`, kind === 'reboot' ? this.#progressAt : now);
+  }
+
+  #wait(reason: string, now: number): WaiterDecision {
+    const { timeoutMs } = this.#request;
+    this.#readySince = undefined;
+    return now - this.#progressAt > timeoutMs
+      ? { type: 'giveUp', code: 'timedOut', reason: `timed out after ${formatDuration(timeoutMs)}: ${reason}` }
+      : { type: 'wait', reason };
+  }
+}
