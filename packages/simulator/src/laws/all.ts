@@ -31,6 +31,7 @@ import { clusterStopsCleanly } from './s39-cluster-stop.ts';
 import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { commandsAreHarmless } from './s41-careless-commands.ts';
+import { configurationStaysValid } from './s48-valid-configurations.ts';
 import { order } from './s5-order.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
 import { cibsAreIdentical } from './s6-identical-cibs.ts';
@@ -70,6 +71,7 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   keepsPrerequisites(settings),
   nothingWaitsNeedlessly(),
   refusedIsAbsent(),
+  configurationStaysValid(),
   mistakesAreContained(),
   keepsDeadlines(),
   clusterStopsCleanly(),

@@ -10,6 +10,7 @@ import {
   isRemoteAgent,
   machineName,
   type NodeState,
+  pendingOperations,
   withClusterFacts,
 } from '@systole/cib';
 import type { KeyRing } from '@systole/messaging';
@@ -68,6 +69,9 @@ export class Settlement {
       return `the CIBs of ${world.nameOf(first.machine)} and ${world.nameOf(machine)} differ`;
     }
     if (commandsToEndMaintenance(cib).length > 0) return 'maintenance has not been ended'; // services may be left behind during maintenance
+    const [operation] = pendingOperations(cib.configuration);
+    if (operation !== undefined)
+      return `the ${operation.kind} that added ${operation.ids.join(', ')} has not been finished`;
     if (awaitsCleanup(cib)) return 'a resource that is blocked instead of fenced has not been cleaned up';
     const fencing = machines.find(({ processes }) => processes.some((id) => id.startsWith('stonith/')));
     if (fencing !== undefined) return `a fence agent is still running on ${fencing.name}`; // possibly at an operator's request

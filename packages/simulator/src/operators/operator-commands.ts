@@ -105,6 +105,8 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'startRemoved':
     case 'timing':
     case 'mistake':
+    case 'begin':
+    case 'clash':
       return undefined;
   }
 }

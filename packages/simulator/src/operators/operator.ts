@@ -24,6 +24,7 @@ import type { MachineControl } from '../world/machines/machine-control.ts';
 import { CarelessOperator } from './careless-operator.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Roster } from './roster.ts';
+import { clashingEdits, withOperation } from './temporary-operations.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -126,13 +127,21 @@ export class Operator {
     const [machine] = chosen;
     if (command.type === 'mistake') return this.#makeMistake(machine, cib, command.index);
     if (command.type === 'stopCluster') return this.#stopCluster(machine, command.downMs);
+    if (command.type === 'clash') {
+      for (const [index, wanted] of clashingEdits(cib, `clash${Math.round(events.now)}`).entries())
+        this.#change(this.#someNode('clash', index, events.now)?.[0] ?? machine, wanted, cib, undefined);
+      return;
+    }
     const request = requestOf(command, this.#parts.plan.settings.nodes);
     if (request !== undefined) {
       daemons.ask(machine, request, () => undefined);
       if (command.type === 'rotateKey') this.#maintainArbiterKey();
       return;
     }
-    const wanted = applyCommand(cib, command, this.#parts.plan.settings);
+    const wanted =
+      command.type === 'begin'
+        ? withOperation(cib, command, this.#parts.machines.get(machine).wall())
+        : applyCommand(cib, command, plan.settings);
     if (wanted !== undefined) this.#change(machine, wanted, cib, undefined);
   }
 

@@ -6,6 +6,15 @@ export type OperatorCommand =
   | { readonly type: 'cleanUp'; readonly resource: string }
   | { readonly type: 'move'; readonly resource: string; readonly node: number }
   | { readonly type: 'clear'; readonly resource: string }
+  /** Begins an operation that the cluster must finish. The client does nothing more. Only a move uses `node`. */
+  | {
+      readonly type: 'begin';
+      readonly operation: (typeof temporaryOperations)[number];
+      readonly resource: string;
+      readonly node: number;
+    }
+  /** Sends two changes through two nodes at the same moment. Each is valid, but they use the same id. */
+  | { readonly type: 'clash' }
   | ResourceCommand
   | MemberCommand
   | CarelessCommand
@@ -33,6 +42,8 @@ export type OperatorCommand =
   | { readonly type: 'stopCluster'; readonly downMs: number }
   /** Stops waiting for nodes that have not been seen. */
   | { readonly type: 'quorumProceed' };
+
+export const temporaryOperations = ['restart', 'move', 'relocate'] as const;
 
 /** Adds or removes a link on all nodes. Unfinished changes are requested again after the fault phase. */
 export interface LinkCommand {

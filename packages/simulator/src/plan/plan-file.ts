@@ -17,6 +17,7 @@ import {
   parameterNames,
   procedureKinds,
   simulatedAgents,
+  temporaryOperations,
   tieRules,
 } from './operator-command.ts';
 import type { FaultKind } from './fault.ts';
@@ -55,6 +56,8 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   refresh: Type.Object({ resource: id, node: Type.Optional(node) }),
   move: Type.Object({ resource: id, node }),
   clear: Type.Object({ resource: id }),
+  begin: Type.Object({ operation: oneOf(...temporaryOperations), resource: id, node }),
+  clash: Type.Object({}),
   stop: Type.Object({ resource: id }),
   start: Type.Object({ resource: id }),
   maintenance: Type.Object({ node: Type.Optional(node), isOn: Type.Boolean() }),

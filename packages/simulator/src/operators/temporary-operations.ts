@@ -1,0 +1,40 @@
+/** The changes of the operator commands `begin` and `clash`. */
+import type { Cib } from '@systole/cib';
+import { Draft } from '@systole/language/draft';
+import { moveResource } from '@systole/language/edits/placement';
+import { relocateResources, restartResources } from '@systole/language/edits/restart';
+import { readClusterState, resourceRows } from '@systole/pe';
+import { SystoleError } from '@systole/kernel';
+import type { OperatorCommand } from '../plan/operator-command.ts';
+import { machineName } from '../world/machines/machine-names.ts';
+
+/** Begins an operation with the shipped code. `now` is the wall clock. Undefined if the shell would refuse it. */
+export function withOperation(
+  cib: Cib,
+  { operation, resource, node }: Extract<OperatorCommand, { type: 'begin' }>,
+  now: number,
+): Cib | undefined {
+  const draft = new Draft(cib.configuration);
+  if (draft.find(resource) === undefined) return undefined;
+  try {
+    if (operation === 'relocate') relocateResources(draft, { now });
+    else if (operation === 'move')
+      moveResource(draft, resource, { node: machineName(node), at: [], isTemporary: true });
+    else
+      restartResources(draft, [resource], {
+        now,
+        resources: resourceRows(readClusterState(cib, now), { isComplete: true }),
+      });
+  } catch (error) {
+    if (error instanceof SystoleError) return undefined;
+    throw error;
+  }
+  return { ...cib, configuration: draft.finish() };
+}
+
+/** Two edits without any effect, in different sections. */
+export const clashingEdits = (cib: Cib, id: string): readonly Cib[] =>
+  (['resourceDefaults', 'operationDefaults'] as const).map((section) => ({
+    ...cib,
+    configuration: { ...cib.configuration, [section]: [...cib.configuration[section], { id, pairs: [] }] },
+  }));
