@@ -23,7 +23,15 @@ export function* restartNode(run: Run): Steps {
       yield* call('remark', `warning: restarting without the cluster-wide turn: ${error.message}`);
   }
   if (obstacle !== undefined) throw refused(`${obstacle}. To restart the daemon anyway, use --force`);
-  yield* call('restartDaemon');
+  try {
+    yield* call('restartDaemon');
+  } finally {
+    // If the restart has failed, the old daemon may still be running.
+    yield* releaseAfterRejoin(run);
+  }
+}
+
+function* releaseAfterRejoin(run: Run): Steps {
   if (run.procedure === undefined) return;
   try {
     yield* run.until(

@@ -78,7 +78,8 @@ export async function remove(context: Context, args: readonly string[]): Promise
     });
   // A remote node, or a node of a shadow copy, has only its entry in the configuration.
   const row = (await context.client.status()).nodes.find(({ name }) => name === node);
-  if (context.copy !== undefined || (row?.kind ?? 'member') !== 'member') {
+  const entry = (await context.client.cib()).configuration.nodes.find(({ name }) => name === node);
+  if (context.copy !== undefined || (row?.kind ?? entry?.type ?? 'member') !== 'member') {
     if (row?.state === 'online') throw new SystoleError('refused', `${node} is still online; stop it first`);
     return void (await deleteEntry());
   }
