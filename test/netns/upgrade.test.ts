@@ -140,8 +140,18 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
 
     await cluster.runsOn('www');
     await change('n1');
+    // Older daemons do not finish operations, so the newer shell does, and later any newer member.
+    await lab.systole('n1', '--wait=60', 'configure', 'primitive', 'spare', 'ocf:systole:dummy');
+    const operate = async (target: string): Promise<void> => {
+      await lab.systole('n1', 'resource', 'restart', 'spare');
+      await lab.systole('n1', 'resource', 'move', 'spare', target);
+      expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/cli-restart|temporary-move/u);
+    };
+    lab.usePrograms('n1', after());
+    await operate('n1');
     // Upgrade the DC first, so that the newer release joins under a DC of the older one.
     await restartWith('n1', after());
+    await operate('n2');
     await restartWith('n2', after());
     // Downgrade a node, so that the older release joins nodes of the newer one.
     await restartWith('n2', before);

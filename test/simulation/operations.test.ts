@@ -1,5 +1,6 @@
 /** Operations whose client is gone, and simultaneous changes, while nodes fail. `OPERATION_SEEDS=N` runs more seeds. */
-import { type Fault, planFor, run, shipped } from '@systole/simulator';
+import { createNode } from '@systole/node';
+import { type Fault, type MakeNode, planFor, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
@@ -24,6 +25,24 @@ test.for([0.02, 0.1, 0.4])('a restart and a move finish although the DC loses po
   expect(violation).toBeUndefined();
   const text = transcript.lines(8000, 60_000).join('\n');
   expect(text).toMatch(/agent stop of web0[^]*resource restart web0 \(done\)[^]*resource move web0 \(done\)/);
+});
+
+test('of two clashing changes one is refused, and S48 notices if it is not', () => {
+  const clashes = plan([6, 7, 8].map((at) => [at, clash]));
+  expect(run(clashes, shipped).violation).toBeUndefined();
+  const makeNode: MakeNode = (start) => {
+    const node = createNode(start);
+    const step = node.step.bind(node);
+    node.step = (input, now) =>
+      step(
+        input.type === 'request' && input.request.type === 'change'
+          ? { ...input, request: { ...input.request, isUnchecked: true } }
+          : input,
+        now,
+      );
+    return node;
+  };
+  expect(run(clashes, { ...shipped, makeNode }).violation).toMatchObject({ law: 'S48' });
 });
 
 const seeds = Array.from({ length: Number(process.env['OPERATION_SEEDS'] ?? 3) }, (_, index) => index + 1);

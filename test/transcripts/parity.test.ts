@@ -190,6 +190,14 @@ test('a restart continues after its client has stopped waiting', async () => {
   expect(stateOf(cluster)).toEqual({ ...before, actions: ['start web on n1', 'stop web on n1'] });
 });
 
+test('a dry run of a restart gives the reason for the stop, and changes nothing', async () => {
+  const cluster = await started();
+  const before = stateOf(cluster);
+  expect(await cluster.shell('--dry-run resource restart web')).toBeUndefined();
+  expect(cluster.output.out).toContain('stop web on n1, because it is restarted');
+  expect(stateOf(cluster)).toEqual(before);
+});
+
 test('a restart that cannot stop its resource fails, and leaves nothing behind', async () => {
   const cluster = await started(by('resource unmanage web'));
   const before = stateOf(cluster);

@@ -47,10 +47,11 @@ export function pendingOperations(configuration: Configuration): readonly Pendin
     found.set(key, { ...operation, resources: all, ids: [...ids, ...operation.ids] });
   };
   for (const { id: resource, meta } of configuration.resources.flatMap(resourcesWithin)) {
-    for (const { id, rule } of meta) {
-      if (id === relocateId(resource)) add('', { kind: 'relocate', resources: [], ids: [id] });
-      if (id === restartId(resource))
-        add(rule?.id?.slice(id.length) ?? '', { kind: 'restart', resources: [resource], ids: [id] });
+    // A resource that has been renamed keeps the ids of its sets.
+    for (const { id = '', rule } of meta) {
+      if (id.startsWith(relocateId(''))) add('', { kind: 'relocate', resources: [], ids: [id] });
+      if (id.startsWith(restartId('')) && rule !== undefined)
+        add(rule.id?.slice(id.length) ?? '', { kind: 'restart', resources: [resource], ids: [id] });
     }
   }
   for (const { id } of configuration.resourceDefaults)

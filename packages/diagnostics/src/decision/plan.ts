@@ -1,8 +1,8 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
-import { type Cib, resourceIdOf, withClusterFacts } from '@systole/cib';
+import { type Cib, resourceIdOf, restartId, withClusterFacts } from '@systole/cib';
 import { type Change, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/items';
-import { readValue } from '@systole/language/values';
+import { readValue, setsOf } from '@systole/language/values';
 import { changedStatements, diffItems } from './diff.ts';
 
 /** The time for which the policy engine plans. */
@@ -119,5 +119,6 @@ function whyStopped(change: Change, cib: Cib): string | undefined {
   if (change.change !== 'stop' || change.rsc === undefined) return undefined;
   const item = itemOf(change, cib);
   if (item === undefined) return 'it is no longer configured';
+  if (setsOf(item, 'meta').some(({ id }) => id === restartId(item.id))) return 'it is restarted';
   return readValue(item, 'meta', 'target-role')?.toLowerCase() === 'stopped' ? 'its target-role is Stopped' : undefined;
 }

@@ -32,9 +32,22 @@ export function withOperation(
   return { ...cib, configuration: draft.finish() };
 }
 
-/** Two edits without any effect, in different sections. */
-export const clashingEdits = (cib: Cib, id: string): readonly Cib[] =>
-  (['resourceDefaults', 'operationDefaults'] as const).map((section) => ({
-    ...cib,
-    configuration: { ...cib.configuration, [section]: [...cib.configuration[section], { id, pairs: [] }] },
-  }));
+/** Two additions that have no effect: a template that nothing uses, and a constraint that matches nothing. */
+export function clashingEdits(cib: Cib, id: string): readonly Cib[] {
+  const { configuration } = cib;
+  const agent = { class: 'ocf', provider: 'sim', type: 'service' };
+  const template = {
+    kind: 'template',
+    id,
+    agent,
+    meta: [],
+    parameters: [],
+    utilization: [],
+    operations: { list: [] },
+  } as const;
+  const location = { kind: 'location', id, pattern: '^$', node: machineName(1), score: 0, rules: [] } as const;
+  return [
+    { ...configuration, resources: [...configuration.resources, template] },
+    { ...configuration, constraints: [...configuration.constraints, location] },
+  ].map((edited) => ({ ...cib, configuration: edited }));
+}
