@@ -4,7 +4,7 @@
  */
 import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { defineConfig, type Plugin } from 'rolldown';
+import { type BuildOptions, defineConfig, type Plugin } from 'rolldown';
 import { shellBuilds } from './packages/cli/start/build.ts';
 import { pageBuild } from './packages/console/page/build.ts';
 import { buildVersion } from './packaging/version.ts';
@@ -12,7 +12,7 @@ import { buildVersion } from './packaging/version.ts';
 const dist = join(import.meta.dirname, 'dist');
 const version = buildVersion(import.meta.dirname, new Date());
 
-/** Each program but the shell, and each thread that a program starts, with the place of its bundle. */
+/** The programs other than the shell, by the path of their bundle. They share code. */
 const entries = {
   'packages/daemon/src/main': 'packages/daemon/src/main.ts',
   'packages/daemon/src/arbiter': 'packages/daemon/src/arbiter.ts',
@@ -25,8 +25,15 @@ const entries = {
   'packages/daemon/src/alert-sender': 'packages/daemon/src/alert-sender.ts',
   'packages/console/src/main': 'packages/console/src/main.ts',
   'packages/daemon/src/password-process': 'packages/daemon/src/host/console/password-process.ts',
-  'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/disk-command-process': 'packages/daemon/src/host/disk/disk-command-process.ts',
+};
+
+/**
+ * The daemon's threads and long-lived helper processes. Each gets a bundle of its own with only the code that it uses: a shared
+ * chunk would be parsed, run and kept in memory once more by every thread that needs a part of it.
+ */
+const standalone = {
+  'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/watch-thread': 'packages/daemon/src/host/disk/watch-thread.ts',
   'packages/daemon/src/policy-worker': 'packages/daemon/src/host/policy/policy-worker.ts',
   'packages/daemon/src/messaging-thread': 'packages/daemon/src/host/messaging/messaging-thread.ts',
@@ -92,7 +99,8 @@ const threads: Plugin = {
       if (run !== undefined) throw new Error(`${file} would run ${run}`);
       for (const [, name] of chunk.code.matchAll(/new URL\(["']\.\/([\w-]+\.js)["'], import\.meta\.url\)/gu)) {
         const wanted = join(dirname(file), name ?? '');
-        if (!(wanted in bundle)) throw new Error(`${file} starts ${wanted}, which is not built`);
+        if (!(wanted in bundle) && !(wanted.replace(/\.js$/u, '') in standalone))
+          throw new Error(`${file} starts ${wanted}, which is not built`);
       }
     }
   },
@@ -149,22 +157,27 @@ const assemble: Plugin = {
 
 rmSync(dist, { recursive: true, force: true });
 
-export default defineConfig([
-  {
-    input: entries,
-    platform: 'node',
-    external: ['koffi'], // optional, and native
-    plugins: [stampVersion, threads, builtins, assemble],
-    output: {
-      dir: dist,
-      entryFileNames: '[name].js',
-      chunkFileNames: 'packages/shared/[name]-[hash].js',
-      format: 'esm',
-      // A program stays in memory as text, for each thread that runs it: half of it, if no character takes two bytes.
-      charset: 'ascii',
-      comments: { legal: true, annotation: false, jsdoc: false },
-    },
+const nodeBuild = (input: Readonly<Record<string, string>>, plugins: readonly Plugin[]): BuildOptions => ({
+  input,
+  platform: 'node',
+  external: ['koffi'], // optional, and native
+  plugins: [stampVersion, threads, builtins, ...plugins],
+  // None of our modules is imported only for its side effects, so one whose exports are unused can be left out.
+  treeshake: { moduleSideEffects: (id) => (id.includes('/node_modules/') ? undefined : false) },
+  output: {
+    dir: dist,
+    entryFileNames: '[name].js',
+    chunkFileNames: 'packages/shared/[name]-[hash].js',
+    format: 'esm',
+    // A program stays in memory as text, for each thread that runs it: half of it, if no character takes two bytes.
+    charset: 'ascii',
+    comments: { legal: true, annotation: false, jsdoc: false },
   },
+});
+
+export default defineConfig([
+  nodeBuild(entries, [assemble]),
+  ...Object.entries(standalone).map(([path, source]) => nodeBuild({ [path]: source }, [])),
   ...shellBuilds(join(dist, shell), [stampVersion]),
   pageBuild(join(dist, 'packages/console/page')),
 ]);

@@ -20,7 +20,9 @@ const program = new URL('./answers-process.ts', import.meta.url);
 const memoryMaxMb = 768;
 const answerMs = 10_000;
 const waitingMax = 8;
-const idleMs = 5 * 60_000;
+/** The process uses about 50 MB. It stays for an operator's next query, but not after the daemon's own analyses. */
+const operatorIdleMs = 5 * 60_000;
+const backgroundIdleMs = 2000;
 /** Sending a large CIB blocks the daemon's main thread, so it is limited to 1/10 of the time. */
 const handOverShare = 10;
 /** Run at a lower priority than the services. */
@@ -40,12 +42,16 @@ export class Answers {
   #waiting = 0;
   #turn: Promise<unknown> = Promise.resolve();
   #idle: NodeJS.Timeout | undefined;
+  #neededUntil = 0;
 
   constructor(places: AgentPlaces) {
     this.#places = places;
   }
 
-  /** `shell` is the equivalent shell command, which has no time limit. It is suggested if the query times out. */
+  /**
+   * `shell` is the equivalent shell command, which has no time limit. It is suggested if the query times out, and is empty
+   * for the daemon's own queries.
+   */
   async ask<Query extends Question>(
     question: Query,
     cib: Cib,
@@ -86,6 +92,7 @@ export class Answers {
     }
     this.#waiting += 1;
     const answered = this.#turn.then(async () => {
+      clearTimeout(this.#idle);
       const waitMs = this.#throttledUntil - performance.now();
       if (waitMs > 0) await sleep(waitMs);
       return await this.#askNow(prepare, shell);
@@ -107,7 +114,6 @@ export class Answers {
   }
 
   #askNow(prepare: () => Unnumbered<QuestionMessage>, shell: string): Promise<QuestionOutcome> {
-    clearTimeout(this.#idle);
     const child = (this.#child ??= this.#start());
     const id = this.#next++;
     const message: QuestionMessage = { id, ...prepare() };
@@ -116,6 +122,8 @@ export class Answers {
         clearTimeout(late);
         child.off('message', newer);
         child.off('exit', died);
+        if (shell !== '') this.#neededUntil = performance.now() + operatorIdleMs;
+        const idleMs = Math.max(backgroundIdleMs, this.#neededUntil - performance.now());
         this.#idle = setTimeout(() => this.close(), idleMs).unref();
         resolve(outcome);
       };

@@ -1,6 +1,6 @@
 import { emptyCib } from '@systole/cib';
 import { standardPlaces } from '@systole/ra';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Answers } from '../../../src/host/answers/answers.ts';
 
 test('queries run sequentially in a separate process, with a bounded queue and a timeout', async () => {
@@ -14,4 +14,23 @@ test('queries run sequentially in a separate process, with a bounded queue and a
   expect(codes.slice(9)).toEqual(['tooMany', 'tooMany', 'tooMany']);
   expect(codes.slice(0, 9).every((code) => code === 'notFound' || code === 'timedOut')).toBe(true);
   expect(codes).toContain('notFound');
+}, 120_000);
+
+test("the process exits soon after the daemon's own query, but stays for an operator", async () => {
+  const answers = new Answers(standardPlaces({ ra: '/nowhere', stonith: '/nowhere' }));
+  const close = vi.spyOn(answers, 'close');
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => {
+    answers.close();
+    vi.useRealTimers();
+  });
+  const closesAfter = async (shell: string): Promise<boolean> => {
+    close.mockClear();
+    await answers.ask({ type: 'print' }, emptyCib, { now: 0, timeZone: 'UTC' }, shell);
+    vi.advanceTimersByTime(10_000);
+    return close.mock.calls.length > 0;
+  };
+  expect(await closesAfter('')).toBe(true);
+  expect(await closesAfter('systole configure show')).toBe(false);
+  expect(await closesAfter('')).toBe(false);
 }, 120_000);
