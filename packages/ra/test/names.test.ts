@@ -41,11 +41,14 @@ test('removes only its own links', () => {
   expect(existsSync(path('crm_node'))).toBe(false);
 });
 
-test('links the metadata daemons where pcs looks for them', () => {
+test.for([
+  ['debian_version', 'usr/lib/pacemaker'],
+  ['redhat-release', 'usr/libexec/pacemaker'],
+] as const)('links the metadata daemons where pcs looks for them on a system with /etc/%s', ([marker, directory]) => {
   writeFileSync(join(root, home, 'pacemaker-fenced'), '');
   mkdirSync(join(root, 'etc'));
-  writeFileSync(join(root, 'etc/debian_version'), '12');
-  const place = join(root, 'usr/lib/pacemaker');
+  writeFileSync(join(root, 'etc', marker), '');
+  const place = join(root, directory);
   call('offer');
   expect(readlinkSync(join(place, 'pacemaker-fenced'))).toBe(`${home}/pacemaker-fenced`);
   call('withdraw');

@@ -75,7 +75,7 @@ const names = ({ node, nodes }: NetworkPlan): readonly Promise<readonly string[]
 function firewall({ port: number }: NetworkPlan): readonly string[] {
   return outputOf('firewall-cmd', '--state') === 'running'
     ? [
-        `firewalld is running; allow cluster traffic with: firewall-cmd --permanent --add-port=${number}/udp --add-protocol=igmp`,
+        `firewalld is running; allow cluster traffic with: firewall-cmd --permanent --add-port=${number}/udp && firewall-cmd --permanent --add-protocol=igmp && firewall-cmd --reload`,
       ]
     : [];
 }

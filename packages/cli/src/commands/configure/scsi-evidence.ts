@@ -6,10 +6,11 @@ import type { ScsiEvidence } from '@systole/takeover/scsi-keys';
 /** Where `fence_scsi` stores the key that it registered: upstream, and in Debian's build. */
 const keyFiles = ['/var/run/cluster/fence_scsi.key', '/var/run/cluster.key'];
 
-const textOf = (path: string): string | undefined => (existsSync(path) ? readFileSync(path, 'utf8').trim() : undefined);
+const fileText = (path: string): string | undefined =>
+  existsSync(path) ? readFileSync(path, 'utf8').trim() : undefined;
 
-export function scsiEvidence(self: string): ScsiEvidence {
+export function scsiEvidence(self: string, textOf = fileText): ScsiEvidence {
   const conf = parseCorosyncConf(textOf(corosyncConfPath) ?? '');
-  const ownKey = keyFiles.map(textOf).find((key) => key !== undefined);
+  const ownKey = keyFiles.map((path) => textOf(path)).find((key) => key !== undefined);
   return { self, ownKey, corosyncIds: conf.ok ? nodeIdsOf(conf.value) : [] };
 }

@@ -97,6 +97,12 @@ describe('ACLs', () => {
     expect(one.isShutDown).toBe(false);
   });
 
+  test("do not let a reader write a recording to the node's disk", async () => {
+    await enforce({ kind: 'read', xpath: '/cib' });
+    await expect(clientOf('bob').events()).resolves.toBeDefined();
+    await expect(clientOf('bob').recordMessaging()).rejects.toMatchObject({ code: 'permission' });
+  });
+
   test('restrict reading', async () => {
     await enforce();
     const bob = clientOf('bob');
