@@ -147,6 +147,37 @@ const fencerMessages: readonly FencerMessage[] = [
   { kind: 'history', wantsAnswer: true, events: [event] },
   { kind: 'historyCleaned', target: 'n4' },
   { kind: 'resetYourself', reason: 'asked' },
+  {
+    kind: 'records',
+    boot: 'boot',
+    powerOns: [
+      {
+        id: 'p',
+        operation,
+        target: 'n4',
+        device: 'plug',
+        isPartial: false,
+        state: 'due',
+        owner: 'n5',
+        takeovers: 0,
+        at: event.startedAt,
+        reason: '',
+      },
+    ],
+    devices: [
+      {
+        target: 'n2',
+        device: 'plug',
+        serial: 1,
+        state: 'claimed',
+        boot: 'boot 2',
+        cutsPower: true,
+        digest: '',
+        outletDigest: '',
+        at: event.startedAt,
+      },
+    ],
+  },
 ];
 
 /** Three fencers with one device. Every request must complete, whatever messages they receive. */

@@ -7,12 +7,23 @@ import { join } from 'node:path';
 import { Machine } from './namespaces.ts';
 import type { Lab } from './cluster.ts';
 
-export const boardUser = 'fence';
-export const boardPassword = 'secret';
+const boardUser = 'fence';
+const boardPassword = 'secret';
+
+/** A machine outside the cluster, whose power state is a file. */
+const spareMachine = `case $1 in status) cat "$here/state" 2>/dev/null || echo on ;; *) echo "$1" >"$here/state" ;; esac`;
 
 /** Called by the simulator: `chassis get power`, `chassis set power 0`, `chassis set reset 1`. */
-const chassis = (socket: string, node: string): string => `#!/bin/sh
-ask() { printf '%s\\n' "$1 ${node}" | nc -U -w 20 ${socket}; }
+const chassis = (socket: string, node: string | undefined): string => `#!/bin/sh
+here=\${0%/*}
+ask() { 
+${node === undefined ? spareMachine : `printf '%s\\n' "$1 ${node}" | nc -U -w 20 ${socket}`}
+}
+power_on() {
+    [ -e "$here/delay" ] || { ask on; return; }
+    echo $$ >"$here/pending"
+    (sleep "$(cat "$here/delay")"; [ "$(cat "$here/pending")" = $$ ] && ask on) >/dev/null 2>&1 &
+}
 operation=$1
 shift
 case $operation in
@@ -28,7 +39,7 @@ set)
     while [ $# -gt 1 ]; do
         case "$1 $2" in
         'power 0') ask off ;;
-        'power 1') ask on ;;
+        'power 1') power_on ;;
         'reset 1') ask reboot ;;
         esac
         shift 2
@@ -65,6 +76,8 @@ const emulation = [
 /** The BMCs run in a separate machine, so they stay up when their own machines are off. */
 export class ManagementBoards {
   readonly machine = new Machine('boards');
+  /** The BMC of a machine that is not a node, for devices that are configured wrongly. */
+  readonly spareAddress = '10.77.0.230';
   readonly #lab: Lab;
 
   constructor(lab: Lab) {
@@ -76,17 +89,33 @@ export class ManagementBoards {
     return `10.77.0.${200 + this.#lab.number(node)}`;
   }
 
+  /** The configuration of the node's fence device, `power-NODE`. */
+  device(node: string, parameters = ''): string {
+    const login = `ip=${this.address(node)} username=${boardUser} password=${boardPassword} lanplus=1 cipher=3`;
+    return `primitive power-${node} stonith:fence_ipmilan params ${login} pcmk_host_list=${node} ${parameters} op monitor interval=60s timeout=30s`;
+  }
+
+  /** From now on, the BMC accepts "power on" but reports "off" for this long. Cancels a power-on that is pending. */
+  async delayPowerOn(node: string, seconds: number): Promise<void> {
+    const folder = join(this.#lab.folder, `board-${node}`);
+    await writeFile(join(folder, 'delay'), String(seconds));
+    await writeFile(join(folder, 'pending'), '');
+  }
+
   async open(): Promise<void> {
-    const nodes = [...this.#lab.machines.keys()];
+    const boards = [
+      ...[...this.#lab.machines.keys()].map((node) => ({ node, address: this.address(node) })),
+      { node: undefined, address: this.spareAddress },
+    ];
     await this.machine.boot();
-    await this.#lab.network.connect(this.machine, ...nodes.map((node) => `${this.address(node)}/24`));
-    for (const [index, node] of nodes.entries()) {
-      const folder = join(this.#lab.folder, `board-${node}`);
+    await this.#lab.network.connect(this.machine, ...boards.map(({ address }) => `${address}/24`));
+    for (const [index, { node, address }] of boards.entries()) {
+      const folder = join(this.#lab.folder, `board-${node ?? 'spare'}`);
       await mkdir(folder, { recursive: true });
       const program = join(folder, 'chassis');
       await writeFile(program, chassis(this.#lab.power.socketPath, node));
       await chmod(program, 0o755);
-      await writeFile(join(folder, 'lan.conf'), lan(this.address(node), index + 1, program));
+      await writeFile(join(folder, 'lan.conf'), lan(address, index + 1, program));
       await writeFile(join(folder, 'board.emu'), emulation);
       this.machine.start(
         ['ipmi_sim', '-c', join(folder, 'lan.conf'), '-f', join(folder, 'board.emu'), '-s', folder, '-n'],

@@ -62,7 +62,7 @@ export class PowerSwitch {
         await this.#inTurn(node, () => outlets.off(node));
         return 'ok off';
       case 'on':
-        await this.#inTurn(node, () => outlets.on(node));
+        await this.#inTurn(node, async () => (outlets.isOn(node) ? undefined : await outlets.on(node)));
         return 'ok on';
       case 'reboot': {
         const off = this.#inTurn(node, () => outlets.off(node));

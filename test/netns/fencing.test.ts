@@ -45,7 +45,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
       const since = Date.now();
       await fault(first, rest);
       await cluster.runsOn('address', survivor, first);
-      const resets = switched(cluster, since).filter((line) => line === `reboot ${first}`).length;
+      const resets = switched(cluster, since).filter((line) => line === `off ${first}`).length;
       expect(resets).toBeGreaterThan(0);
       expect(cluster.watch.overlaps()).toEqual([]);
       const history = await lab.systole(survivor, 'history', 'fencing');

@@ -135,7 +135,7 @@ const weakPoints: readonly WeakPoint[] = [
     more: 'primitive pdu stonith:fence_pdu params password=secret pcmk_host_list=n2',
     plant: ['configure fencing_topology n1: power,pdu'],
     warning: unfenceable,
-    line: /level uses pdu.*\n.*add n1 to pcmk_host_list or pcmk_host_map of pdu/,
+    line: /level uses pdu.*\n.*use a device of n1 in its level/,
     fix: [
       'resource param pdu set pcmk_host_list n1',
       'configure delete fencing_topology',

@@ -272,6 +272,38 @@ const fencer = {
   powerQuery: { kind: 'powerQuery', operation: 'p', target: 'n2', device: 'ipmi', timeoutMs: 20_000 },
   powerAnswer: { kind: 'powerAnswer', operation: 'p', device: 'ipmi', state: 'off' },
   poweredOff: { kind: 'poweredOff', target: 'n2', devices: ['ipmi'] },
+  records: {
+    kind: 'records',
+    boot: 'b1',
+    powerOns: [
+      {
+        id: 'o1/1',
+        operation: 'o1',
+        target: 'n2',
+        device: 'ipmi',
+        isPartial: false,
+        state: 'due',
+        owner: 'n1',
+        takeovers: 0,
+        at: at,
+        reason: '',
+      },
+    ],
+    devices: [
+      {
+        target: 'n2',
+        device: 'ipmi',
+        serial: 1,
+        state: 'claimed',
+        boot: 'b2',
+        cutsPower: true,
+        digest: 'd',
+        outletDigest: 'o',
+        at: at,
+        provenAt: at,
+      },
+    ],
+  },
 } satisfies OneOfEach<FencerMessage, 'kind'>;
 
 const keys = {

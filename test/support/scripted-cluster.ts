@@ -54,7 +54,9 @@ const actions = (names: string): string =>
   `<actions>${names.replaceAll(/\S+/g, '<action name="$&" timeout="1s"/>')}</actions>`;
 const agentMetadata = `<resource-agent name="Service"><version>1.1</version><parameters/>
 ${actions('start stop monitor promote demote notify migrate_to migrate_from')}</resource-agent>`;
-const fenceMetadata = `<resource-agent name="fence_test"><parameters><parameter name="plug"/></parameters>
+/** The agent reboots in one step, unless it is configured with `method=onoff`. */
+const fenceMetadata = `<resource-agent name="fence_test"><parameters><parameter name="plug"/>
+<parameter name="method"><content type="string" default="cycle"/></parameter></parameters>
 ${actions('on off reboot status monitor list')}</resource-agent>`;
 
 /** 2027-01-15T08:00:00Z */

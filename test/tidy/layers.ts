@@ -17,7 +17,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   alerts: ['kernel', 'cib', 'ra', 'stonith', 'crm', 'api'],
   remote: ['kernel', 'cib', 'lrm', 'crm'],
   language: ['kernel', 'cib', 'pe', 'api'],
-  diagnostics: ['kernel', 'cib', 'ra', 'pe', 'api', 'language'], // shared by the shell and the console
+  diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'], // shared by the shell and the console
   takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'diagnostics'],
   node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics'],
   status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],

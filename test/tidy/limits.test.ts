@@ -19,7 +19,7 @@ import { frameBytesMax } from '../../packages/daemon/src/host/remote/remote-tls.
 import { journalFileBytes } from '../../packages/daemon/src/host/storage/journal.ts';
 import { waitingMax } from '../../packages/alerts/src/recipient-queue.ts';
 import { unacknowledgedMax } from '../../packages/remote/src/remote-node.ts';
-import { levelIndexMax } from '../../packages/stonith/src/fencing/topology.ts';
+import { levelIndexMax } from '../../packages/stonith/src/devices/topology.ts';
 import { read } from '../support/repository.ts';
 
 /** Reads a value from the schema of the configuration file, by its dotted path. */

@@ -21,6 +21,7 @@ import type {
   FenceRequest,
   NetworkRequest,
   Override,
+  TrustDeviceRequest,
 } from './requests.ts';
 import type { Finding } from './console.ts';
 import type { ConfigurationRow } from './history.ts';
@@ -183,6 +184,10 @@ export class Client {
     readonly isOn?: boolean;
   }> {
     return this.#post(routes.device, request, 180_000);
+  }
+
+  trustDevice(request: TrustDeviceRequest): Promise<{ readonly wasDistrusted: boolean }> {
+    return this.#post(routes.trustDevice, request);
   }
 
   devices(target: string): Promise<{ readonly devices: readonly string[] } & Partial<FencingMeans>> {

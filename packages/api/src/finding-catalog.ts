@@ -25,9 +25,15 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'disk.slow': "A node's state disk is slow.",
   'disk.unread': 'A node cannot read a shared fencing disk. Run `systole sbd status`.',
   'dns.failed': 'A node cannot resolve a host name, and uses its last known address.',
+  'fencing.distrusted':
+    'A node kept running after a device reported that it was fenced. The device is no longer used for it.',
   'fencing.done': 'A node was recently fenced.',
   'fencing.failed': 'A node could not be fenced. Run `systole stonith verify`.',
+  'fencing.poweringOn': 'A fenced node is being powered on again. Recovery does not wait for this.',
   'fencing.setback': 'A node was fenced, but only after another device had failed.',
+  'fencing.sharedOutlet':
+    'Two nodes would be fenced through the same address and plug. The device is not used for either.',
+  'fencing.staysOff': 'A fenced node could not be powered on again.',
   'link.down': 'One of several links to a peer is down.',
   'link.mtu': 'The path to a peer drops large packets, so the cluster uses smaller ones.',
   'link.multicast': 'Multicast does not reach a peer, so the cluster uses unicast.',

@@ -68,6 +68,11 @@ export interface DeviceRequest {
   readonly timeoutMs?: number;
 }
 
+export interface TrustDeviceRequest {
+  readonly device: string;
+  readonly target: string;
+}
+
 export interface TestAlertsRequest {
   /** Absent: test all alerts. */
   readonly alert?: string;
@@ -270,6 +275,7 @@ export const requestSchemas = {
     },
     strict,
   ),
+  trustDevice: Type.Object({ device: name, target: name }, strict),
   testAlerts: Type.Object({ alert: optionalName }, strict),
   undo: Type.Object({ epoch: whole }, strict),
   network: Type.Object(

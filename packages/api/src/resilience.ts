@@ -20,8 +20,29 @@ export interface Resilience {
   readonly standbyProblems?: readonly StandbyProblem[];
   /** Files that differ between nodes, but are tolerated because a deployment may be in progress. */
   readonly recentDifferences?: readonly StandbyProblem[];
+  /** Present whatever the state, unless fencing is disabled or the cluster has one member. */
+  readonly fencing?: FencingEvidence;
   /** One row for each online node, link, fence device and arbiter or witness. Empty while the state is `unknown`. */
   readonly losses: readonly Loss[];
+}
+
+export interface FencingEvidence {
+  /** One row for each member. */
+  readonly nodes: readonly FencingProof[];
+  /** Failures that the fence devices cannot confirm, even if they work. */
+  readonly limitations: readonly WeakPoint[];
+}
+
+export interface FencingProof {
+  readonly node: string;
+  /**
+   * When the node was last fenced and then returned with a new boot, in milliseconds since the Unix epoch. Absent if that
+   * has not happened since its devices were last changed.
+   */
+  readonly provenAt?: number;
+  readonly devices?: readonly string[];
+  /** The command that tests the fencing without an outage. Absent if the node cannot be fenced. */
+  readonly testCommand?: string;
 }
 
 export interface WeakPoint {

@@ -27,6 +27,7 @@ import type {
   ReplaceRequest,
   RotateKeyRequest,
   TestAlertsRequest,
+  TrustDeviceRequest,
   UndoRequest,
 } from './requests.ts';
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
@@ -70,6 +71,7 @@ export interface RouteBodies {
   getFencingHistory: { response: { history: readonly FencingRow[] } };
   clearFencingHistory: { response: Empty };
   queryDevice: { request: DeviceRequest; response: { isOk: boolean; reason: string; targets?: readonly string[] } };
+  trustDevice: { request: TrustDeviceRequest; response: { wasDistrusted: boolean } };
   listDevices: { response: { devices: readonly string[] } & FencingMeans };
   getQuorum: { response: Diagnostics };
   proceedWithoutNodes: { response: Empty };
@@ -160,6 +162,7 @@ export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
     parameters: { target: 'Clear only the entries of this node.' },
   }),
   queryDevice: post(routes.device, 'Run the monitor, list or status action of a fence device'),
+  trustDevice: post(routes.trustDevice, 'Use a distrusted fence device for a node again'),
   listDevices: get(routes.devices, 'List the devices that can fence a node', { parameters: { target: 'Node name.' } }),
   getQuorum: get(routes.quorum, 'Get the votes and quorum state of this node'),
   proceedWithoutNodes: post(routes.quorumProceed, 'Stop waiting for missing nodes after a cold start'),

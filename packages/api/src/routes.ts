@@ -22,6 +22,7 @@ export const routes = {
   readmit: '/v1/nodes/readmit',
   fencingHistory: '/v1/fencing/history',
   device: '/v1/fencing/device',
+  trustDevice: '/v1/fencing/trust',
   devices: '/v1/fencing/devices',
   /** Sends a test notification to alert recipients. */
   testAlerts: '/v1/alerts/test',

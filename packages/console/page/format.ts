@@ -14,6 +14,9 @@ export const timeOf = (at: number, now: number): string =>
 /** `21 Dec`. */
 export const dateOf = (at: number): string => day.format(at);
 
+/** `21 Dec 2026`. */
+export const dateWithYearOf = (at: number): string => `${dateOf(at)} ${new Date(at).getFullYear()}`;
+
 /** `03:07`. */
 export const clockOf = (at: number): string => clock.format(at);
 

@@ -53,7 +53,7 @@ const nodeFailure = (at: number) =>
     advice: 'power it on, or start its daemon: systole cluster start',
     about: { node: 'n3' },
     cures: [
-      { label: 'Power on n3', command: 'systole node fence n3 on', draft: { act: 'fence', node: 'n3', action: 'on' } },
+      { label: 'Power on n3', command: 'systole node power on n3', draft: { act: 'fence', node: 'n3', action: 'on' } },
     ],
   });
 

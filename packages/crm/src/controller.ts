@@ -19,6 +19,7 @@ import {
   reportsOutages,
   sendsFailureOutput,
   sharesAlerts,
+  sharesFencingRecords,
   supportsFencingGrace,
   tracksLinks,
 } from './contract/feature-set.ts';
@@ -223,6 +224,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Whether all members support sharing which alerts were delivered. */
   get sharesAlerts(): boolean {
     return this.#agreement.commonFeatureSet >= sharesAlerts;
+  }
+
+  get sharesFencingRecords(): boolean {
+    return this.#agreement.commonFeatureSet >= sharesFencingRecords;
   }
 
   /** Whether all members can add a node and change the quorum settings while they run. */

@@ -25,6 +25,7 @@ export { absenceCause, notedCause } from './status/fencing-causes.ts';
 export {
   hasHistory,
   isJoined,
+  knownIncarnation,
   nodesGoneDown,
   nodeState,
   reportedWatchdogMs,

@@ -33,7 +33,7 @@ import {
   windowBytes,
   windowEntries,
 } from '@systole/messaging';
-import { Fencer, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
+import { Fencer, type FencingAssessment, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
 import { Alerts } from '@systole/alerts/alerts';
 import type { AlertResult } from '@systole/alerts/context';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
@@ -174,7 +174,7 @@ export class ClusterNode {
       refusalOf: (operation, resource) => this.#crm.refusalOf(operation, resource),
       wallClock,
     });
-    this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting });
+    this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting, boot: saved.boot });
     this.#network = new Network({
       self,
       nodes: names,
@@ -305,7 +305,11 @@ export class ClusterNode {
     );
 
     const { resources, hasRebooted, fencing } = saved;
-    if (fencing !== undefined) this.#work.push({ for: 'stonith', input: { type: 'restoreHistory', events: fencing } });
+    if (fencing !== undefined)
+      this.#work.push({
+        for: 'stonith',
+        input: { type: 'restoreHistory', events: fencing, records: saved.fencingRecords },
+      });
     this.#work.push({ for: 'stonith', input: { type: 'restoreAgents', processes: fenceAgents } });
     this.#work.push({ for: 'lrm', input: { type: 'restore', saved: resources, survivors: ofResources, hasRebooted } });
     this.#fencerRouter.configurationChanged(emptyCib, this.#crm.cib, { isWhole: true });
@@ -327,6 +331,10 @@ export class ClusterNode {
 
   get fencingHistory(): readonly FencingEvent[] {
     return this.#fencerRouter.history;
+  }
+
+  get fencingAssessment(): FencingAssessment {
+    return this.#fencer.assessment();
   }
 
   /** The result of this node's last delivery to each alert recipient. */

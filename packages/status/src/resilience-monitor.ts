@@ -14,6 +14,7 @@ import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
 import { type Arrival, arrivalsIn, type Planner, previewResilience } from './resilience-preview.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
+import { fencingEvidence } from './resilience/fencing-proofs.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
@@ -73,8 +74,10 @@ export class ResilienceMonitor {
     const { cib } = this.#parts.sources.node;
     const problems = standbyProblems(cib, report.nodes);
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
+    const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
     return {
       ...(await this.#analyze(report, mode)),
+      ...(fencing === undefined ? {} : { fencing }),
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
     };
@@ -90,6 +93,7 @@ export class ResilienceMonitor {
     const key = JSON.stringify([
       node.cib.version.epoch,
       facts.report,
+      facts.unusableDevices,
       facts.links,
       facts.votes,
       [...facts.readiness],
@@ -228,6 +232,7 @@ export class ResilienceMonitor {
     return {
       cib: withQuorum(cib, true),
       report: { nodes, resources, failures, quorum },
+      unusableDevices: node.fencingAssessment.unusable,
       links: node.network.links.map(({ id }) => id),
       readiness: new Map(readiness),
       votes: node.quorumSettings.votes ?? {},

@@ -159,6 +159,7 @@ export class SharedStatus {
     return {
       ...this.#changeTimes.facts,
       ...this.#configuration.read(this.#sources),
+      fencing: node.fencingAssessment,
       ...(certificateProblem === undefined ? {} : { certificateProblem }),
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),

@@ -22,6 +22,7 @@ function monitorOf(cib: Cib, { questionMs = 0, fails = false, state = 'idle', qu
     controller: { state: { isSettled: true } },
     network: { links: [{ id: 0 }, { id: 1 }] },
     quorumSettings: {},
+    fencingAssessment: { proofs: [], unusable: [], powerOns: [] },
     messagingStatus: () => ({ peers: [], memory }),
     nodeName: (id: number) => names[id - 1],
   } as unknown as ClusterNode;

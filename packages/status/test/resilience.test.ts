@@ -60,7 +60,7 @@ describe('the weakest point', () => {
 
   test('is a node that no device can fence', async () => {
     expect(await weakestPoint([`${fence} params pcmk_host_list="n1 n2"`, ...web])).toMatch(
-      /loss of n3: n3 cannot be fenced.*add n3 to pcmk_host_list or pcmk_host_map of fence/,
+      /loss of n3: n3 cannot be fenced.*if fence also controls n3, add n3 to its pcmk_host_list/,
     );
   });
 
@@ -156,7 +156,7 @@ describe('a node that cannot be fenced', () => {
     [[listed, 'location a fence -inf: n2', 'location b fence -inf: n3'], /loss of n1: .*fence is banned from n2, n3/],
     [
       [listed, 'primitive pdu stonith:fence_dummy params pcmk_host_list=n2', 'fencing_topology n1: fence,pdu'],
-      /add n1 to .* of pdu/,
+      /use a device of n1 in its level/,
     ],
   ] as const)('is explained: %j', async ([statements, expected]) => {
     expect(await weakestPoint(statements)).toMatch(expected);

@@ -12,16 +12,23 @@ import type { FencingLevel } from '@systole/cib';
 import { type Instant, type Subsystem, unreachable } from '@systole/kernel';
 import { FencerContext } from './contract/fencer-context.ts';
 import { checkMessage } from './contract/check-message.ts';
-import { watchdogDevice } from './fencing/choose-device.ts';
-import type { MemberJoined, MembersChanged, StonithEffect, StonithInput, StonithOptions } from './contract/contract.ts';
+import type {
+  FencerNode,
+  MemberJoined,
+  MembersChanged,
+  StonithEffect,
+  StonithInput,
+  StonithOptions,
+} from './contract/contract.ts';
 import type { FencingEvent } from './contract/fencing-event.ts';
-import type { OfferedDevice } from './contract/message.ts';
+import { listLengthMax, type OfferedDevice, watchdogDevice } from './contract/message.ts';
+import type { FencingAssessment, FencingRecords } from './contract/records.ts';
 import { OrphanedAgents } from './devices/orphaned-agents.ts';
 import { Provider } from './devices/provider.ts';
 import { CancellationTracker } from './fencing/cancellation.ts';
 import { PowerWatch } from './fencing/power-watch.ts';
 import { Requests } from './fencing/requests.ts';
-import { levelIndexMax } from './fencing/topology.ts';
+import { levelIndexMax } from './devices/topology.ts';
 
 export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   readonly #cancellations = new CancellationTracker();
@@ -30,16 +37,14 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   readonly #provider: Provider;
   readonly #powerWatch: PowerWatch;
   readonly #orphanedAgents = new OrphanedAgents();
+  /** The incarnation of each member that has been sent this node's records. */
+  readonly #greeted = new Map<string, number>();
 
   constructor(options: StonithOptions) {
     this.#context = new FencerContext(options, this.#cancellations);
     const requests = new Requests(this.#context, () => this.#provider);
     this.#requests = requests;
-    this.#powerWatch = new PowerWatch(
-      this.#context,
-      () => this.#provider,
-      () => requests.levels,
-    );
+    this.#powerWatch = new PowerWatch(this.#context, () => this.#provider);
     this.#provider = new Provider(this.#context, {
       answered: (operation, devices) => this.#offered(operation, options.node, devices),
       powerAnswered: (answer) => this.#powerWatch.answered(answer),
@@ -53,9 +58,11 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     switch (input.type) {
       case 'devicesChanged':
         for (const description of this.#provider.catalog.replace(input.devices)) this.#context.emit(description);
+        this.#provider.trust.configurationChanged();
         break;
       case 'topologyChanged':
-        this.#requests.levels = input.levels;
+        this.#context.levels = input.levels;
+        this.#provider.trust.configurationChanged();
         for (const level of input.levels) this.#checkLevel(level);
         break;
       case 'membersChanged':
@@ -63,6 +70,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         break;
       case 'cibAgreed':
         this.#cancellations.cibAgreed();
+        this.#context.sharesRecords = input.sharesRecords === true;
         break;
       case 'memberJoined':
         this.#memberJoined(input);
@@ -75,7 +83,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#context.trackSilence();
         break;
       case 'fence':
-        this.#requests.fence(input);
+        this.#requests.request(input);
         break;
       case 'confirmDown':
         this.#requests.confirmDown(input);
@@ -91,7 +99,13 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         break;
       case 'restoreHistory':
         this.#restoreHistory(input.events);
+        if (input.records !== undefined) this.#mergeRecords(input.records);
         break;
+      case 'trustDevice': {
+        const wasDistrusted = this.#provider.trust.reinstate(input.target, input.device);
+        this.#context.emit({ type: 'deviceTrusted', requestId: input.requestId, wasDistrusted });
+        break;
+      }
       case 'restoreAgents':
         this.#orphanedAgents.restore(input.processes);
         break;
@@ -121,7 +135,27 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         unreachable(input);
     }
     this.#provider.dropLate();
+    this.#requests.resumePostponed();
+    this.#provider.powerOns.review();
+    if (this.#context.hasUnsavedRecords) this.#context.emit({ type: 'recordsChanged', records: this.#records() });
+    this.#context.hasUnsavedRecords = false;
     return effects;
+  }
+
+  /** Which fencing has been proven, which devices are not used, and which machines are waiting for power. */
+  assessment(): FencingAssessment {
+    const { trust, powerOns } = this.#provider;
+    const open = powerOns.all().filter(({ state }) => state === 'due' || state === 'failed');
+    return { proofs: trust.proofs(), unusable: trust.unusable(), powerOns: open };
+  }
+
+  #records(): FencingRecords {
+    return { powerOns: this.#provider.powerOns.all(), devices: this.#provider.trust.all().slice(0, listLengthMax) };
+  }
+
+  #mergeRecords({ powerOns, devices }: FencingRecords): void {
+    this.#provider.powerOns.merge(powerOns);
+    this.#provider.trust.merge(devices);
   }
 
   /** The fencing history, newest first. */
@@ -180,6 +214,10 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
       case 'history':
         this.#historyExchange(from, message.events, message.wantsAnswer);
         break;
+      case 'records':
+        this.#provider.trust.noteBoot(from, message.boot);
+        this.#mergeRecords(message);
+        break;
       case 'historyCleaned':
         this.#cleanHistory(message.target);
         break;
@@ -201,12 +239,21 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     this.#context.members = members;
     this.#context.isQuorate = isQuorate;
     this.#context.heard = heard;
+    // Levels select nodes by name or by attribute.
+    const usesAttributes = this.#context.levels.some(({ target }) => target.type === 'attribute');
+    const namesOf = (list: readonly FencerNode[]): string => list.map(({ name }) => name).join();
+    if (nodes !== undefined && (usesAttributes || namesOf(nodes) !== namesOf(this.#context.nodes)))
+      this.#provider.trust.configurationChanged();
     if (nodes !== undefined) this.#context.nodes = nodes;
     this.#context.trackSilence();
     this.#context.confirmations.heardAgain((name) => this.#context.isAlive(name));
     this.#context.confirmations.quorumChanged(isQuorate, this.#context.now);
     this.#provider.membersChanged();
     const joined = members.filter((name) => !before.includes(name) && name !== self);
+    const left = before.filter((name) => !members.includes(name));
+    for (const name of left) this.#greeted.delete(name);
+    this.#provider.trust.membersChanged(joined, left);
+    for (const name of joined) this.#provider.powerOns.nodeJoined(name);
     this.#cancellations.membersChanged(members, joined, this.#context.now);
     this.#requests.membersChanged(members, joined);
     // Both sides send their history when they meet, so neither needs to request it.
@@ -215,6 +262,12 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   }
 
   #memberJoined({ node, incarnation, isConflictFree }: MemberJoined): void {
+    const { self, members, sharesRecords } = this.#context;
+    if (sharesRecords && node !== self && members.includes(node) && this.#greeted.get(node) !== incarnation) {
+      this.#greeted.set(node, incarnation);
+      this.#context.sendRecords(node, this.#records());
+    }
+    if (this.#context.isRemote(node)) this.#provider.powerOns.nodeJoined(node);
     const cancelled = this.#cancellations.joined(node, incarnation, isConflictFree);
     if (isConflictFree)
       for (const id of this.#orphanedAgents.takeForTarget(node))

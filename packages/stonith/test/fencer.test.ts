@@ -160,8 +160,9 @@ describe('a fencing operation', () => {
     fencers.devices(device('bad', 'fence_bad', { pcmk_host_list: 'gamma', pcmk_off_retries: '1' }));
     const failed = fencers.fence('alpha', 'gamma');
     expect(failed.outcome).toBe('failed');
+    // The device has already failed from alpha, so beta is asked first.
     expect(failed.reason).toMatch(
-      /bad on alpha: the agent exited with code 1: no answer from the power switch; bad on beta/,
+      /bad on beta: the agent exited with code 1: no answer from the power switch; bad on alpha/,
     );
   });
 

@@ -86,18 +86,42 @@ export class VirtualFencers {
 
   constructor(names: readonly string[], agents: Readonly<Record<string, Agent>>, seed = 1) {
     this.#agents = agents;
-    for (const name of names) {
-      const fencer = new Fencer({
-        node: name,
-        places: standardPlaces({ ra: '/opt/ra', stonith: '/opt/stonith' }),
-        firstExisting: (paths) => paths.find((path) => (path.split('/').at(-1) ?? '') in agents),
-        random: seededRandom(seed + names.indexOf(name)),
-        wallClock: () => (1_700_000_000_000 + this.nowMs) as Epoch,
-      });
-      this.#nodes.set(name, { name, fencer, timers: new Map(), processes: new Map() });
-    }
+    for (const name of names) this.#boot(name, seed + names.indexOf(name));
     this.members(names);
     this.run();
+  }
+
+  #boot(name: string, seed: number): void {
+    const fencer = new Fencer({
+      node: name,
+      places: standardPlaces({ ra: '/opt/ra', stonith: '/opt/stonith' }),
+      firstExisting: (paths) => paths.find((path) => (path.split('/').at(-1) ?? '') in this.#agents),
+      random: seededRandom(seed),
+      wallClock: () => (1_700_000_000_000 + this.nowMs) as Epoch,
+      boot: `boot ${seed}`,
+    });
+    this.#nodes.set(name, { name, fencer, timers: new Map(), processes: new Map() });
+  }
+
+  /** Cuts a node's power. The others are not notified. */
+  remove(name: string): void {
+    this.#node(name).timers.clear();
+    this.#node(name).processes.clear();
+    this.#nodes.delete(name);
+  }
+
+  /** Replaces a node's fencer with an unconfigured one in a new boot. */
+  reboot(name: string): void {
+    this.remove(name);
+    this.#boot(name, 1000 + this.nowMs);
+  }
+
+  /** Makes all nodes full members of a cluster that has feature set 11. */
+  shareRecords(): void {
+    this.giveAll({ type: 'cibAgreed', sharesRecords: true });
+    for (const node of this.#nodes.keys())
+      this.giveAll({ type: 'memberJoined', node, incarnation: 1, isConflictFree: true });
+    this.runFor(10);
   }
 
   fencer(name: string): Fencer {
@@ -172,7 +196,9 @@ export class VirtualFencers {
         for (const peer of to) {
           if (this.cut.has(`${node.name}>${peer}`) || !this.#nodes.has(peer)) continue;
           const message: unknown = JSON.parse(JSON.stringify(effect.message));
-          this.#at(1, () => this.give(peer, { type: 'peerMessage', from: node.name, message }));
+          this.#at(1, () => {
+            if (this.#nodes.has(peer)) this.give(peer, { type: 'peerMessage', from: node.name, message });
+          });
         }
         break;
       }

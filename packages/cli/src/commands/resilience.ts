@@ -1,12 +1,16 @@
 /** `systole resilience`: the table of single failures and their consequences. */
-import type { Loss, Resilience } from '@systole/api';
+import type { FencingEvidence, Loss, Resilience } from '@systole/api';
+import { formatDate } from '@systole/diagnostics/text/time';
 import { printableValues } from '@systole/kernel';
 import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
 
 export async function resilience(context: Context): Promise<void> {
   const result = await context.client.resilience({ wait: true });
-  context.answer(result, () => render(printableValues(result)));
+  context.answer(result, () => {
+    const shown = printableValues(result);
+    return shown.fencing === undefined ? render(shown) : `${render(shown)}\n\n${renderFencing(shown.fencing)}`;
+  });
 }
 
 const nameOf = ({ kind, name }: Loss): string => (kind === 'arbiter' ? name : `${kind.replace('-', ' ')} ${name}`);
@@ -26,4 +30,14 @@ function render({ summary, fix: firstFix, otherWeakPoints = [], recentDifference
     ),
   ];
   return `${head.join('\n')}\n\n${table([['Loss of', 'Survived', 'Consequence'], ...rows])}`;
+}
+
+function renderFencing({ nodes, limitations }: FencingEvidence): string {
+  const rows = nodes.map(({ node, provenAt, devices = [], testCommand }) =>
+    provenAt === undefined
+      ? [node, 'never tested', testCommand === undefined ? '' : `→ ${testCommand}`]
+      : [node, `proven on ${formatDate(provenAt)}`, `by ${devices.join(', ')}`],
+  );
+  const notes = limitations.flatMap(({ text, fix }) => [`Note: ${text}.`, `  → ${fix}`]);
+  return [table([['Fencing of', 'State', ''], ...rows]), ...notes].join('\n');
 }

@@ -59,6 +59,27 @@ export const fence: Level = {
       run: async (context, args) => (await fencingCommands()).testDevice(context, args),
     },
     {
+      word: 'prove',
+      summary: 'test the fencing of a node without an outage: move its resources away, then fence it',
+      details:
+        'Refused unless all members are online and the cluster would survive the loss of NODE. Waits until NODE has ' +
+        'rejoined with a new boot, which "systole resilience" then shows as proof. Run it on another node.',
+      arguments: [one('NODE', 'node')],
+      needsCluster: true,
+      run: async (context, args) =>
+        await (await import('../commands/cluster/prove-fencing.ts')).proveFencing(context, args),
+    },
+    {
+      word: 'trust',
+      summary: 'use a distrusted fence device for a node again',
+      details:
+        'A device is distrusted if a node keeps running after the device has reported that it is off. Correcting the ' +
+        "device's address or plug ends that. Use this command if you have corrected the cabling or the device instead.",
+      arguments: [one('DEVICE', 'primitive'), one('NODE', 'node')],
+      needsCluster: true,
+      run: async (context, args) => (await fencingCommands()).trustDevice(context, args),
+    },
+    {
       word: 'fence',
       summary: 'fence a node immediately',
       arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],

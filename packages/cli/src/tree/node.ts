@@ -68,6 +68,14 @@ export const node: Level = {
       run: async (context, args) => (await nodeCommands()).fence(context, args),
     },
     {
+      word: 'power',
+      summary: 'power a node on or off through its fence device, or show its power state',
+      details: '"off" cuts the power without stopping the resources first, like "node fence NODE off".',
+      arguments: [one('on|off|status', ['on', 'off', 'status']), one('NODE', 'node')],
+      needsCluster: true,
+      run: async (context, args) => await (await import('../commands/cluster/power.ts')).power(context, args),
+    },
+    {
       word: 'clearstate',
       aliases: ['confirm-down'],
       summary: 'confirm manually that a node is down when fencing has failed',

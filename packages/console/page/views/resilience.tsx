@@ -1,11 +1,12 @@
 /** The overview's card on fault tolerance: which single failures the cluster would survive. */
-import type { Loss, Resilience as Analysis } from '@systole/api';
+import type { FencingEvidence, Loss, Resilience as Analysis } from '@systole/api';
 import { consoleRoutes } from '@systole/api/console';
 import type { JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
 import { Card, Pending, ShortList } from '../components/layout.tsx';
 import { StatusIcon, StatusLine } from '../components/status.tsx';
-import { Message } from '../components/text.tsx';
+import { Command, Message } from '../components/text.tsx';
+import { dateWithYearOf } from '../format.ts';
 import { useClock, useQuery, useStateVersion } from '../hooks.ts';
 import type { Tone } from '../model/states.ts';
 import { urlOf } from '../router.ts';
@@ -29,7 +30,7 @@ export function Resilience(): JSX.Element {
   const { quorate } = useCluster().status;
   const version = `${useStateVersion()} ${quorate} ${useClock(pollMs)}`;
   const query = useQuery<Analysis>(urlOf(consoleRoutes.resilience, { wait: 'false' }), version);
-  const { state = 'unknown', summary, fix, otherWeakPoints = [], losses = [] } = query.data ?? {};
+  const { state = 'unknown', summary, fix, otherWeakPoints = [], losses = [], fencing } = query.data ?? {};
   const tone = fix === undefined ? tones[state] : 'warning';
   const sorted = losses.toSorted((a, b) => Number(a.isSurvived) - Number(b.isSurvived));
   const weak = sorted.filter(({ problems }) => problems.length > 0);
@@ -99,6 +100,47 @@ export function Resilience(): JSX.Element {
           </ShortList>
         </details>
       )}
+      {fencing !== undefined && <Fencing {...fencing} />}
     </Card>
+  );
+}
+
+function Fencing({ nodes, limitations }: FencingEvidence): JSX.Element {
+  const proven = nodes.filter(({ provenAt }) => provenAt !== undefined);
+  return (
+    <details>
+      <summary>
+        Fencing: {proven.length === 0 ? 'never tested' : `proven for ${proven.length} of ${nodes.length} nodes`}
+      </summary>
+      <ShortList>
+        {[
+          ...nodes.map(({ node, provenAt, devices = [], testCommand }) => (
+            <li key={node}>
+              <StatusLine tone={provenAt === undefined ? 'neutral' : 'ok'}>
+                <strong>{node}</strong>:{' '}
+                {provenAt === undefined
+                  ? 'never tested'
+                  : `proven on ${dateWithYearOf(provenAt)} by ${devices.join(', ')}`}
+                {provenAt === undefined && testCommand !== undefined && (
+                  <div>
+                    <Command text={testCommand} />
+                  </div>
+                )}
+              </StatusLine>
+            </li>
+          )),
+          ...limitations.map(({ text, fix }) => (
+            <li key={text}>
+              <StatusLine tone="warning">
+                <Message text={text} />
+                <div class="muted">
+                  <Message text={fix} />
+                </div>
+              </StatusLine>
+            </li>
+          )),
+        ]}
+      </ShortList>
+    </details>
   );
 }

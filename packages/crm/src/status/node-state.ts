@@ -41,7 +41,7 @@ const incarnationKey = 'systole-incarnation';
 const watchdogKey = 'systole-watchdog-ms';
 
 /** The incarnation that the state describes. Undefined for an imported state. */
-function knownIncarnation(state: NodeState | undefined): number | undefined {
+export function knownIncarnation(state: NodeState | undefined): number | undefined {
   const text = state?.other?.[incarnationKey];
   return text === undefined ? undefined : Number(text);
 }

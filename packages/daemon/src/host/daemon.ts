@@ -12,7 +12,7 @@ import { type Configuration, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { type Instant, unreachable } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
-import { type FencingEvent, targetOf } from '@systole/stonith';
+import { targetOf } from '@systole/stonith';
 import type { CibRecord, ClusterNode, NodeEffect, NodeInput, NodeRequest, ClusterQuery } from '@systole/node';
 import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import { freeMemory } from '@systole/linux/system/free-memory';
@@ -265,7 +265,7 @@ export class Daemon {
         this.#parts.dialer.useKeys(effect.ring.keys);
         break;
       case 'saveFencing':
-        void this.#saveFencing(effect.history);
+        void this.#saveFencing(effect);
         break;
       case 'startProcess':
         if (effect.owner === 'alerts') this.#alerts.add(effect.id);
@@ -381,9 +381,9 @@ export class Daemon {
   }
 
   /** Saves the fencing history. If that fails, the next run learns of earlier fencing only from its peers. */
-  async #saveFencing(history: readonly FencingEvent[]): Promise<void> {
+  async #saveFencing({ history, records }: Extract<NodeEffect, { type: 'saveFencing' }>): Promise<void> {
     try {
-      await this.#parts.store.save('fencing', JSON.stringify({ format: fencingFormat, history }));
+      await this.#parts.store.save('fencing', JSON.stringify({ format: fencingFormat, history, records }));
     } catch (error) {
       this.counters.savesFailed += 1;
       this.#parts.log.error({ event: 'record.failed', err: error }, 'could not save the fencing history');

@@ -10,6 +10,7 @@ import { agentsIn } from '@systole/ra/installed';
 import type { Registry } from 'prom-client';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { nodeConfigurationOf } from '../host/node-configuration.ts';
+import { bootToken } from '@systole/linux/processes/boot-token';
 import { rememberBoot } from '@systole/linux/system/boot';
 import { systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
@@ -190,6 +191,8 @@ export async function startNode(
       hasLostCib,
       isFromElsewhere,
       fencing,
+      fencingRecords: known.fencingRecords,
+      boot: bootToken(configuration.run),
       resources,
       survivors,
       hasRebooted: hasBooted,

@@ -3,6 +3,7 @@
  * remedies.
  */
 import type { FailureRow, Finding } from '@systole/api';
+import type { FencingAssessment } from '@systole/stonith';
 import type { AuthorOf } from './author.ts';
 
 export interface FindingFacts {
@@ -26,6 +27,7 @@ export interface FindingFacts {
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */
   readonly devicesFor: (node: string) => readonly string[];
+  readonly fencing?: Pick<FencingAssessment, 'unusable' | 'powerOns'>;
   /** Constraints left behind by `resource move` and `resource ban`. */
   readonly leftovers: readonly Leftover[];
   /** The errors that admission control finds in the current configuration. */

@@ -6,6 +6,7 @@ import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
 import { noFacts, type FindingFacts } from './facts.ts';
+import { fenceDeviceFindings } from './fence-devices.ts';
 import { fencingFindings } from './fencing.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
@@ -61,6 +62,7 @@ export function troubles(
     ...lockWaits(report.lockspaces),
     ...report.messages.map(({ level, text }) => ({ code: 'configuration.message', level, text, about: {}, cures: [] })),
     ...fencingFindings(report, now),
+    ...fenceDeviceFindings(report, facts),
   ];
   return found.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
 }

@@ -16,6 +16,7 @@ import { problemsOf } from '@systole/language/checks';
 import { type Item, fromConfiguration, isOptions } from '@systole/language/items';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
+import { outletViolations } from './fence-outlets.ts';
 import { addedFindings, type Finding } from './finding.ts';
 import { grace } from './grace.ts';
 import { scriptChecks } from './ipvs.ts';
@@ -40,7 +41,12 @@ const worstFirst = (findings: readonly Finding[]): readonly Finding[] =>
 export function lint(configuration: Configuration, now: number, facts: LintFacts = {}): readonly Finding[] {
   const found = traps(configuration, now, facts);
   const violations = addedFindings(found, configurationViolations(configuration));
-  return worstFirst([...violations, ...found, ...leftovers(configuration, fromConfiguration(configuration))]);
+  return worstFirst([
+    ...violations,
+    ...outletViolations(configuration),
+    ...found,
+    ...leftovers(configuration, fromConfiguration(configuration)),
+  ]);
 }
 
 function traps(configuration: Configuration, now: number, facts: LintFacts): readonly Finding[] {

@@ -16,6 +16,7 @@ import {
 } from '@systole/cib';
 import { type AgentDescription, checkAgentName, formatAgentName, type ParameterDescription } from '@systole/ra';
 import { didYouMean } from '@systole/language/suggest';
+import { addedOutletViolations } from './fence-outlets.ts';
 import { addedFindings, isNo, isYes } from './finding.ts';
 import { intendedAttribute } from './names.ts';
 import { excerpt, suspicious, type Violation, warning } from './violation.ts';
@@ -82,7 +83,6 @@ export function parameterViolations(
   lookUp: AgentLookup,
 ): readonly Violation[] {
   const changed = changedPrimitives(before, after);
-  if (changed.length === 0) return [];
   const agents = new Map(changed.map(({ agent }) => [formatAgentName(agent), agent]));
   const known = new Map([...agents].map(([name, agent]) => [name, lookUp(agent)]));
   const describe = (agent: AgentName): AgentDescription | undefined => {
@@ -90,8 +90,9 @@ export function parameterViolations(
     return found?.type === 'described' ? found.description : undefined;
   };
   const ids = new Set(changed.map(({ id }) => id));
-  const added = lintParameters(after, describe, ids);
+  const added = changed.length === 0 ? [] : lintParameters(after, describe, ids);
   return [
+    ...addedOutletViolations(before, after, describe),
     // One warning for each agent.
     ...[...Map.groupBy(changed, ({ agent }) => formatAgentName(agent))].flatMap(([name, [first]]) =>
       first === undefined ? [] : unavailable(first, known.get(name)),

@@ -2,11 +2,16 @@
 
 const two = (value: number): string => String(value).padStart(2, '0');
 
+/** Formats the day of a Unix time in milliseconds, in the user's time zone: `2026-11-23`. */
+export function formatDate(at: number): string {
+  const date = new Date(at);
+  return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
+}
+
 /** Formats Unix time in milliseconds in the user's time zone: `2026-11-23 14:03:07`. */
 export function formatTime(at: number): string {
   const date = new Date(at);
-  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
-  return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+  return `${formatDate(at)} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
 /** Formats a duration with at most two units: `3d 4h`, `12min 5s`, `1.4s`, `230ms`. */

@@ -15,6 +15,7 @@ export function commandOf(draft: Draft): string {
     case 'testDevice':
       return sh`systole stonith test ${draft.device}`;
     case 'fence':
+      if (draft.action === 'on') return sh`systole node power on ${draft.node}`;
       return sh`systole node fence ${draft.node} ${draft.action}`;
     case 'confirmDown':
       return sh`systole node clearstate ${draft.node}`;

@@ -1,20 +1,16 @@
 /**
  * A directory in shared memory for a second copy of the state that must survive a daemon restart but not a reboot.
  * Without it, emptying the daemon's directories while services are running would lose the parameters that they were
- * started with. In a container, where shared memory can outlive a restart, the start time of process 1 distinguishes
- * boots.
+ * started with.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { bootId } from '../system/boot.ts';
-import { statOf } from './process-stat.ts';
+import { thisBoot } from './boot-token.ts';
 
 const sharedMemory = '/dev/shm';
 const bootFile = 'boot-id';
-
-const thisBoot = (): string => `${bootId()} ${statOf(1)?.startTicks ?? ''}`;
 
 export class SharedMemoryDirectory {
   readonly path: string;

@@ -13,7 +13,7 @@ import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutc
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
-import type { FencingEvent } from '@systole/stonith';
+import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
 
@@ -96,6 +96,7 @@ export type NodeRequest =
   /** Sends a test notification to the recipients of all alerts, or of one, and replies with the results. */
   | { readonly type: 'testAlerts'; readonly alert?: string }
   | { readonly type: 'cleanFencingHistory'; readonly target?: string }
+  | { readonly type: 'trustDevice'; readonly device: string; readonly target: string }
   /** Stops waiting for nodes that have not been seen since startup (`wait_for_all`). */
   | { readonly type: 'quorumProceed' }
   /** Makes the present members quorate. The operator guarantees that all other nodes are off. */
@@ -142,7 +143,7 @@ export type NodeEffect =
   /** Replaces the CIB on disk without blocking later effects. Reply with `saved`. */
   | { readonly type: 'saveCib'; readonly token: number; readonly record: CibRecord }
   /** Replaces the fencing history on disk. Needs no reply. */
-  | { readonly type: 'saveFencing'; readonly history: readonly FencingEvent[] }
+  | { readonly type: 'saveFencing'; readonly history: readonly FencingEvent[]; readonly records: FencingRecords }
   /** Saves a resource's record for the daemon's next run in this boot. Without `saved`, deletes the record. */
   | { readonly type: 'saveResource'; readonly resource: string; readonly saved?: SavedResource }
   /** Writes the cluster keys to the key file. Must never be logged. Reply with `saved`. */

@@ -18,7 +18,7 @@ import type {
 } from '@systole/messaging';
 import type { QuorumSettings } from '@systole/quorum';
 import type { AgentPlaces, FirstExisting } from '@systole/ra';
-import type { FencingEvent, StonithEffect } from '@systole/stonith';
+import type { FencingEvent, FencingRecords, StonithEffect } from '@systole/stonith';
 import type { FileLockNote, LocksEffect, LockspaceRecord } from '@systole/dlm/contract';
 import type { CibRecord, NodeQuorumSettings, SettingsRevision } from './contract.ts';
 
@@ -92,6 +92,9 @@ export interface SavedNode {
   readonly isFromElsewhere?: boolean;
   /** The saved fencing history, if any. */
   readonly fencing?: readonly FencingEvent[];
+  readonly fencingRecords?: FencingRecords | undefined;
+  /** Identifies the current boot of this machine. */
+  readonly boot?: string;
   readonly resources: readonly SavedResource[];
   /** The ids of the previous run's processes that are still running. */
   readonly survivors: readonly string[];

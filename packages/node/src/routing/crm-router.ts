@@ -77,7 +77,7 @@ export class CrmRouter {
         break;
       case 'integrated':
         this.#parts.persistence.agreed(effect.number);
-        enqueue({ for: 'stonith', input: { type: 'cibAgreed' } });
+        enqueue({ for: 'stonith', input: { type: 'cibAgreed', sharesRecords: this.#parts.crm.sharesFencingRecords } });
         break;
       case 'confirmed':
         this.#parts.remoteNodes.check();

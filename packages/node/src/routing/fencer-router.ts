@@ -2,9 +2,10 @@
  * Keeps the fencer informed of configuration and membership, and routes its effects: peer messages to messaging, and
  * results to the part or client that asked.
  */
-import { type Cib, emptyCib } from '@systole/cib';
-import { type Epoch, unreachable } from '@systole/kernel';
-import type { FencingEvent, StonithEffect } from '@systole/stonith';
+import { type Cib, clusterOption, emptyCib } from '@systole/cib';
+import { clusterAuthor } from '@systole/crm';
+import { defined, type Epoch, unreachable } from '@systole/kernel';
+import type { FencingEvent, FencingRecords, StonithEffect } from '@systole/stonith';
 import { fenceDevices, fencerNodes, fencerOptions, sameFencing, wantsOwnWatchdogTime } from './fencer-settings.ts';
 import type { NodeContext } from './node-context.ts';
 
@@ -35,6 +36,7 @@ export class FencerRouter {
   /** The ids of requests that came from clients instead of other parts of the node. */
   readonly #requests = new Set<string>();
   #history: readonly FencingEvent[] = [];
+  #records: FencingRecords = { powerOns: [], devices: [] };
   /** The CIB whose configuration the fencer last received. */
   #cib: Cib = emptyCib;
 
@@ -139,6 +141,19 @@ export class FencerRouter {
       case 'poweredOff':
         enqueue({ for: 'crm', input: effect });
         break;
+      case 'fencedForPeer': {
+        const { id: requestId, target, action, devices, executor, reason } = effect.event;
+        const result = { outcome: 'ok', devices, reason, ...defined({ executor }) } as const;
+        const { incarnation } = effect;
+        enqueue({ for: 'crm', input: { type: 'fenceEnded', requestId, target, action, incarnation, ...result } });
+        break;
+      }
+      case 'fenceSelf':
+        this.#fenceSelf();
+        break;
+      case 'report':
+        report('stonith', effect.level, effect.event, effect.text, effect.fields);
+        break;
       case 'fencingHeard': {
         const { event } = effect;
         const { setbacks = [] } = event;
@@ -156,11 +171,16 @@ export class FencerRouter {
         else enqueue({ for: 'lrm', input: effect });
         break;
       case 'devicesFound':
+      case 'deviceTrusted':
         this.#answer(effect);
         break;
       case 'historyChanged':
         this.#history = effect.history;
-        this.#context.emit({ type: 'saveFencing', history: effect.history });
+        emit({ type: 'saveFencing', history: this.#history, records: this.#records });
+        break;
+      case 'recordsChanged':
+        this.#records = effect.records;
+        emit({ type: 'saveFencing', history: this.#history, records: this.#records });
         break;
       case 'rejected':
         report('stonith', 'error', 'input.rejected', effect.reason, {});
@@ -168,6 +188,15 @@ export class FencerRouter {
       default:
         unreachable(effect);
     }
+  }
+
+  /** The request goes through the controller, which refuses it without quorum. No client waits for the answer. */
+  #fenceSelf(): void {
+    const { configuration } = this.#cib;
+    if (!clusterOption(configuration, 'fencing-enabled') || clusterOption(configuration, 'maintenance-mode')) return;
+    const action = clusterOption(configuration, 'fencing-action') === 'reboot' ? 'reboot' : 'off';
+    const request = { type: 'fence', target: this.#options.self, action, user: clusterAuthor } as const;
+    this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: 'fencer/self', request } });
   }
 
   #answer({ type: _type, requestId, ...value }: Extract<StonithEffect, { requestId: string }>): void {

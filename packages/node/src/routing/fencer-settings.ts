@@ -12,7 +12,7 @@ import {
   valuesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
-import { isUnguarded, nodeState, reportedWatchdogMs, transientAttributes } from '@systole/crm';
+import { isUnguarded, knownIncarnation, nodeState, reportedWatchdogMs, transientAttributes } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
 
@@ -110,6 +110,7 @@ export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly Fenc
     return {
       id,
       name,
+      incarnation: knownIncarnation(state) ?? 0,
       attributes: Object.fromEntries([...valuesOf(attributes, context), ...transientAttributes(state)]),
       ...(!isMember || (state !== undefined && isUnguarded(state)) ? { isUnguarded: true } : {}),
       ...(isMember ? {} : { isRemote: true }),
@@ -118,7 +119,7 @@ export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly Fenc
   });
 }
 
-/** Whether every node's watchdog state is the same in both CIBs, so that the fencer needs no update. */
+/** Whether every node's incarnation and watchdog state are the same in both CIBs, so that the fencer needs no update. */
 export const sameGuards = ({ status: before }: Cib, { status: after }: Cib): boolean =>
   before.nodes === after.nodes ||
   (before.nodes.length === after.nodes.length &&
@@ -128,6 +129,7 @@ export const sameGuards = ({ status: before }: Cib, { status: after }: Cib): boo
       return (
         earlier !== undefined &&
         isUnguarded(earlier) === isUnguarded(state) &&
+        knownIncarnation(earlier) === knownIncarnation(state) &&
         reportedWatchdogMs(earlier) === reportedWatchdogMs(state)
       );
     }));

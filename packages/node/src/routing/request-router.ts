@@ -48,6 +48,7 @@ export class RequestRouter {
     switch (request.type) {
       case 'askDevice':
       case 'findDevices':
+      case 'trustDevice':
         fencerRouter.expect(requestId);
         enqueue({ for: 'stonith', input: { ...request, requestId } });
         break;

@@ -1,9 +1,11 @@
 /** Determines which nodes can be fenced with the fence devices that currently work, and why the others cannot. */
 import type { LossProblem } from '@systole/api';
 import { clusterOption, isFenceHost, watchdogTimeoutMs } from '@systole/cib';
+import { fixOf } from '@systole/diagnostics/findings/fence-devices';
 import { sh } from '@systole/kernel';
 import { fenceDevices, fencerNodes } from '@systole/node';
 import { type FenceDevice, levelsFor, watchdogDevice, whyWatchdogFails } from '@systole/stonith';
+import { isSingleMachine } from '@systole/stonith/outlets';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 
@@ -44,10 +46,21 @@ export class FencingCoverage {
 
   /** `without`: a device that is assumed to be lost. */
   canFence(target: string, without?: string): boolean {
+    return this.#workingLevels(target).some((level) => without === undefined || !level.includes(without));
+  }
+
+  /** Whether every way to fence the node needs its BMC, which loses power together with the node. */
+  dependsOnBmc(target: string): boolean {
+    const levels = this.#workingLevels(target);
+    const isBmc = (id: string): boolean => this.devices.some((one) => one.id === id && isSingleMachine(one));
+    return levels.length > 0 && levels.every((level) => level.some(isBmc));
+  }
+
+  #workingLevels(target: string): readonly (readonly string[])[] {
     const levels = this.#levelsFor(target);
     // Unless the levels give the watchdog a place, it is the last resort.
     const ways = levels.flat().includes(watchdogDevice) ? levels : [...levels, [watchdogDevice]];
-    return ways.some((level) => level.every((id) => id !== without && this.defectOf(id, target) === undefined));
+    return ways.filter((level) => level.every((id) => this.defectOf(id, target) === undefined));
   }
 
   isAllowed(id: string, member: string): boolean {
@@ -59,16 +72,24 @@ export class FencingCoverage {
     const hasWatchdogs = watchdogTimeoutMs(this.#facts.cib.configuration, 1) > 0;
     const meant = [...this.#levelsFor(target).flat(), ...(hasWatchdogs ? [watchdogDevice] : [])];
     const [defect] = meant.flatMap((id) => this.defectOf(id, target) ?? []);
-    const [existing] = this.devices;
+    const shared = this.devices.find((device) => this.#switchesSeveral(device));
+    const alternative = shared === undefined ? '' : `; or, if ${shared.id} also controls ${target}, ${addHost(target)}`;
     const missingFix =
-      existing === undefined
+      this.devices.length === 0
         ? 'configure a fence device or a watchdog for each node'
-        : `configure a fence device for ${target}, or ${addHost(target, existing.id)}`;
+        : `configure a fence device for ${target}${alternative}`;
     return {
       kind: 'fencing',
       text: `${target} cannot be fenced, which blocks recovery${defect === undefined ? '' : ` (${defect.reason})`}`,
       fix: defect?.fix ?? missingFix,
     };
+  }
+
+  /** Only a device that already fences several nodes is known to have an outlet for each. */
+  #switchesSeveral(device: FenceDevice): boolean {
+    const isFlawed = this.#facts.unusableDevices?.some((one) => one.device === device.id) === true;
+    const hosts = this.#nodes.filter(({ name }) => isFenceHost(device.parameters, name));
+    return !isFlawed && !isSingleMachine(device) && hosts.length > 1;
   }
 
   /** Without a topology, each device that is configured for the node is a level of its own. */
@@ -94,7 +115,14 @@ export class FencingCoverage {
         fix: 'correct the levels: systole configure edit fencing_topology',
       };
     if (!isFenceHost(device.parameters, target))
-      return { reason: `its fencing level uses ${id}, which does not list it`, fix: addHost(target, id) };
+      return {
+        reason: `its fencing level uses ${id}, which does not list it`,
+        fix: this.#switchesSeveral(device)
+          ? `if ${id} controls ${target}, ${addHost(target)}; otherwise correct the level`
+          : `use a device of ${target} in its level: systole configure edit fencing_topology`,
+      };
+    const unusable = this.#facts.unusableDevices?.find((one) => one.device === id && one.target === target);
+    if (unusable !== undefined) return { reason: unusable.reason, fix: fixOf(unusable) };
     const rows = this.#facts.report.resources.filter(({ rsc }) => rsc === id);
     if (rows.some(({ flags }) => flags.includes('disabled')) && ![...this.#allowed.values()].some((ids) => ids.has(id)))
       return { reason: `fence device ${id} is stopped`, fix: `start it: ${sh`systole resource start ${id}`}` };
@@ -158,4 +186,4 @@ export class FencingCoverage {
   }
 }
 
-const addHost = (node: string, device: string): string => `add ${node} to pcmk_host_list or pcmk_host_map of ${device}`;
+const addHost = (node: string): string => `add ${node} to its pcmk_host_list, or with its plug to its pcmk_host_map`;

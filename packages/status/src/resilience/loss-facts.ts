@@ -2,11 +2,14 @@
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
+import type { UnusableDevice } from '@systole/stonith';
 import type { Readiness } from './readiness.ts';
 
 export interface LossFacts {
   readonly cib: Cib;
   readonly report: Pick<StatusReport, 'nodes' | 'resources' | 'failures' | 'quorum'>;
+  /** The devices that the fencer refuses to use for a node. */
+  readonly unusableDevices?: readonly UnusableDevice[];
   /** Ids of the configured links. */
   readonly links: readonly number[];
   /** What each online member reports about itself. */

@@ -1,38 +1,17 @@
 /** Validates messages from other fencers before they are processed. */
 import { fail, ok, type Result } from '@systole/kernel';
+import { Ajv } from 'ajv';
+import { type TProperties, type TSchema, Type } from 'typebox';
 import type { FencingEvent } from './fencing-event.ts';
-import { fenceActions, type FencerMessage, fenceOutcomes, powerStates } from './message.ts';
+import { fenceActions, type FencerMessage, fenceOutcomes, listLengthMax, powerStates } from './message.ts';
+import { deviceRecordStates, powerOnStates } from './records.ts';
 
-/** Limits on list and string lengths. The largest valid message is a history of 500 events with their reasons. */
-const listLengthMax = 500;
-const textLengthMax = 4096;
-
-type Check = (value: unknown) => boolean;
-type Fields = Readonly<Record<string, Check>>;
-
-const text: Check = (value) => typeof value === 'string' && value.length <= textLengthMax;
-const flag: Check = (value) => typeof value === 'boolean';
-const duration: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
-const delay: Check = (value) => value === -1 || duration(value);
-const list =
-  (item: Check): Check =>
-  (value) =>
-    Array.isArray(value) && value.length <= listLengthMax && value.every(item);
-const oneOf =
-  (words: readonly string[]): Check =>
-  (value) =>
-    typeof value === 'string' && words.includes(value);
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined || check(value);
-const object =
-  (fields: Fields): Check =>
-  (value) =>
-    typeof value === 'object' &&
-    value !== null &&
-    Object.entries(fields).every(([name, check]) => check((value as Record<string, unknown>)[name])) &&
-    Object.keys(value).every((name) => name in fields);
+const text = Type.String({ maxLength: 4096 });
+const flag = Type.Boolean();
+const whole = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+const list = (item: TSchema): TSchema => Type.Array(item, { maxItems: listLengthMax });
+const oneOf = (words: readonly string[]): TSchema => Type.Enum([...words]);
+const object = (fields: TProperties): TSchema => Type.Object(fields, { additionalProperties: false });
 
 const action = oneOf(fenceActions);
 
@@ -41,62 +20,88 @@ const event = object({
   target: text,
   action,
   state: oneOf(['pending', 'ok', 'failed'] satisfies readonly FencingEvent['state'][]),
-  outcome: optional(oneOf(fenceOutcomes)),
+  outcome: Type.Optional(oneOf(fenceOutcomes)),
   devices: list(text),
-  executor: optional(text),
+  executor: Type.Optional(text),
   originator: text,
   client: text,
-  startedAt: duration,
-  endedAt: optional(duration),
+  startedAt: whole,
+  endedAt: Type.Optional(whole),
   reason: text,
-  setbacks: optional(list(text)),
+  setbacks: Type.Optional(list(text)),
 });
 
 const offered = object({
   id: text,
   isVerified: flag,
   isUnfencing: flag,
-  timeoutMs: object({ off: optional(duration), reboot: optional(duration), on: optional(duration) }),
-  delayMs: duration,
+  timeoutMs: object({ off: Type.Optional(whole), reboot: Type.Optional(whole), on: Type.Optional(whole) }),
+  delayMs: whole,
   supports: list(action),
   isRebootOff: flag,
 });
 
-const kinds: Readonly<Record<FencerMessage['kind'], Check>> = {
-  query: object({ kind: text, operation: text, target: text, action, timeoutMs: duration, allowsSelf: flag }),
-  queryAnswer: object({ kind: text, operation: text, devices: list(offered) }),
-  perform: object({
-    kind: text,
+const powerOn = object({
+  id: text,
+  operation: text,
+  target: text,
+  device: text,
+  isPartial: flag,
+  state: oneOf(powerOnStates),
+  owner: text,
+  takeovers: whole,
+  at: whole,
+  reason: text,
+});
+
+const deviceRecord = object({
+  target: text,
+  device: text,
+  serial: whole,
+  state: oneOf(deviceRecordStates),
+  boot: text,
+  cutsPower: flag,
+  digest: text,
+  outletDigest: text,
+  at: whole,
+  provenAt: Type.Optional(whole),
+});
+
+const kinds: Readonly<Record<FencerMessage['kind'], TProperties>> = {
+  query: { operation: text, target: text, action, timeoutMs: whole, allowsSelf: flag },
+  queryAnswer: { operation: text, devices: list(offered) },
+  perform: {
     operation: text,
-    step: duration,
+    step: whole,
     target: text,
     action,
     device: text,
-    timeoutMs: duration,
-    delayMs: delay,
+    timeoutMs: whole,
+    delayMs: Type.Integer({ minimum: -1, maximum: Number.MAX_SAFE_INTEGER }),
     completes: flag,
-  }),
-  performed: object({
-    kind: text,
-    operation: text,
-    step: duration,
-    outcome: oneOf(['ok', 'failed', 'timedOut']),
-    reason: text,
-  }),
-  announcement: object({ kind: text, event }),
-  history: object({ kind: text, wantsAnswer: flag, events: list(event) }),
-  historyCleaned: object({ kind: text, target: optional(text) }),
-  resetYourself: object({ kind: text, reason: text }),
-  powerQuery: object({ kind: text, operation: text, target: text, device: text, timeoutMs: duration }),
-  powerAnswer: object({ kind: text, operation: text, device: text, state: oneOf(powerStates) }),
-  poweredOff: object({ kind: text, target: text, devices: list(text) }),
+  },
+  performed: { operation: text, step: whole, outcome: oneOf(['ok', 'failed', 'timedOut']), reason: text },
+  announcement: { event },
+  history: { wantsAnswer: flag, events: list(event) },
+  historyCleaned: { target: Type.Optional(text) },
+  resetYourself: { reason: text },
+  powerQuery: { operation: text, target: text, device: text, timeoutMs: whole },
+  powerAnswer: { operation: text, device: text, state: oneOf(powerStates) },
+  poweredOff: { target: text, devices: list(text) },
+  records: { boot: Type.Optional(text), powerOns: list(powerOn), devices: list(deviceRecord) },
 };
 
+const ajv = new Ajv({ allErrors: false });
+const validators = new Map(
+  Object.entries(kinds).map(([kind, fields]) => [kind, ajv.compile(object({ kind: text, ...fields }))]),
+);
+
 export function checkMessage(value: unknown): Result<FencerMessage, string> {
-  const kind = typeof value === 'object' && value !== null ? (value as { readonly kind?: unknown }).kind : undefined;
-  if (typeof kind !== 'string' || !Object.hasOwn(kinds, kind)) return fail('unknown kind of fencer message');
-  const isValid = kinds[kind as FencerMessage['kind']](value);
-  return isValid ? ok(value as FencerMessage) : fail(`invalid or missing fields in a "${kind}" message`);
+  const kind = typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
+  const validate = typeof kind === 'string' ? validators.get(kind) : undefined;
+  if (validate === undefined) return fail('unknown kind of fencer message');
+  if (validate(value)) return ok(value as FencerMessage);
+  return fail(`invalid or missing fields in a "${String(kind)}" message: ${ajv.errorsText(validate.errors)}`);
 }
 
 /** Returns the fencing event in an announcement, or undefined for any other message. */

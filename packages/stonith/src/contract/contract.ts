@@ -18,6 +18,7 @@ import type {
 import type { AgentPlaces, FirstExisting } from '@systole/ra';
 import type { FenceAction, FenceOutcome, FencingEvent } from './fencing-event.ts';
 import type { FencerMessage } from './message.ts';
+import type { FencingRecords } from './records.ts';
 
 /** A configured primitive of class stonith. */
 export interface FenceDevice {
@@ -70,11 +71,15 @@ export interface FencerNode {
   readonly isRemote?: boolean;
   /** The watchdog timeout that the node has reported; 0 if it has no watchdog. */
   readonly watchdogMs?: number;
+  /** The last incarnation of the node's daemon that has joined. */
+  readonly incarnation?: number;
 }
 
 /** The members of a view have agreed on one CIB. `memberJoined` inputs follow for the full members in it. */
 interface CibAgreed {
   readonly type: 'cibAgreed';
+  /** Whether all members exchange fencing records, and so can complete each other's reboots. */
+  readonly sharesRecords?: boolean;
 }
 
 /** A node has reported its resources and is a full member. Any fencing requested because it was lost is cancelled. */
@@ -180,10 +185,19 @@ export interface CleanHistory {
   readonly target?: string;
 }
 
-/** The fencing history that this node saved before it stopped. */
+/** Ends the distrust of a device for a node, on every node. Answered by `deviceTrusted`. */
+export interface TrustDevice {
+  readonly type: 'trustDevice';
+  readonly requestId: string;
+  readonly device: string;
+  readonly target: string;
+}
+
+/** The fencing history and records that this node saved before it stopped. */
 export interface RestoreHistory {
   readonly type: 'restoreHistory';
   readonly events: readonly FencingEvent[];
+  readonly records?: FencingRecords | undefined;
 }
 
 /** The process ids of fence agents left running by the previous run of this daemon. */
@@ -213,6 +227,7 @@ export type StonithInput =
   | AskDevice
   | FindDevices
   | CleanHistory
+  | TrustDevice
   | RestoreHistory
   | RestoreAgents
   | PeerMessage
@@ -256,6 +271,39 @@ export interface FenceEnded {
 export interface FencingHeard {
   readonly type: 'fencingHeard';
   readonly event: FencingEvent;
+}
+
+/** This node has completed a fencing whose originator cannot record it, because that was the target or is lost. */
+export interface FencedForPeer {
+  readonly type: 'fencedForPeer';
+  readonly event: FencingEvent;
+  /** The target's incarnation before the device acted; 0 if unknown. */
+  readonly incarnation: number;
+}
+
+/** The cluster has wrongly considered this node fenced, and there is another way to fence it. */
+export interface FenceSelf {
+  readonly type: 'fenceSelf';
+}
+
+export interface RecordsChanged {
+  readonly type: 'recordsChanged';
+  readonly records: FencingRecords;
+}
+
+/** A log message about a power-on or about the trust in a device. */
+export interface FencerReport {
+  readonly type: 'report';
+  readonly level: 'info' | 'warn' | 'error';
+  readonly event: string;
+  readonly text: string;
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+export interface DeviceTrusted {
+  readonly type: 'deviceTrusted';
+  readonly requestId: string;
+  readonly wasDistrusted: boolean;
 }
 
 /** These devices report a watched node as powered off. Emitted on every member; it is not a fencing confirmation. */
@@ -321,6 +369,11 @@ export type StonithEffect =
   | FenceAccepted
   | FenceEnded
   | FencingHeard
+  | FencedForPeer
+  | FenceSelf
+  | RecordsChanged
+  | FencerReport
+  | DeviceTrusted
   | PoweredOff
   | StopSelf
   | DeviceAnswered
@@ -336,4 +389,6 @@ export interface StonithOptions {
   readonly firstExisting: FirstExisting;
   readonly random: Random;
   readonly wallClock: () => Epoch;
+  /** Identifies the current boot of this machine. Without it, fencing of this node is never proven or distrusted. */
+  readonly boot?: string | undefined;
 }

@@ -1,9 +1,11 @@
 /** State shared by the fencer's components: the membership, the fencing history and the current step. */
+import type { FencingLevel } from '@systole/cib';
 import { type Instant, sameName, StepContext } from '@systole/kernel';
 import type { FencerNode, FencerOptions, StonithEffect, StonithOptions } from './contract.ts';
 import type { FencingEvent } from './fencing-event.ts';
 import { FencingHistory } from './fencing-history.ts';
 import { cutOffReason, type FencerMessage } from './message.ts';
+import type { FencingRecords } from './records.ts';
 import { Confirmations } from './confirmations.ts';
 
 const defaultGoneTimeoutMs = 10_000;
@@ -32,7 +34,12 @@ export class FencerContext extends StepContext<StonithEffect> {
   /** Nodes whose heartbeats are arriving, whether or not they are members. */
   heard: readonly string[] = [];
   nodes: readonly FencerNode[] = [];
+  levels: readonly FencingLevel[] = [];
   isQuorate = false;
+  /** Whether all members understand the `records` message. Until then, reboots are not split and nothing is recorded. */
+  sharesRecords = false;
+  /** Set when a record changes, so that the records are saved at the end of the step. */
+  hasUnsavedRecords = false;
   /**
    * Whether a fencing of this node was announced recently. A later failure report does not clear it: the originator may
    * have lost contact with the executing node, whose device may still succeed.
@@ -117,6 +124,13 @@ export class FencerContext extends StepContext<StonithEffect> {
     const others = this.members.filter((name) => name !== this.self);
     if (to === undefined && others.length === 0) return;
     this.emit({ type: 'sendPeer', ...(to === undefined ? {} : { to }), message });
+  }
+
+  /** Sends records to one member, or to all others if `to` is undefined. */
+  sendRecords(to: string | undefined, { powerOns = [], devices = [] }: Partial<FencingRecords>): void {
+    const { boot } = this.options;
+    if (this.sharesRecords)
+      this.send(to, { kind: 'records', powerOns, devices, ...(boot === undefined ? {} : { boot }) });
   }
 
   /**

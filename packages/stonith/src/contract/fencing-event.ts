@@ -6,6 +6,9 @@ import type { Epoch } from '@systole/kernel';
 
 export type FenceAction = 'off' | 'reboot' | 'on';
 
+/** The `reason` of a pending operation that ignores the devices' delays. */
+export const withoutDelay = 'without delay';
+
 export type FenceOutcome =
   /** Confirmed by a device's successful exit, by expiry of the watchdog timeout, or by an operator. */
   | 'ok'

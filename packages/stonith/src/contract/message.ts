@@ -1,5 +1,12 @@
 /** Messages between fencers. Plain JSON; `check-message.ts` validates every incoming one. */
 import type { FenceAction, FenceOutcome, FencingEvent } from './fencing-event.ts';
+import type { FencingRecords } from './records.ts';
+
+/** The limit for every list in a message. The longest is the history. */
+export const listLengthMax = 500;
+
+/** The pseudo-device that represents the target's own watchdog in a fencing level. */
+export const watchdogDevice = 'watchdog';
 
 /** Asks which devices a peer can use against a target. Every peer answers, even if it has none. */
 export interface Query {
@@ -60,6 +67,10 @@ export interface Performed {
   readonly reason: string;
 }
 
+/** Whether a device that was switched off as part of a reboot must be switched on again. */
+export const mustComeBack = (offer: OfferedDevice): boolean =>
+  !offer.isRebootOff && offer.supports.includes('on') && !offer.isUnfencing;
+
 /** Announces the start or end of a fencing operation, for every fencer's history. */
 export interface Announcement {
   readonly kind: 'announcement';
@@ -118,7 +129,15 @@ export interface PoweredOffMessage {
   readonly devices: readonly string[];
 }
 
+/** Changed records, or all of them for a node that has just joined. Requires feature set 11. */
+export interface Records extends FencingRecords {
+  readonly kind: 'records';
+  /** Identifies the current boot of the sender's machine. */
+  readonly boot?: string;
+}
+
 export type FencerMessage =
+  | Records
   | PowerQuery
   | PowerAnswer
   | PoweredOffMessage

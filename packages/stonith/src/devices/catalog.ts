@@ -19,6 +19,7 @@ import {
   agentAction,
   delayBounds,
   type DeviceAction,
+  type DeviceDefinition,
   type DeviceState,
   hostCheck,
   isListed,
@@ -123,7 +124,7 @@ export class Catalog {
     return [...this.#devices.values()];
   }
 
-  description({ config }: DeviceState): AgentDescription | undefined {
+  description({ config }: { readonly config: DeviceDefinition }): AgentDescription | undefined {
     const known = this.#descriptions.get(formatAgentName(config.agent));
     return known === 'asked' || known === 'none' ? undefined : known;
   }

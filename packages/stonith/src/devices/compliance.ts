@@ -20,6 +20,7 @@ import {
   parseDescription,
 } from '@systole/ra';
 import type { FenceDevice } from '../contract/contract.ts';
+import { causeOfFailure } from './agent-output.ts';
 import { listedTargets, portOf, targetArgument } from './device.ts';
 
 export interface FenceTrial {
@@ -151,7 +152,7 @@ async function attempt(
       : { target: { node: target, value: portOf(device, target), ...(argument === undefined ? {} : { argument }) } }),
   });
   const { outcome, stdout, stderr, durationMs } = await trial.run(command, trial.timeoutMs);
-  const last = `${stderr}\n${stdout}`.trim().split('\n').at(-1)?.trim() ?? '';
+  const last = causeOfFailure({ stdout, stderr });
   const ended =
     outcome.type === 'exited' ? `exited with code ${outcome.code}` : `did not exit normally (${outcome.type})`;
   return {

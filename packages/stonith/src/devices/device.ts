@@ -19,6 +19,8 @@ import type { AgentDescription, LocatedAgent } from '@systole/ra';
 import type { FenceDevice } from '../contract/contract.ts';
 import type { FenceAction } from '../contract/fencing-event.ts';
 
+export type DeviceDefinition = Pick<FenceDevice, 'id' | 'agent' | 'parameters'>;
+
 /** The agent actions, as named in the configuration. */
 export type DeviceAction = FenceAction | 'list' | 'status' | 'monitor';
 
@@ -30,7 +32,7 @@ const parametersOf = ({ parameters }: FenceDevice): OptionValues<typeof fencePar
 
 const hostList = ({ parameters }: FenceDevice): readonly string[] => readHostList(parameters['pcmk_host_list']);
 
-const hostMap = ({ parameters }: FenceDevice): ReturnType<typeof readHostMap> =>
+const hostMap = ({ parameters }: DeviceDefinition): ReturnType<typeof readHostMap> =>
   readHostMap(parameters['pcmk_host_map']);
 
 /**
@@ -41,7 +43,7 @@ export const needsReader = ({ agent, parameters }: FenceDevice): boolean =>
   agent.type === 'fence_disk' && parameters['watcher'] !== 'assumed';
 
 /** The device's name for a node: its port in `pcmk_host_map`, or else the node name. */
-export const portOf = (device: FenceDevice, target: string): string =>
+export const portOf = (device: DeviceDefinition, target: string): string =>
   hostMap(device).find(([node]) => sameName(node, target))?.[1] ?? target;
 
 /** Whether `pcmk_host_list` or `pcmk_host_map` includes the node. */
@@ -67,7 +69,10 @@ export function hostCheck(device: FenceDevice, description: AgentDescription | u
 }
 
 /** The name of the parameter that passes the target to the agent, if it takes one. */
-export function targetArgument(device: FenceDevice, description: AgentDescription | undefined): string | undefined {
+export function targetArgument(
+  device: DeviceDefinition,
+  description: AgentDescription | undefined,
+): string | undefined {
   const explicit = device.parameters['pcmk_host_argument'];
   if (explicit !== undefined) return explicit === 'none' ? undefined : explicit;
   if (description === undefined) return 'port';
@@ -108,6 +113,32 @@ export const isUnfencing = (device: FenceDevice, description: AgentDescription |
   actionAttribute(description, 'on', 'automatic') ||
   actionAttribute(description, 'on', 'required') ||
   optionValue(resourceMeta.provides, device.meta['provides']) === 'unfencing';
+
+/** Agents whose `off` and `on` write and clear a message, or wait for a watchdog, instead of switching power. */
+const messageAgent = /(?:^|[_/])(?:sbd|disk|watchdog)$/;
+
+/** Whether success of the device means that the machine has lost power. Agents for storage fabrics cannot reboot. */
+export const cutsPower = (device: FenceDevice, description: AgentDescription | undefined): boolean =>
+  supports(description, 'reboot') && !isUnfencing(device, description) && !messageAgent.test(device.agent.type);
+
+/**
+ * Whether `off` followed by `on` is equivalent to the agent's `reboot`. It is not if the configuration chooses the
+ * agent's actions, or if the agent resets the machine in one step. `fence_virt` cannot start a transient guest again.
+ */
+export function canSplitReboot(device: FenceDevice, description: AgentDescription | undefined): boolean {
+  const { agent, parameters } = device;
+  const method = parameters['method'] ?? description?.parameters.find(({ name }) => name === 'method')?.default;
+  return (
+    cutsPower(device, description) &&
+    ['off', 'on', 'status'].every((action) => offers(description, action)) &&
+    !mustRunOnTarget(description) &&
+    parameters['pcmk_reboot_action'] === undefined &&
+    agentAction(device, 'off') === 'off' &&
+    agentAction(device, 'on') === 'on' &&
+    method?.toLowerCase() !== 'cycle' &&
+    !['fence_virt', 'fence_xvm'].includes(agent.type)
+  );
+}
 
 /** Whether `on` must be executed on the target node itself. */
 export const mustRunOnTarget = (description: AgentDescription | undefined): boolean =>

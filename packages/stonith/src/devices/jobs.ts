@@ -9,7 +9,6 @@ import { secretParameters, withoutValues } from '@systole/cib';
 import {
   type Instant,
   type KillProcess,
-  printable,
   type ProcessEnded,
   type StartProcess,
   type StartTimer,
@@ -17,6 +16,7 @@ import {
   describeStuck,
 } from '@systole/kernel';
 import type { AgentCommand } from '@systole/ra';
+import { causeOfFailure, lastLine } from './agent-output.ts';
 
 const retryDelayMs = 1000;
 const heldAgainMs = 50;
@@ -38,6 +38,10 @@ export interface JobRequest {
   readonly goodCodes: readonly number[];
   /** Returns true while the job must not run although its delay is over. Polled repeatedly. */
   readonly isHeld?: () => boolean;
+  /** An `urgent` job interrupts a `low` one that occupies its device. The interrupted job runs again afterwards. */
+  readonly priority?: 'urgent' | 'low';
+  /** Called just before the agent first runs. */
+  readonly onBegin?: () => void;
 }
 
 export interface JobResult {
@@ -46,7 +50,7 @@ export interface JobResult {
   readonly outcome: 'ok' | 'failed' | 'timedOut';
   readonly exitCode: number | undefined;
   readonly stdout: string;
-  /** The agent's last line of output, or a description of how it ended. */
+  /** The most informative line of the agent's output, or a description of how it ended. */
   readonly reason: string;
 }
 
@@ -55,6 +59,8 @@ type Phase = 'delayed' | 'queued' | 'running' | 'resting';
 interface Job extends JobRequest {
   phase: Phase;
   attempt: number;
+  /** How many attempts an urgent job has cut short. They do not count as tries. */
+  interruptions: number;
   /** When the job entered its device's queue. */
   queuedAt: Instant;
   /** When the job first ran. Its timeout is measured from then. */
@@ -84,7 +90,7 @@ export class Jobs {
   }
 
   start(request: JobRequest, now: Instant): void {
-    const job: Job = { ...request, phase: 'queued', attempt: 0, queuedAt: now, begunAt: undefined };
+    const job: Job = { ...request, phase: 'queued', attempt: 0, interruptions: 0, queuedAt: now, begunAt: undefined };
     this.#jobs.set(job.id, job);
     if (job.delayMs > 0) {
       job.phase = 'delayed';
@@ -95,18 +101,21 @@ export class Jobs {
 
   /** Starts queued jobs while the device has capacity. A job that is still in its delay blocks no other. */
   #fill(device: string, now: Instant): void {
-    for (const job of this.#jobs.values()) {
-      if (job.device !== device || job.phase !== 'queued') continue;
+    const queued = [...this.#jobs.values()].filter((job) => job.device === device && job.phase === 'queued');
+    for (const job of queued.toSorted((a, b) => Number(a.priority === 'low') - Number(b.priority === 'low'))) {
       const busy = [...this.#jobs.values()].filter(
         (other) => other.device === device && (other.phase === 'running' || other.phase === 'resting'),
       );
-      if (busy.length >= job.limit) continue;
+      const isFull = busy.length >= job.limit;
+      const yielding =
+        isFull && job.priority === 'urgent' ? busy.find(({ priority }) => priority === 'low') : undefined;
+      if (isFull && yielding === undefined) continue;
       if (job.isHeld?.() === true) {
         job.phase = 'delayed';
         this.#emit({ type: 'startTimer', id: `${prefix}${job.id}`, delayMs: heldAgainMs });
         continue;
       }
-      if (now - job.queuedAt > job.timeoutMs) {
+      if (now - (job.begunAt ?? job.queuedAt) > job.timeoutMs) {
         // The originator has given up by now, and acting could take down a node that is back in service.
         this.#jobs.delete(job.id);
         const reason = 'the device was busy for too long';
@@ -114,12 +123,29 @@ export class Jobs {
         this.#late.push({ ...result, outcome: 'timedOut' });
         continue;
       }
-      job.begunAt = now;
-      this.#run(job, job.timeoutMs);
+      if (yielding !== undefined) this.#interrupt(yielding);
+      if (job.begunAt === undefined) job.onBegin?.();
+      job.begunAt ??= now;
+      this.#run(job, now);
     }
   }
 
-  #run(job: Job, timeoutMs: number): void {
+  #interrupt(job: Job): void {
+    this.#halt(job);
+    if (job.phase === 'running') job.interruptions += 1;
+    job.phase = 'queued';
+  }
+
+  #halt(job: Job): void {
+    if (job.phase === 'running') {
+      this.#emit({ type: 'killProcess', id: `${prefix}${job.id}#${job.attempt}`, signal: 'SIGKILL' });
+    } else {
+      this.#emit({ type: 'stopTimer', id: `${prefix}${job.id}` });
+    }
+  }
+
+  #run(job: Job, now: Instant): void {
+    const timeoutMs = Math.max(1, job.timeoutMs - (now - (job.begunAt ?? now)));
     job.attempt += 1;
     job.phase = 'running';
     this.#emit({
@@ -140,7 +166,7 @@ export class Jobs {
   processEnded(input: ProcessEnded, now: Instant): JobResult | undefined {
     if (!input.id.startsWith(prefix)) return undefined;
     const job = this.#jobs.get(input.id.slice(prefix.length, input.id.lastIndexOf('#')));
-    if (job === undefined || input.id !== `${prefix}${job.id}#${job.attempt}`) return undefined;
+    if (job?.phase !== 'running' || input.id !== `${prefix}${job.id}#${job.attempt}`) return undefined;
     const { outcome } = input;
     if (outcome.type === 'timedOut') {
       return this.#finish(
@@ -157,7 +183,7 @@ export class Jobs {
       return this.#finish(job, 'ok', exitCode, input, lastLine(input), now);
     }
     const spentMs = now - (job.begunAt ?? now);
-    if (job.attempt < job.tries && spentMs < retryShare * job.timeoutMs) {
+    if (job.attempt - job.interruptions < job.tries && spentMs < retryShare * job.timeoutMs) {
       job.phase = 'resting';
       this.#emit({ type: 'startTimer', id: `${prefix}${job.id}`, delayMs: retryDelayMs });
       return undefined;
@@ -176,7 +202,7 @@ export class Jobs {
     } else if (job?.phase === 'resting' && job.isHeld?.() === true) {
       this.#emit({ type: 'startTimer', id, delayMs: heldAgainMs });
     } else if (job?.phase === 'resting') {
-      this.#run(job, Math.max(1, job.timeoutMs - (now - (job.begunAt ?? now))));
+      this.#run(job, now);
     }
     return true;
   }
@@ -201,11 +227,7 @@ export class Jobs {
     const job = this.#jobs.get(id);
     if (job === undefined) return;
     this.#jobs.delete(id);
-    if (job.phase === 'running') {
-      this.#emit({ type: 'killProcess', id: `${prefix}${job.id}#${job.attempt}`, signal: 'SIGKILL' });
-    } else {
-      this.#emit({ type: 'stopTimer', id: `${prefix}${job.id}` });
-    }
+    this.#halt(job);
     this.#fill(job.device, now);
   }
 
@@ -238,16 +260,9 @@ function secretsOf({ stdin, environment }: AgentCommand): readonly string[] {
   return secretParameters({ ...environment, ...(Object.fromEntries(options) as Record<string, string>) });
 }
 
-/** The agent's last line of output, escaped and truncated because it appears in histories and on terminals. */
-const lastLine = ({ stdout, stderr }: ProcessEnded): string =>
-  [stderr, stdout]
-    .map((stream) => printable(stream.trim().split('\n').at(-1)?.trim() ?? ''))
-    .find((line) => line !== '')
-    ?.slice(0, 500) ?? '';
-
 function whyFailed(ended: ProcessEnded): string {
   const { outcome } = ended;
-  const words = lastLine(ended);
+  const words = causeOfFailure(ended);
   switch (outcome.type) {
     case 'exited':
       return words === ''

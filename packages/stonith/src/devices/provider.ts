@@ -8,6 +8,7 @@ import { Catalog } from './catalog.ts';
 import type { AskDevice, FindDevices } from '../contract/contract.ts';
 import {
   actionLimit,
+  canSplitReboot,
   delayBounds,
   type DeviceState,
   isUnfencing,
@@ -18,9 +19,11 @@ import {
 } from './device.ts';
 import { type JobResult, Jobs } from './jobs.ts';
 import { fencingJob } from './orphaned-agents.ts';
-import type { OfferedDevice, Perform, PowerAnswer, Query } from '../contract/message.ts';
+import { mustComeBack, type OfferedDevice, type Perform, type PowerAnswer, type Query } from '../contract/message.ts';
+import { DeviceTrust } from './device-trust.ts';
+import { PowerOns } from './power-ons.ts';
 import { PowerQueries } from './power-queries.ts';
-import { ProxyReports } from './proxy-reports.ts';
+import { ProxyReports, type TargetBefore } from './proxy-reports.ts';
 import { statusCodes, type TargetQueryResult, TargetQueries } from './target-queries.ts';
 
 const findTimeoutMs = 20_000;
@@ -34,16 +37,24 @@ export interface OwnOperations {
 
 type Outcome = 'ok' | 'failed' | 'timedOut';
 
+interface Performing {
+  readonly from: string;
+  readonly message: Perform;
+  readonly before: TargetBefore;
+}
+
 export class Provider {
   readonly catalog: Catalog;
   readonly power: PowerQueries;
+  readonly powerOns: PowerOns;
+  readonly trust: DeviceTrust;
   readonly #context: FencerContext;
   readonly #own: OwnOperations;
   readonly #jobs: Jobs;
   readonly #targetQueries: TargetQueries;
   readonly #proxyReports: ProxyReports;
   /** Fencing actions in progress and their requesters, by job id. */
-  readonly #performing = new Map<string, { readonly from: string; readonly message: Perform }>();
+  readonly #performing = new Map<string, Performing>();
   readonly #asked = new Map<string, AskDevice>();
 
   constructor(context: FencerContext, own: OwnOperations) {
@@ -54,7 +65,9 @@ export class Provider {
     this.#jobs = new Jobs((effect) => context.emit(effect));
     this.#targetQueries = new TargetQueries(this.catalog, this.#jobs);
     this.power = new PowerQueries(context, this.catalog, this.#jobs, (answer) => own.powerAnswered(answer));
-    this.#proxyReports = new ProxyReports(context);
+    this.powerOns = new PowerOns(context, this.catalog, this.#jobs);
+    this.trust = new DeviceTrust(context, this.catalog);
+    this.#proxyReports = new ProxyReports(context, this.trust);
   }
 
   query(from: string, message: Query): void {
@@ -75,7 +88,8 @@ export class Provider {
   }
 
   #queriesEnded(results: readonly TargetQueryResult[]): void {
-    for (const { id, target, devices } of results) {
+    for (const { id, target, action, devices: capable } of results) {
+      const devices = capable.filter((device) => this.#objection(device, target, action) === undefined);
       if (id.startsWith('find/')) {
         this.#context.emit({ type: 'devicesFound', requestId: id.slice('find/'.length), target, devices });
         continue;
@@ -89,6 +103,14 @@ export class Provider {
     }
   }
 
+  /** Unfencing is always allowed, because no resource could start without it. */
+  #objection(id: string, target: string, action: Perform['action']): string | undefined {
+    const device = this.catalog.get(id);
+    if (action === 'on' && device !== undefined && isUnfencing(device.config, this.catalog.description(device)))
+      return undefined;
+    return this.trust.unusableFor(target).find((one) => one.device === id)?.reason;
+  }
+
   #answer(from: string, operation: string, devices: readonly OfferedDevice[]): void {
     if (from === this.#context.self) this.#own.answered(operation, devices);
     else this.#context.send(from, { kind: 'queryAnswer', operation, devices });
@@ -98,12 +120,13 @@ export class Provider {
     const { operation, step, target, device: id } = message;
     const device = this.catalog.get(id);
     const action = device === undefined ? message.action : this.catalog.effective(device, message.action);
-    const command = device === undefined ? undefined : this.catalog.command(device, action, target);
+    const isSplit = device !== undefined && this.#powersOnLater(device, message);
+    const command = device === undefined ? undefined : this.catalog.command(device, isSplit ? 'off' : action, target);
     if (device === undefined || command === undefined || !device.config.isAllowedHere) {
       this.#performed(from, message, 'failed', `${this.#context.self} does not have the device ${id}`);
       return;
     }
-    const doubt = this.#doubt(message);
+    const doubt = this.#objection(id, target, action) ?? this.#doubt(message);
     if (doubt !== undefined) {
       this.#performed(from, message, 'failed', doubt);
       return;
@@ -114,7 +137,8 @@ export class Provider {
     }
     const rest = `${from}/${operation}/${step}`;
     const job = action === 'on' ? `on/${rest}` : fencingJob(target, rest);
-    this.#performing.set(job, { from, message });
+    const incarnation = this.#context.nodes.find(({ name }) => sameName(name, target))?.incarnation ?? 0;
+    this.#performing.set(job, { from, message, before: { incarnation, ...this.trust.snapshot(target) } });
     this.#freeDevice(id);
     this.#jobs.start(
       {
@@ -127,9 +151,21 @@ export class Provider {
         tries: tries(device.config, action),
         goodCodes: [0],
         isHeld: () => this.#context.cancellations.isAwaited(operation, this.#context.now),
+        priority: 'urgent',
+        ...(isSplit ? { onBegin: () => this.powerOns.offBegins(message) } : {}),
       },
       this.#context.now,
     );
+  }
+
+  /** Whether the step runs only the `off` of a reboot, and leaves the `on` to `power-ons.ts`. */
+  #powersOnLater(device: DeviceState, { operation, action, target }: Perform): boolean {
+    const { sharesRecords, history, self } = this.#context;
+    if (!sharesRecords) return false;
+    if (action === 'reboot')
+      return !sameName(target, self) && canSplitReboot(device.config, this.catalog.description(device));
+    const isPartOfReboot = action === 'off' && history.get(operation)?.action === 'reboot';
+    return isPartOfReboot && mustComeBack(this.catalog.offer(device, target));
   }
 
   /**
@@ -168,6 +204,7 @@ export class Provider {
       const hasBegun = this.#jobs.hasBegun(job);
       if (!this.#jobs.cancel(job, isFinal, this.#context.now)) continue;
       this.#performing.delete(job);
+      this.powerOns.offEnded(message, false);
       if (hasBegun && device?.config.agent.type === 'fence_disk') this.#takeBack(job, device, message);
       this.#performed(from, message, 'failed', reason);
     }
@@ -193,7 +230,6 @@ export class Provider {
       return;
     }
     this.#context.send(from, { kind: 'performed', operation, step, outcome, reason });
-    if (outcome === 'ok') this.#proxyReports.done(from, message, reason);
   }
 
   membersChanged(): void {
@@ -210,6 +246,10 @@ export class Provider {
       this.#context.emit({ type: 'deviceAnswered', requestId, device: id, isOk: false, reason: what });
       return;
     }
+    if (input.isBackground === true && this.powerOns.isUsing(id)) {
+      this.#interrupted(input);
+      return;
+    }
     const job = `ask/${requestId}`;
     if (input.isBackground !== true) this.#freeDevice(id);
     this.#asked.set(job, input);
@@ -224,6 +264,7 @@ export class Provider {
         tries: tries(device.config, action),
         // Agents that implement monitor as the status of one plug exit with 2 if it is off.
         goodCodes: action === 'list' ? [0] : statusCodes,
+        ...(input.isBackground === true ? {} : { priority: 'urgent' }),
       },
       this.#context.now,
     );
@@ -235,16 +276,20 @@ export class Provider {
       if (asked.device !== device || asked.isBackground !== true) continue;
       this.#asked.delete(job);
       this.#jobs.abandon(job, this.#context.now);
-      const { requestId } = asked;
-      const reason = 'the device was needed for something else';
-      this.#context.emit({ type: 'deviceAnswered', requestId, device, isOk: false, isInterrupted: true, reason });
+      this.#interrupted(asked);
     }
     this.power.yieldDevice(device);
+  }
+
+  #interrupted({ requestId, device }: AskDevice): void {
+    const reason = 'the device was needed for something else';
+    this.#context.emit({ type: 'deviceAnswered', requestId, device, isOk: false, isInterrupted: true, reason });
   }
 
   processEnded(input: ProcessEnded): void {
     const described = this.catalog.described(input);
     if (described !== undefined) {
+      this.trust.configurationChanged();
       if (described.problem !== undefined) this.#context.reject(described.problem);
       this.#queriesEnded(this.#targetQueries.described(this.#context.now));
       return;
@@ -255,7 +300,8 @@ export class Provider {
 
   /** Returns false if the timer does not belong to this provider. */
   timerExpired(id: string): boolean {
-    return this.#jobs.timerExpired(id, this.#context.now) || this.#proxyReports.timerExpired(id);
+    const { now } = this.#context;
+    return this.#jobs.timerExpired(id, now) || this.#proxyReports.timerExpired(id) || this.powerOns.timerExpired(id);
   }
 
   /** Fails the jobs that expired in the queue. Must be called at the end of each step. */
@@ -269,16 +315,20 @@ export class Provider {
       this.#queriesEnded(completed);
       return;
     }
+    if (this.powerOns.jobEnded(result)) return;
     const device = this.catalog.get(result.device);
     if (device !== undefined) device.isVerified = result.outcome === 'ok';
     if (this.power.jobEnded(result)) return;
     const performing = this.#performing.get(result.id);
     if (performing !== undefined) {
       this.#performing.delete(result.id);
-      const { from, message } = performing;
+      const { from, message, before } = performing;
+      this.powerOns.offEnded(message, result.outcome === 'ok');
       const doubt = result.outcome === 'ok' ? this.#doubt(message) : undefined; // the target may have shut down in the meantime
       if (doubt === undefined) this.#performed(from, message, result.outcome, result.reason);
       else this.#performed(from, message, 'failed', doubt);
+      if (result.outcome === 'ok' && doubt === undefined && from !== this.#context.self)
+        this.#proxyReports.done(from, message, result.reason, before);
     }
     const asked = this.#asked.get(result.id);
     if (asked === undefined) return;

@@ -7,20 +7,33 @@ import { sameName } from '@systole/kernel';
 import type { FencerContext } from '../contract/fencer-context.ts';
 import type { FencingEvent } from '../contract/fencing-event.ts';
 import type { Perform } from '../contract/message.ts';
+import type { DeviceTrust, Snapshot } from './device-trust.ts';
 
 const prefix = 'stonith/behalf/';
 
+/** What was known about the target before the device acted. */
+export interface TargetBefore extends Snapshot {
+  readonly incarnation: number;
+}
+
 export class ProxyReports {
   readonly #context: FencerContext;
+  readonly #trust: DeviceTrust;
   /** Operations that succeeded according to the device but whose target still responds, by operation id. */
-  readonly #unproven = new Map<string, FencingEvent>();
+  readonly #unproven = new Map<string, { readonly event: FencingEvent; readonly before: TargetBefore }>();
 
-  constructor(context: FencerContext) {
+  constructor(context: FencerContext, trust: DeviceTrust) {
     this.#context = context;
+    this.#trust = trust;
   }
 
   /** Called when a local device has completed the step that `from` requested. */
-  done(from: string, { operation, target, action, device, completes }: Perform, reason: string): void {
+  done(
+    from: string,
+    { operation, target, action, device, completes }: Perform,
+    reason: string,
+    before: TargetBefore,
+  ): void {
     const canTell = this.#context.isMember(from) && !sameName(from, target);
     if (canTell || !completes || action === 'on') return;
     const now = this.#context.options.wallClock();
@@ -41,20 +54,26 @@ export class ProxyReports {
     };
     const { goneTimeoutMs } = this.#context;
     if (goneTimeoutMs === 0 || !this.#context.isAlive(target)) {
-      this.#context.announce(event);
+      this.#announce(event, before);
       return;
     }
-    this.#unproven.set(operation, event);
+    this.#unproven.set(operation, { event, before });
     this.#context.emit({ type: 'startTimer', id: `${prefix}${operation}`, delayMs: goneTimeoutMs });
   }
 
   membersChanged(): void {
-    for (const [operation, event] of this.#unproven) {
+    for (const [operation, { event, before }] of this.#unproven) {
       if (this.#context.isAlive(event.target)) continue;
       this.#unproven.delete(operation);
       this.#context.emit({ type: 'stopTimer', id: `${prefix}${operation}` });
-      this.#context.announce(event);
+      this.#announce(event, before);
     }
+  }
+
+  #announce(event: FencingEvent, before: TargetBefore): void {
+    this.#context.announce(event);
+    this.#context.emit({ type: 'fencedForPeer', event, incarnation: before.incarnation });
+    this.#trust.claim(event.target, event.devices, before, { isAccepted: true });
   }
 
   /** Drops an operation whose target never fell silent. Returns false if the timer belongs to something else. */

@@ -5,16 +5,14 @@
  * Without a topology, any device will do. Each is tried once from its best node before any is tried from a second node.
  * With a topology, all devices of a level must succeed in order, and the first failure ends the level. A reboot through
  * several devices (redundant power supplies) is split into all off, then all on; otherwise the node would never lose
- * power. Once all are off the node is fenced, whatever the result of `on`.
+ * power. Once all are off the node is fenced, whatever the result of `on`. A node from which a device has recently
+ * failed is asked last, because the fault may be in that node's path to the device.
  *
  * The semantics follow Pacemaker's fencer.
  */
 import { sameName } from '@systole/kernel';
 import type { FenceAction } from '../contract/fencing-event.ts';
-import type { OfferedDevice } from '../contract/message.ts';
-
-/** The pseudo-device that represents the target's own watchdog in a fencing level. */
-export const watchdogDevice = 'watchdog';
+import { mustComeBack, type OfferedDevice, watchdogDevice } from '../contract/message.ts';
 
 export interface FencingPlan {
   readonly self: string;
@@ -31,6 +29,12 @@ export interface FencingPlan {
   readonly departed?: readonly string[];
   /** Whether the target's watchdog counts as a device. */
   readonly hasWatchdog: boolean;
+  /** Whether a reboot ends when all devices are off, because their executors switch them on again. */
+  readonly endsWhenOff?: boolean;
+  /** The `device@peer` pairs that have failed for the target in earlier operations, the most recent last. */
+  readonly failedBefore?: readonly string[];
+  /** Devices that reported success while the target kept responding. Another node would get the same result. */
+  readonly rejected?: readonly string[];
 }
 
 /** How far a plan has been executed. */
@@ -116,15 +120,13 @@ export function plannedMs(plan: FencingPlan): number {
 
 /** Whether the first step can be chosen without waiting for the remaining offers. */
 export function isDecided(plan: FencingPlan): boolean {
-  const offered = new Map([...plan.offers].map(([peer, devices]) => [peer, new Set(devices.map(({ id }) => id))]));
+  const usable = candidates(plan).filter(({ lastFailure }) => lastFailure < 0);
   if (plan.levels.length > 0) {
     const needed = plan.levels.flat().filter((id) => id !== watchdogDevice);
-    return plan.action !== 'on' && needed.every((id) => [...offered.values()].some((ids) => ids.has(id)));
+    return plan.action !== 'on' && needed.every((id) => usable.some(({ offer }) => offer.id === id));
   }
   if (plan.action === 'on') return false;
-  return [...plan.offers].some(
-    ([peer, devices]) => !sameName(peer, plan.target) && devices.some(({ isVerified }) => isVerified),
-  );
+  return usable.some(({ peer, offer }) => !sameName(peer, plan.target) && offer.isVerified);
 }
 
 /**
@@ -145,7 +147,8 @@ function chooseAny(plan: FencingPlan, progress: Progress): Choice {
   const tries = (device: string): number => progress.tried.filter((pair) => pair.startsWith(`${device}@`)).length;
   const best = candidates(plan)
     .filter(({ offer, peer }) => !progress.tried.includes(`${offer.id}@${peer}`))
-    .toSorted((a, b) => tries(a.offer.id) - tries(b.offer.id) || a.rank - b.rank || a.order - b.order)[0];
+    .filter(({ offer }) => plan.rejected?.includes(offer.id) !== true)
+    .toSorted((a, b) => tries(a.offer.id) - tries(b.offer.id) || byPreference(a, b))[0];
   return best === undefined ? { type: 'exhausted', progress } : stepOf(plan, progress, best, plan.action);
 }
 
@@ -157,7 +160,7 @@ function chooseInLevels(plan: FencingPlan, levels: readonly (readonly string[])[
     if (now.phase === 'whole' && plan.action === 'reboot' && devices.length > 1) now = { ...now, phase: 'off' };
     const id = devices[now.device];
     if (id === undefined) {
-      if (now.phase !== 'off') return { type: 'fenced', progress: now };
+      if (now.phase !== 'off' || plan.endsWhenOff === true) return { type: 'fenced', progress: now };
       now = { ...now, phase: 'on', device: 0 };
       continue;
     }
@@ -172,7 +175,7 @@ function chooseInLevels(plan: FencingPlan, levels: readonly (readonly string[])[
       .filter(({ offer }) => offer.id === id)
       .filter(({ peer }) => now.phase !== 'on' || !sameName(peer, plan.target))
       .filter(({ peer }) => !tried.includes(`${place(now)}${id}@${peer}`))
-      .toSorted((a, b) => a.rank - b.rank || a.order - b.order)[0];
+      .toSorted(byPreference)[0];
     const isSkipped = now.phase === 'on' && best !== undefined && !mustComeBack(best.offer);
     if (best !== undefined && !isSkipped) return stepOf(plan, now, best, action, place(now));
     // No node is left to run the device. That fails the level, unless the target is already fenced.
@@ -183,27 +186,28 @@ function chooseInLevels(plan: FencingPlan, levels: readonly (readonly string[])[
   }
 }
 
-/** Whether a device that was switched off as part of a reboot must be switched on again. */
-const mustComeBack = (offer: OfferedDevice): boolean =>
-  !offer.isRebootOff && offer.supports.includes('on') && !offer.isUnfencing;
-
 interface Candidate {
   readonly offer: OfferedDevice;
   readonly peer: string;
-  /**
-   * Lower is better. Nodes that have verified the device come first and the target last; among equals, the local node
-   * comes first.
-   */
+  readonly isTarget: boolean;
+  /** The position in `failedBefore`, or -1. */
+  readonly lastFailure: number;
+  /** Lower is better. Nodes that have verified the device come first; among equals, the local node. */
   readonly rank: number;
   readonly order: number;
 }
+
+/** The target comes last. Of the others, those that have failed take turns, after those that have not. */
+const byPreference = (a: Candidate, b: Candidate): number =>
+  Number(a.isTarget) - Number(b.isTarget) || a.lastFailure - b.lastFailure || a.rank - b.rank || a.order - b.order;
 
 function candidates(plan: FencingPlan): readonly Candidate[] {
   const present = [...plan.offers].filter(([peer]) => plan.departed?.includes(peer) !== true);
   return present.flatMap(([peer, devices]) =>
     devices.map((offer, order) => {
-      const trust = sameName(peer, plan.target) ? 4 : offer.isVerified ? 0 : 2;
-      return { offer, peer, order, rank: trust + (peer === plan.self ? 0 : 1) };
+      const lastFailure = plan.failedBefore?.indexOf(`${offer.id}@${peer}`) ?? -1;
+      const rank = (offer.isVerified ? 0 : 2) + (peer === plan.self ? 0 : 1);
+      return { offer, peer, order, isTarget: sameName(peer, plan.target), lastFailure, rank };
     }),
   );
 }

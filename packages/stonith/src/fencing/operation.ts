@@ -19,13 +19,15 @@ import {
   plannedMs,
   type Progress,
   type FencingStep,
-  watchdogDevice,
 } from './choose-device.ts';
 import type { FenceAction, FenceOutcome } from '../contract/fencing-event.ts';
-import { cutOffReason, type OfferedDevice, type Perform, type Query } from '../contract/message.ts';
+import { cutOffReason, type OfferedDevice, type Perform, type Query, watchdogDevice } from '../contract/message.ts';
 
 /** Factor added to device timeouts to allow for messaging and scheduling delays. */
 const allowance = 1.2;
+
+/** Keeps a failure's description readable, and within the size limit of a message. */
+const objectionsMax = 3;
 
 const withAllowance = (ms: number): number => Math.ceil(ms * allowance);
 
@@ -54,6 +56,11 @@ export interface FencingContext {
   /** If watchdog fencing is enabled: the reason, if any, why it cannot be relied on for the target. */
   readonly watchdogDoubt: string | undefined;
   readonly goneTimeoutMs: number;
+  /** See `FencingPlan`. */
+  readonly endsWhenOff: boolean;
+  readonly failedBefore: readonly string[];
+  /** Why devices that are configured for the target are not used. */
+  readonly objections: readonly string[];
 }
 
 export interface FencingResult {
@@ -71,6 +78,9 @@ export type OperationEffect =
   | { readonly type: 'query'; readonly message: Query }
   | { readonly type: 'perform'; readonly peer: string; readonly message: Perform }
   | { readonly type: 'resetTarget'; readonly target: string; readonly reason: string }
+  | { readonly type: 'attempted'; readonly step: FencingStep; readonly isOk: boolean }
+  /** These devices reported success, but the target kept responding. */
+  | { readonly type: 'successRejected'; readonly devices: readonly string[] }
   /** The operation's total timeout is now known. */
   | { readonly type: 'planned'; readonly totalTimeoutMs: number }
   | { readonly type: 'ended'; readonly result: FencingResult };
@@ -104,6 +114,7 @@ export class FencingOperation {
   /** The operation was cancelled with some power supplies already off, and is switching them back on. */
   #isRestoring = false;
   readonly #failures: string[] = [];
+  readonly #rejected: string[] = [];
   readonly #around: () => FencingContext;
   readonly #emit: (effect: OperationEffect) => void;
 
@@ -131,9 +142,11 @@ export class FencingOperation {
   }
 
   answered(peer: string, devices: readonly OfferedDevice[]): void {
-    if (this.#phase !== 'querying' || !this.#unheard.delete(peer)) return;
+    // A late offer gives a failed step another node to try, unless that would delay the watchdog or change an unfencing.
+    const isFinal = this.#plan !== undefined && (this.#plan.hasWatchdog || this.request.action === 'on');
+    if (isFinal || !this.#unheard.delete(peer)) return;
     this.#offers.set(peer, devices);
-    if (this.#unheard.size === 0 || isDecided(this.#planned())) this.#act();
+    if (this.#phase === 'querying' && (this.#unheard.size === 0 || isDecided(this.#planned()))) this.#act();
   }
 
   performed(peer: string, step: number, outcome: 'ok' | 'failed' | 'timedOut', reason: string): void {
@@ -212,7 +225,11 @@ export class FencingOperation {
       case 'total':
         // Once all devices are off the target is fenced, so a timeout while powering on does not matter.
         if (this.#progress.phase === 'on') this.#succeed();
-        else this.#end('timedOut', `timed out after ${this.totalTimeoutMs} ms`);
+        else
+          this.#end(
+            'timedOut',
+            [`timed out after ${this.totalTimeoutMs} ms`, ...this.#failures.slice(0, 1)].join('; '),
+          );
         break;
     }
   }
@@ -233,8 +250,9 @@ export class FencingOperation {
 
   #planned(): FencingPlan {
     const { target, action, timeoutMs, delayMs, levels } = this.request;
-    const { self, watchdogMs } = this.#around();
-    return { self, target, action, timeoutMs, delayMs, levels, offers: this.#offers, hasWatchdog: watchdogMs > 0 };
+    const { self, watchdogMs, endsWhenOff, failedBefore } = this.#around();
+    const known = { offers: this.#offers, rejected: this.#rejected, hasWatchdog: watchdogMs > 0 };
+    return { self, target, action, timeoutMs, delayMs, levels, endsWhenOff, failedBefore, ...known };
   }
 
   /** Fixes the plan and starts executing it, once enough offers have arrived. */
@@ -307,6 +325,7 @@ export class FencingOperation {
     if (this.#plan === undefined) return;
     const offer = this.#plan.offers.get(step.peer)?.find(({ id }) => id === step.device);
     if (offer?.isUnfencing === true) this.#usedUnfencing = true;
+    this.#emit({ type: 'attempted', step, isOk: true });
     this.#executor = step.peer;
     this.#progress = afterSuccess(this.#plan, this.#progress, step.device);
     this.#next();
@@ -314,6 +333,7 @@ export class FencingOperation {
 
   #failed(step: FencingStep, reason: string, wasHeard: boolean, wasLate: boolean): void {
     if (this.#plan === undefined) return;
+    if (this.#cancelReason === undefined) this.#emit({ type: 'attempted', step, isOk: false });
     this.#hadTimeout ||= wasLate;
     this.#failures.push(`${step.device} on ${step.peer}: ${reason}`);
     if (this.#cancelReason !== undefined && this.#progress.phase !== 'on') {
@@ -366,6 +386,8 @@ export class FencingOperation {
       return;
     }
     this.#failures.push(`${this.#claims}: reported success, but ${target} is still responding`);
+    this.#rejected.push(...this.#progress.done);
+    this.#emit({ type: 'successRejected', devices: this.#progress.done });
     this.#progress = { ...afterFailure(this.#plan, { ...this.#progress, phase: 'whole' }, true), done: [] };
     this.#timer('total', this.totalTimeoutMs ?? this.request.timeoutMs);
     this.#next();
@@ -415,9 +437,10 @@ export class FencingOperation {
     if (this.#progress.tried.length === 0 && this.#failures.length === 0) {
       const where = [...this.#offers.keys()].join(', ');
       const { action, target } = this.request;
-      const { watchdogDoubt } = this.#around();
+      const { watchdogDoubt, objections } = this.#around();
       const doubt = watchdogDoubt === undefined ? '' : `, and watchdog fencing cannot be used: ${watchdogDoubt}`;
-      this.#end('noDevice', `no fence device on ${where} can perform ${action} for ${target}${doubt}`);
+      const summary = `no fence device on ${where} can perform ${action} for ${target}${doubt}`;
+      this.#end('noDevice', [summary, ...objections.slice(0, objectionsMax)].join('; '));
       return;
     }
     this.#end(this.#hadTimeout ? 'timedOut' : 'failed', this.#setbacks.join('; '));

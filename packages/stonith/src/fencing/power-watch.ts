@@ -5,13 +5,11 @@
  * The result only ends the wait. It is never a fencing confirmation, so a wrong one cannot cause a split brain. If a
  * device fails or cannot report the state, the node gets its full grace period.
  */
-import type { FencingLevel } from '@systole/cib';
 import { idMaker, sameName } from '@systole/kernel';
 import type { FencerContext } from '../contract/fencer-context.ts';
-import type { OfferedDevice, PowerAnswer, PowerState } from '../contract/message.ts';
+import { type OfferedDevice, type PowerAnswer, type PowerState, watchdogDevice } from '../contract/message.ts';
 import type { Provider } from '../devices/provider.ts';
-import { watchdogDevice } from './choose-device.ts';
-import { levelsFor } from './topology.ts';
+import { levelsFor } from '../devices/topology.ts';
 
 /** Delay between an answer and the next query. */
 const pollIntervalMs = 500;
@@ -34,14 +32,12 @@ interface Watch {
 export class PowerWatch {
   readonly #context: FencerContext;
   readonly #provider: () => Provider;
-  readonly #levels: () => readonly FencingLevel[];
   readonly #makeId: (prefix: string) => string;
   readonly #watches = new Map<string, Watch>();
 
-  constructor(context: FencerContext, provider: () => Provider, levels: () => readonly FencingLevel[]) {
+  constructor(context: FencerContext, provider: () => Provider) {
     this.#context = context;
     this.#provider = provider;
-    this.#levels = levels;
     this.#makeId = idMaker(context.options.random);
   }
 
@@ -98,7 +94,7 @@ export class PowerWatch {
     polled.state = state;
     if (state === 'unknown') polled.peers.push(...polled.peers.splice(0, 1));
     const { target } = watch;
-    const devices = devicesShowingOff(watch.devices, levelsFor(target, this.#levels(), this.#context.nodes));
+    const devices = devicesShowingOff(watch.devices, levelsFor(target, this.#context.levels, this.#context.nodes));
     // A node that is sending heartbeats is not off, whatever a device with the wrong plug number reports.
     if (devices !== undefined && !this.#context.isAlive(target)) {
       this.#stop(watch);

@@ -7,15 +7,16 @@
  * the request merges with that one, so the target is reset only once. On the sequencer, which is usually the DC, this
  * adds no delay.
  */
-import type { FencingLevel } from '@systole/cib';
 import { idMaker, sameName, unreachable } from '@systole/kernel';
 import type { FencerContext } from '../contract/fencer-context.ts';
 import type { ConfirmDown, Fence } from '../contract/contract.ts';
-import type { FenceAction, FencingEvent } from '../contract/fencing-event.ts';
+import { type FenceAction, type FencingEvent, withoutDelay } from '../contract/fencing-event.ts';
 import type { OfferedDevice } from '../contract/message.ts';
 import { type FencingResult, FencingOperation, type OperationEffect, operationTimers, timerOf } from './operation.ts';
 import type { Provider } from '../devices/provider.ts';
-import { levelsFor } from './topology.ts';
+import type { Snapshot } from '../devices/device-trust.ts';
+import { levelsFor } from '../devices/topology.ts';
+import { FailedAttempts } from './failed-attempts.ts';
 
 const remoteTimer = 'stonith/remote/';
 
@@ -30,8 +31,14 @@ const placeTimer = 'stonith/place/';
  */
 const remoteWaitMs = ({ timeoutMs }: Fence): number => Math.max(1000, 3 * timeoutMs);
 
+const postponedTimer = 'stonith/postponed/';
+
+interface Begun extends Pick<Fence, 'target' | 'action'> {
+  readonly id: string;
+  readonly before: Snapshot;
+}
+
 export class Requests {
-  levels: readonly FencingLevel[] = [];
   readonly #context: FencerContext;
   readonly #provider: () => Provider;
   readonly #makeId: (prefix: string) => string;
@@ -47,6 +54,9 @@ export class Requests {
   #outlived: readonly string[] = [];
   /** Requests queued because concurrent fencing is disabled. */
   #queue: readonly Fence[] = [];
+  /** Operators' power-off requests that wait for a power-on in progress, by request id. */
+  readonly #postponed = new Map<string, Fence>();
+  readonly #failedAttempts = new FailedAttempts();
 
   constructor(context: FencerContext, provider: () => Provider) {
     this.#context = context;
@@ -54,7 +64,37 @@ export class Requests {
     this.#makeId = idMaker(context.options.random);
   }
 
-  fence(input: Fence): void {
+  /**
+   * A device may take a while to execute `on`, and reports "off" until then. An operator's `off` would succeed without
+   * doing anything, and the machine would boot afterwards, so it waits. Automatic fencing never does.
+   */
+  request(input: Fence): void {
+    const { requestId, target, action, isManual, timeoutMs } = input;
+    if (isManual !== true || action !== 'off' || !this.#provider().powerOns.isDue(target)) {
+      this.#fence(input);
+      return;
+    }
+    this.#postponed.set(requestId, input);
+    this.#context.emit({ type: 'startTimer', id: `${postponedTimer}${requestId}`, delayMs: timeoutMs });
+  }
+
+  /** Continues the requests whose power-on has ended. Must be called at the end of each step. */
+  resumePostponed(): void {
+    for (const { requestId, target } of this.#postponed.values())
+      if (!this.#provider().powerOns.isDue(target)) this.#resume(requestId);
+  }
+
+  #resume(requestId: string): void {
+    const input = this.#postponed.get(requestId);
+    if (input === undefined) return;
+    this.#postponed.delete(requestId);
+    this.#context.emit({ type: 'stopTimer', id: `${postponedTimer}${requestId}` });
+    // Quorum may have been lost since the controller accepted the request.
+    if (this.#context.isQuorate) this.#fence(input);
+    else this.#answer(input, { outcome: 'refused', devices: [], reason: 'this partition has no quorum' });
+  }
+
+  #fence(input: Fence): void {
     const { requestId, target, action } = input;
     if (target === '') {
       this.#answer(input, { outcome: 'refused', devices: [], reason: 'no target node specified' });
@@ -128,6 +168,8 @@ export class Requests {
     const { target, action, timeoutMs } = input;
     const startedAt = this.#context.options.wallClock();
     const client = input.client ?? '';
+    const { trust } = this.#provider();
+    const before = trust.snapshot(target);
     const operation = new FencingOperation(
       {
         id,
@@ -138,7 +180,7 @@ export class Requests {
         client,
         isManual: input.isManual === true,
         startedAt,
-        levels: levelsFor(target, this.levels, this.#context.nodes),
+        levels: levelsFor(target, this.#context.levels, this.#context.nodes),
       },
       () => ({
         self: this.#context.self,
@@ -148,8 +190,11 @@ export class Requests {
         silentMs: input.countsSilence === true ? this.#context.silentMs(target) : 0,
         watchdogDoubt: this.#context.watchdogDoubt(target),
         goneTimeoutMs: this.#context.goneTimeoutMs,
+        endsWhenOff: this.#context.sharesRecords,
+        failedBefore: this.#failedAttempts.against(target, this.#context.now),
+        objections: trust.unusableFor(target).map(({ reason }) => reason),
       }),
-      (effect) => this.#carryOut(id, effect),
+      (effect) => this.#carryOut({ id, target, action, before }, effect),
     );
     this.#operations.set(id, operation);
     this.#waiting.set(id, [input]);
@@ -162,7 +207,7 @@ export class Requests {
       originator: this.#context.self,
       client,
       startedAt,
-      reason: '',
+      reason: input.delayMs === -1 ? withoutDelay : '',
     });
     if (this.#context.members.every((name) => name === this.#context.self)) {
       operation.begin();
@@ -186,7 +231,7 @@ export class Requests {
       if (!this.#unplaced.has(id) || !sameName(request.target, target) || request.action !== action) continue;
       const requests = this.#take(id);
       this.#ended(id, { outcome: 'refused', devices: [], reason: `merged with the same request from ${originator}` });
-      for (const fence of requests) this.fence(fence);
+      for (const fence of requests) this.#fence(fence);
     }
   }
 
@@ -238,8 +283,8 @@ export class Requests {
 
   // -- local operations -----------------------------------------------------------------------
 
-  #carryOut(id: string, effect: OperationEffect): void {
-    const { self } = this.#context;
+  #carryOut({ id, target, action, before }: Begun, effect: OperationEffect): void {
+    const { self, now } = this.#context;
     switch (effect.type) {
       case 'startTimer':
       case 'stopTimer':
@@ -257,6 +302,12 @@ export class Requests {
         if (sameName(effect.target, self)) this.#context.selfFence(effect.reason);
         else this.#context.send(effect.target, { kind: 'resetYourself', reason: effect.reason });
         break;
+      case 'attempted':
+        this.#failedAttempts.note(target, effect.step, effect.isOk, now);
+        break;
+      case 'successRejected':
+        this.#provider().trust.claim(target, effect.devices, before, { isAccepted: false });
+        break;
       case 'planned':
         for (const { requestId } of this.#waiting.get(id) ?? []) {
           this.#context.emit({ type: 'fenceAccepted', requestId, totalTimeoutMs: effect.totalTimeoutMs });
@@ -264,6 +315,7 @@ export class Requests {
         break;
       case 'ended':
         this.#ended(id, effect.result);
+        if (action !== 'on') this.#provider().trust.claim(target, effect.result.devices, before, { isAccepted: true });
         break;
       default:
         unreachable(effect);
@@ -296,7 +348,7 @@ export class Requests {
     const [next, ...rest] = this.#queue;
     if (next === undefined || this.#operations.size > 0) return;
     this.#queue = rest;
-    this.fence(next);
+    this.#fence(next);
   }
 
   #take(id: string): readonly Fence[] {
@@ -373,6 +425,10 @@ export class Requests {
       this.#stopWaitingFor(id.slice(remoteTimer.length));
       return true;
     }
+    if (id.startsWith(postponedTimer)) {
+      this.#resume(id.slice(postponedTimer.length));
+      return true;
+    }
     if (id.startsWith(placeTimer)) {
       this.placed(id.slice(placeTimer.length));
       return true;
@@ -399,7 +455,7 @@ export class Requests {
       const endedAt = this.#context.options.wallClock();
       this.#context.note({ ...event, state: 'failed', outcome: 'failed', endedAt, reason });
     }
-    for (const fence of this.#take(id)) this.fence(fence);
+    for (const fence of this.#take(id)) this.#fence(fence);
   }
 
   heard(event: FencingEvent): void {
@@ -415,7 +471,7 @@ export class Requests {
       // The remote operation was cancelled or merged. That does not settle a manual request, or one whose target is
       // still absent.
       if (outcome === 'refused' && (fence.client !== 'te' || !this.#context.isMember(fence.target))) {
-        this.fence(fence);
+        this.#fence(fence);
         continue;
       }
       this.#answer(fence, {

@@ -1,6 +1,6 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
 import type { WeakPoint } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { isDevice } from '@systole/diagnostics/lint/finding';
 import { fromConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
@@ -55,6 +55,16 @@ export async function testDevice(context: Context, args: readonly string[]): Pro
   const why = answer.reason === '' ? '' : `: ${answer.reason}`;
   context.answer(answer, `${device} ${answer.isOk ? 'works' : 'FAILED'}${why}${targets}`);
   return answer.isOk ? 0 : 1;
+}
+
+export async function trustDevice(context: Context, args: readonly string[]): Promise<void> {
+  const [device = '', target = ''] = args;
+  const { wasDistrusted } = await context.client.trustDevice({ device, target });
+  if (!wasDistrusted) throw new SystoleError('notFound', `${device} is not distrusted for ${target}`);
+  context.answer(
+    { device, node: target },
+    `${device} is used for ${target} again; test it with: ${sh`systole stonith prove ${target}`}`,
+  );
 }
 
 interface NodeFencing {
@@ -173,7 +183,7 @@ export async function verifyDevices(context: Context): Promise<number> {
       ...(withWatchdog.length === 0 ? [] : [`watchdog fencing covers ${withWatchdog.join(', ')}`]),
       ...open.flatMap(({ node, problem }) => [
         `error: no device can fence ${node}: its resources would not be recovered`,
-        ...(problem === undefined ? [] : [`  → ${problem.fix}`]),
+        ...(problem === undefined ? [] : [`  ${problem.text}`, `  → ${problem.fix}`]),
       ]),
       ...(open.length === 0 && answers.every(({ isOk }) => isOk) ? ['every node can be fenced'] : []),
     ].join('\n'),

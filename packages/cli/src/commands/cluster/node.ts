@@ -136,10 +136,12 @@ export async function fence(context: Context, args: readonly string[]): Promise<
     running.length === 0
       ? 'It is not running any resources.'
       : `${running.join(', ')} will then be started on other nodes.`;
-  if (context.terminal.isInteractive && !(await context.confirm(`Fence ${target} (${action})? ${what}`))) return;
+  const mustAsk = context.terminal.isInteractive && action !== 'on';
+  if (mustAsk && !(await context.confirm(`Fence ${target} (${action})? ${what}`))) return;
   const done = await context.client.fence({ target, action: action as 'reboot' | 'off' | 'on' });
   await waitIfAsked(context);
-  context.answer(done, `${target} was fenced${done.reason === '' ? '' : `: ${done.reason}`}`);
+  const result = action === 'on' ? 'powered on' : 'fenced';
+  context.answer(done, `${target} was ${result}${done.reason === '' ? '' : `: ${done.reason}`}`);
 }
 
 export async function clearState(context: Context, args: readonly string[]): Promise<void> {

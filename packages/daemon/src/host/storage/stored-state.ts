@@ -1,6 +1,6 @@
 /** Reads and validates this machine's stored cluster state before anything is written. */
 import type { StateRecord } from '@systole/messaging';
-import type { FencingEvent } from '@systole/stonith';
+import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import {
   type CibRecord,
   firstCibRecord,
@@ -21,7 +21,8 @@ import { SlotRecord } from './slot-record.ts';
  */
 const numbersAhead = 1000;
 
-type StoredState = KnownAtStart & Required<Pick<SavedNode, 'fencing'>>;
+type StoredFencing = Required<Pick<SavedNode, 'fencing'>> & Pick<SavedNode, 'fencingRecords'>;
+type StoredState = KnownAtStart & StoredFencing;
 
 interface StoredStateOptions {
   readonly directory: string;
@@ -36,7 +37,7 @@ export async function readStoredState({ directory, store, note, complain }: Stor
   const cib = await loadCib(store, complain);
   const membership = await loadMembership(directory, complain);
   const fencing = await loadFencing(store, complain);
-  return { ...knownAtStart({ cib, membership, ...(await note.read()) }), fencing };
+  return { ...knownAtStart({ cib, membership, ...(await note.read()) }), ...fencing };
 }
 
 /**
@@ -74,16 +75,17 @@ async function loadMembership(directory: string, complain: (text: string) => voi
   return { type: 'present', content: { ...record, highestNumber } };
 }
 
-/** Loads the fencing history. Damage is tolerated: peers may have the history, and no decision depends on it. */
-async function loadFencing(store: RecordStore, complain: (text: string) => void): Promise<readonly FencingEvent[]> {
+/** Loads the fencing history and records. Damage is tolerated, because the peers have copies. */
+async function loadFencing(store: RecordStore, complain: (text: string) => void): Promise<StoredFencing> {
   const loaded = await store.load('fencing');
   if (loaded.type === 'damaged') complain(loaded.message);
   const text = loaded.type === 'present' ? loaded.content : loaded.type === 'damaged' ? loaded.previous : undefined;
-  if (text === undefined) return [];
-  const { format, history } = JSON.parse(text) as {
+  if (text === undefined) return { fencing: [] };
+  const { format, history, records } = JSON.parse(text) as {
     readonly format: string;
     readonly history: readonly FencingEvent[];
+    readonly records?: FencingRecords;
   };
   refuseLater(format, fencingFormat, 'the fencing history on disk');
-  return history;
+  return { fencing: history, fencingRecords: records };
 }

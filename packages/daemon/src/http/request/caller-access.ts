@@ -240,6 +240,7 @@ const loggedRequests: ReadonlySet<NodeRequest['type']> = new Set([
   'confirmDown',
   'readmit',
   'cleanFencingHistory',
+  'trustDevice',
   'quorumProceed',
   'quorumForce',
   'rotateKey',
@@ -314,6 +315,8 @@ function describeRequest(request: NodeRequest): string {
       return queryDescriptions[request.question.what];
     case 'testAlerts':
       return `send a test to the recipients of ${request.alert ?? 'all alerts'}`;
+    case 'trustDevice':
+      return 'trust a fence device';
     case 'cleanFencingHistory':
       return 'clear the fencing history';
     case 'quorumProceed':

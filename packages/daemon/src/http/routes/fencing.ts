@@ -1,6 +1,12 @@
 /** Fencing routes: requests, device queries and the history. */
 import { defined } from '@systole/kernel';
-import { type ConfirmRequest, type DeviceRequest, type FenceRequest, routes } from '@systole/api';
+import {
+  type ConfirmRequest,
+  type DeviceRequest,
+  type FenceRequest,
+  routes,
+  type TrustDeviceRequest,
+} from '@systole/api';
 import { fencingRows } from '@systole/status/fencing-rows';
 import type { Backend } from '../request/backend.ts';
 import { answerWith, type App, readers, refuse, withBody } from '../request/respond.ts';
@@ -22,6 +28,11 @@ export function fencingRoutes(app: App, backend: Backend): void {
   app.post(routes.device, (context) =>
     withBody<DeviceRequest>(context, 'device', ({ timeoutMs = deviceTimeoutMs, ...request }, access) =>
       access.request({ type: 'askDevice', timeoutMs, ...request }),
+    ),
+  );
+  app.post(routes.trustDevice, (context) =>
+    withBody<TrustDeviceRequest>(context, 'trustDevice', (request, access) =>
+      access.request({ type: 'trustDevice', ...request }),
     ),
   );
   app.get(routes.devices, async (context) => {

@@ -332,6 +332,7 @@ export class Daemons {
         resources: copied([...(this.#runFiles.get(machine.id)?.values() ?? [])]),
         survivors: machine.processes.filter((id) => id.startsWith('lrm/') || targetOf(id) !== undefined),
         hasRebooted,
+        boot: `${machine.id}/${machine.boots}`,
         settingsRevision: revisionOf(machine),
         ...(this.#parts.locks === undefined ? {} : { locks: this.#parts.locks.saved(machine) }),
       },
