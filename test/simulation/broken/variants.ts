@@ -26,7 +26,45 @@ const devices = ['--devices'];
 const alerts = ['--alerts'];
 const locks = ['--locks'];
 
+const powerFaults = ['--power-faults'];
+
 export const variants: readonly Variant[] = [
+  {
+    name: 'power: fencing waits for the machine to power on',
+    file: 'stonith/src/devices/provider.ts',
+    find: 'if (!sharesRecords) return false;',
+    replace: 'if (sharesRecords) return false;',
+    with: powerFaults,
+    seeds: 30,
+    took: 1,
+  },
+  {
+    name: 'power: no other node takes over a power-on',
+    file: 'stonith/src/devices/power-ons.ts',
+    find: 'if (this.#isOrphan(entry)) this.#considerTakeover(entry);',
+    replace: 'if (false) this.#considerTakeover(entry);',
+    with: powerFaults,
+    seeds: 30,
+    took: 1,
+  },
+  {
+    name: 'power: a distrusted device is still used',
+    file: 'stonith/src/devices/device-trust.ts',
+    find: ', ...this.#distrusted()]',
+    replace: ']',
+    with: powerFaults,
+    seeds: 30,
+    took: 1,
+  },
+  {
+    name: 'power: a device is proven by a node that has not rebooted',
+    file: 'stonith/src/devices/device-trust.ts',
+    find: "return { ...unproven, state: 'distrusted' };",
+    replace: "return { ...unproven, state: 'proven' };",
+    with: powerFaults,
+    seeds: 30,
+    took: 1,
+  },
   {
     name: 'member changes: the quorum device is not told of a change of the settings',
     file: 'node/src/routing/request-router.ts',

@@ -33,6 +33,7 @@ import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { commandsAreHarmless } from './s41-careless-commands.ts';
 import { configurationStaysValid } from './s48-valid-configurations.ts';
 import { order } from './s5-order.ts';
+import { fencingEndsWhenOff, miswiredDeviceIsExposed, rebootIsCompleted } from './s50-power.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
 import { cibsAreIdentical } from './s6-identical-cibs.ts';
 import { fencedMeansOff, fencingNeedsQuorum } from './s7-fencing.ts';
@@ -44,7 +45,15 @@ import { followsNoQuorumPolicy } from './s9-policy.ts';
  */
 const isMajority = (settings: ClusterSettings): boolean => settings.quorum !== 'twoNode' && !hasDevice(settings);
 
-export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
+/** The laws that no cluster can keep if a device reports an unreachable node as off while it is running. */
+const relyOnFencing: ReadonlySet<string> = new Set(['S1', 'S8']);
+
+export const safetyLaws = (settings: ClusterSettings): readonly Law[] =>
+  settings.isMiswired === true
+    ? [...lawsFor(settings).filter(({ id }) => !relyOnFencing.has(id)), miswiredDeviceIsExposed()]
+    : lawsFor(settings);
+
+const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   noException(),
   withoutDuplicates(settings, settings.fencing ? exclusive(settings) : exclusiveWithoutFencing(settings)),
   withoutDuplicates(settings, quorumToStart()),
@@ -57,6 +66,8 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] => [
   cibsAreIdentical(),
   fencingNeedsQuorum(),
   fencedMeansOff(),
+  fencingEndsWhenOff(),
+  rebootIsCompleted(),
   withoutDuplicates(settings, followsNoQuorumPolicy(settings)),
   oneDc(),
   bounds(),

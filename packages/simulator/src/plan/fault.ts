@@ -18,8 +18,11 @@ export interface AgentFault {
 }
 
 export interface FenceFault {
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies';
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'staysOff' | 'miswired';
   readonly device: string;
+  /** For `miswired`: the node whose outlet is wrong, and the machine on it. Without `other`, that is not a node. */
+  readonly node?: number;
+  readonly other?: number;
   /** Affects only requests from this machine. If absent, all requests are affected. */
   readonly from?: number;
 }

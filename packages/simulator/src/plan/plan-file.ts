@@ -156,7 +156,13 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   serviceDies: Type.Object({ resource: id }),
   fence: Type.Object({
     fault: Type.Object(
-      { kind: oneOf('fails', 'hangs', 'slow', 'lies'), device: id, from: Type.Optional(node) },
+      {
+        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'staysOff', 'miswired'),
+        device: id,
+        from: Type.Optional(node),
+        node: Type.Optional(node),
+        other: Type.Optional(node),
+      },
       closed,
     ),
     forMs: ms,
@@ -179,6 +185,7 @@ const settingsShape = Type.Object({
   fencing: Type.Boolean(),
   watchdog: Type.Optional(Type.Boolean()),
   fenceDisks: Type.Optional(Type.Enum([1, 3])),
+  isMiswired: Type.Optional(Type.Boolean()),
   fenceDevices: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 })),
   fenceDelay: Type.Optional(oneOf(...fenceDelays)),
   graceMs: Type.Optional(ms),

@@ -14,6 +14,7 @@ import { withLongTimeouts } from './long-operations.ts';
 import { remoteFaultsFor } from './remote-faults.ts';
 import { withDegradedPrelude } from './degraded-machines.ts';
 import { mistakenOperatorPlan } from './mistaken-operator.ts';
+import { powerFaultPlan, withDeadMachines } from './power-faults.ts';
 import { rareFaultsFor } from './rare-faults.ts';
 import { type FaultPlan, type PlanEntry } from './fault-plan.ts';
 import {
@@ -66,6 +67,8 @@ export interface PlanLimits {
   readonly ignoresQuorum?: boolean;
   /** Every multi-node cluster has a quorum device, whose vote passes from one partition to another. */
   readonly hasDevices?: boolean;
+  /** The plan has only interrupted reboots, or a device that switches the wrong machine. */
+  readonly hasPowerFaults?: boolean;
   /** Every cluster has a fencing grace period. */
   readonly hasGrace?: boolean;
   /** Every cluster without shared locks is stopped with `cluster stop --all`. */
@@ -88,6 +91,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
     const witness = limits.witness === undefined ? {} : { witness: limits.witness };
     return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
   }
+  if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
   const isResized = limits.isResized === true;
   const chosen = isResized
     ? withSpares(settingsFor(seed, { ...limits, hasCorosync: false }, foundersFor(seed)))
@@ -118,7 +122,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
   const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
-  const plain = { seed, settings, faultsMs, entries: kept };
+  const plain = withDeadMachines({ seed, settings, faultsMs, entries: kept });
   const plan = isResized ? withMemberChanges(plain) : withGrace(withDegradedPrelude(plain), limits.hasGrace === true);
   return limits.isStopped === true ? withClusterStops(plan) : plan;
 }

@@ -35,6 +35,11 @@ export const variations = [
     limit: 'isCareless',
     text: 'an operator runs procedures at the worst moment; never with --mixed',
   },
+  {
+    flag: 'power-faults',
+    limit: 'hasPowerFaults',
+    text: 'reboots are interrupted, or a device switches the wrong machine',
+  },
   { flag: 'stop-all', limit: 'isStopped', text: 'every cluster is stopped as a whole, and started again' },
   { flag: 'mistakes', limit: 'hasMistakes', text: 'nothing fails, but an operator makes configuration mistakes' },
   { flag: 'unfenced', limit: 'isUnfenced', text: 'no cluster has fencing, and no fault keeps a node from stopping' },
@@ -46,7 +51,14 @@ const MIXED_SHARE = 0.25;
 
 /** A lower probability for the variations that disable other laws or faults. */
 const RESTRICTING_SHARE = 0.08;
-const restricting: ReadonlySet<string> = new Set(['members', 'stop-all', 'mistakes', 'unfenced', 'ignore-quorum']);
+const restricting: ReadonlySet<string> = new Set([
+  'members',
+  'power-faults',
+  'stop-all',
+  'mistakes',
+  'unfenced',
+  'ignore-quorum',
+]);
 
 /** `limits` plus the variations that this seed chooses. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {

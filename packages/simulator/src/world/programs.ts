@@ -38,8 +38,8 @@ function fenceAgent(machine: Machine, { stdin }: StartProcess, { fence, fenceDis
       const answer = fence.run(machine.id, input);
       if (answer.durationMs === undefined) return;
       later(answer.durationMs, () => {
-        const { code, stdout, stderr } = answer.end();
-        exit(code, stdout, stderr);
+        const result = answer.end();
+        if (result !== undefined) exit(result.code, result.stdout, result.stderr);
       });
     }
   };

@@ -3,9 +3,11 @@
  * fault plan says otherwise.
  *
  * A failing device reports an error, a hanging device never responds, and a lying device reports success without
- * acting. Lying devices appear only in scenarios: no member can detect the lie if the target is unreachable.
+ * acting. Lying devices appear only in scenarios: no member can detect the lie if the target is unreachable. With
+ * `staysOff`, the agent waits forever for a machine to power on. A `miswired` device switches another machine.
  */
 import { between } from '../../determinism/random-choices.ts';
+import { machineName } from '../machines/machine-names.ts';
 import type { FenceFault } from '../../plan/fault.ts';
 
 export interface FenceInput {
@@ -19,13 +21,15 @@ export interface FenceInput {
 export interface FenceAnswer {
   /** Undefined if the device never responds. */
   readonly durationMs: number | undefined;
-  readonly end: () => { readonly code: number; readonly stdout: string; readonly stderr: string };
+  /** Acts, and returns how the agent exits; undefined if it never does. */
+  readonly end: () => { readonly code: number; readonly stdout: string; readonly stderr: string } | undefined;
 }
 
 /** The power operations that fence devices perform on machines. */
 export interface PowerControl {
   isOn(machine: string): boolean;
-  off(machine: string, by: number): void;
+  /** `by` is the machine that fences it, unless it is switched off by mistake. */
+  off(machine: string, by: number | undefined): void;
   on(machine: string): void;
   readonly names: readonly string[];
 }
@@ -55,9 +59,11 @@ export class FenceDevices {
 
   run(from: number, { action, device, target }: FenceInput): FenceAnswer {
     this.#runs += 1;
-    const fault = [...this.#faults].find(
+    const faults = [...this.#faults].filter(
       (each) => each.device === device && (each.from === undefined || each.from === from),
     );
+    const fault = faults.find(({ kind }) => kind !== 'staysOff' && kind !== 'miswired');
+    const miswired = faults.find(({ kind, node = 0 }) => kind === 'miswired' && machineName(node) === target);
     const isSwitch = action === 'off' || action === 'reboot' || action === 'on';
     const normalMs = isSwitch ? between(200, 1500, this.#seed, 'fence', device, this.#runs) : 50;
     const durationMs = fault?.kind === 'hangs' ? undefined : fault?.kind === 'slow' ? normalMs * 10 : normalMs;
@@ -65,12 +71,18 @@ export class FenceDevices {
       durationMs,
       end: () => {
         if (fault?.kind === 'fails') return failed('the device is not responding');
-        return fault?.kind === 'lies' && isSwitch ? done('') : this.#act(action, target, from);
+        if (fault?.kind === 'lies' && isSwitch) return done('');
+        if (miswired !== undefined)
+          return miswired.other === undefined ? done('') : this.#act(action, machineName(miswired.other), undefined);
+        if (!faults.some(({ kind }) => kind === 'staysOff') || (action !== 'on' && action !== 'reboot'))
+          return this.#act(action, target, from);
+        if (action === 'reboot') this.#act('off', target, from);
+        return this.#power.isOn(target ?? '') ? done('') : undefined;
       },
     };
   }
 
-  #act(action: string, target: string | undefined, from: number): ReturnType<FenceAnswer['end']> {
+  #act(action: string, target: string | undefined, from: number | undefined): ReturnType<FenceAnswer['end']> {
     if (action === 'monitor') return done('');
     if (action === 'list' || action === 'list-status')
       return done(this.#power.names.map((name) => `${name},${name}\n`).join(''));
