@@ -7,12 +7,12 @@
  * client pings every 5 ms. Downtime runs from the fault until another machine responds. `--steps` breaks it down into
  * phases.
  */
-import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import { parseArgs } from 'node:util';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { chosen, sideBySide } from '../lab/figures.ts';
+import { hasAddress, Pings } from '../lab/floating-address.ts';
 import { type Manager, managers, prepareForBoth } from '../lab/managers.ts';
 import { stepsBetween } from '../lab/steps.ts';
 import { timingFlags, timingOf } from '../lab/timing.ts';
@@ -68,7 +68,7 @@ export async function run(args: readonly string[]): Promise<void> {
     try {
       await manager.start(lab);
       await manager.load(lab, configuration(lab.power.socketPath, values.agent ?? manager.addressAgent));
-      const pings = new Pings(lab);
+      const pings = new Pings(lab, ADDRESS);
       const times: number[] = [];
       for (let trial = 0; trial < Number(values.trials); trial += 1) {
         await sleep(2000 + Math.random() * 500); // let the JIT warm up, and randomize the heartbeat phase
@@ -93,37 +93,15 @@ export async function run(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Reads the machine's routing table, because starting a program in each machine would disturb the measurement. */
-function hasAddress(lab: Lab, node: string): boolean {
-  return readFileSync(`/proc/${lab.machine(node).pid}/net/fib_trie`, 'latin1').includes(`${ADDRESS}\n`);
-}
-
 const holder = (lab: Lab): Promise<string> =>
-  until('a node has the address', () => NODES.find((node) => hasAddress(lab, node)));
+  until('a node has the address', () => NODES.find((node) => hasAddress(lab, node, ADDRESS)));
 
 /**
  * Returns when another machine was seen with the address. Pings are not enough, because a hung machine responds until
  * it is off.
  */
 async function takenOver(lab: Lab, victim: string): Promise<number> {
-  const isElsewhere = (): boolean => NODES.some((node) => node !== victim && hasAddress(lab, node));
+  const isElsewhere = (): boolean => NODES.some((node) => node !== victim && hasAddress(lab, node, ADDRESS));
   await lab.until('another node has the address', isElsewhere, FENCED_MAX_MS, 3);
   return Date.now();
-}
-
-/** A client that pings the address every 5 ms. */
-class Pings {
-  readonly #seen: number[] = [];
-
-  constructor(lab: Lab) {
-    lab.client.start(['ping', '-D', '-n', '-i', '0.005', '-W', '1', ADDRESS], (line) => {
-      const at = /^\[(\d+\.\d+)\] \d+ bytes from/u.exec(line)?.[1];
-      if (at !== undefined) this.#seen.push(Number(at) * 1000);
-    });
-  }
-
-  /** The time of the first response after `since`. */
-  async answered(since: number): Promise<number> {
-    return Math.round(await until('the address answers', () => this.#seen.find((at) => at >= since), 60_000, 5));
-  }
 }
