@@ -46,7 +46,7 @@ export class OperationFinisher {
   #nothingDueIn: Cib | undefined;
   #state: 'watching' | 'leftToDc' | 'overdue' | 'sending' = 'watching';
   /** The move whose constraints the policy engine is deciding without. */
-  #trial: { readonly scheduleId: number; readonly cib: Cib; readonly move: PendingOperation } | undefined;
+  #trial: { readonly scheduleId: number; readonly move: PendingOperation } | undefined;
   /** Negative, unlike the ids of the controller. The daemon uses -1. */
   #scheduleId = -1;
 
@@ -71,7 +71,8 @@ export class OperationFinisher {
 
   /** Called after each step. */
   check(): void {
-    if (this.#trial !== undefined && this.#trial.cib !== this.#crm.cib) this.#resume();
+    // Any change that matters to the policy engine ends the idle state, and with it the trial.
+    if (this.#trial !== undefined && !this.#crm.state.isSettled) this.#resume();
     if (this.#state === 'sending') return;
     const due = this.#due();
     if (due === undefined) return this.#state === 'watching' ? undefined : this.#resume();
@@ -86,15 +87,16 @@ export class OperationFinisher {
     const configuration = withoutOperations(cib.configuration, [due]);
     if (due.kind !== 'move') return this.#send(due, configuration);
     const scheduleId = (this.#scheduleId -= 1);
-    this.#trial = { scheduleId, cib, move: due };
+    this.#trial = { scheduleId, move: due };
     const trial = withClusterFacts(withQuorum({ ...cib, configuration }, true));
     this.#context.emit({ type: 'schedule', scheduleId, cib: trial, at: this.#wallClock() });
   }
 
   /** Returns false if the decision belongs to the controller. */
   scheduled({ scheduleId, outcome }: Extract<NodeInput, { type: 'scheduled' }>): boolean {
-    if (this.#trial?.scheduleId !== scheduleId || this.#trial.cib !== this.#crm.cib) return scheduleId < 0;
-    const { cib, move } = this.#trial;
+    if (this.#trial?.scheduleId !== scheduleId) return scheduleId < 0;
+    const { move } = this.#trial;
+    const { cib } = this.#crm;
     this.#trial = undefined;
     const wouldStay =
       outcome.type === 'transition' && !outcome.transition.actions.some(({ operation }) => interrupting.has(operation));

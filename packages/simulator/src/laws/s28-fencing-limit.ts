@@ -5,6 +5,9 @@
  * first failure only in memory, so the count restarts under a DC that has not seen it. It also restarts with each
  * `misconfigured` fault.
  */
+import { type Cib, fencingFailures, resourceIdOf, whyNotFenced } from '@systole/cib';
+import { lastFailureId, nodeState } from '@systole/crm';
+import { exitCode } from '@systole/ra';
 import type { Law } from './law.ts';
 
 interface FencingRequest {
@@ -16,12 +19,29 @@ interface FencingRequest {
   isExecuted: boolean;
 }
 
+/** The resource whose failed stop explains the fencing of a member. A stop that must not fence counts if there is no other. */
+function causeOf(cib: Cib | undefined, target: string): string | undefined {
+  const state = cib && nodeState(cib, target);
+  if (cib === undefined || state?.inCluster !== 'true') return undefined;
+  const stops = state.history
+    .flatMap(({ id, operations }) =>
+      operations.flatMap((one) =>
+        one.id === lastFailureId(id) && one.operation === 'stop' ? [{ ...one, resource: id }] : [],
+      ),
+    )
+    .toSorted((a, b) => b.callId - a.callId);
+  const cause =
+    stops.find(({ resource }) => whyNotFenced(fencingFailures(cib), resource, target) === undefined) ?? stops[0];
+  return cause?.exitCode === exitCode.configured ? resourceIdOf(cause.resource) : undefined;
+}
+
 export function fencesOneAtMost(): Law {
   const first = new Map<string, FencingRequest>();
-  /** For each daemon, the resource whose failed stop it has just reported as the reason for fencing. */
+  /** For each daemon, the resource whose failed stop is the reason for the fencing that it has just reported. */
   const reasons = new Map<number, string>();
   /** The daemons that have seen a stop fail, by resource and node. */
   const witnesses = new Map<string, Set<number>>();
+  const cibs = new Map<number, Cib>();
   const faultEnds = new Map<string, number>();
   return {
     id: 'S28',
@@ -39,17 +59,17 @@ export function fencesOneAtMost(): Law {
       const { daemon, seen } = event;
       if (seen.part !== 'crm') return undefined;
       const { effect } = seen;
+      if (effect.type === 'cibChanged') cibs.set(daemon, effect.after);
       if (effect.type === 'report' && effect.event === 'resource.failed') {
-        const [, failed, node] = /^stop of ([^:\s]+)\S* on (\S+) failed: not configured/.exec(effect.text) ?? [];
-        const key = `${failed} ${node}`;
-        if (failed !== undefined) witnesses.set(key, (witnesses.get(key) ?? new Set()).add(daemon));
+        const { resource, node, operation, exitCode: code } = effect.fields;
+        const key = `${resourceIdOf(String(resource))} ${String(node)}`;
+        if (operation === 'stop' && code === exitCode.configured)
+          witnesses.set(key, (witnesses.get(key) ?? new Set()).add(daemon));
       }
       if (effect.type === 'report' && effect.event === 'fencing.requested') {
-        // Match either the controller's or the policy engine's wording.
-        const [, stopped, failed = stopped] =
-          /: (?:the stop of ([^:\s]+)\S* failed: not configured|([^:\s]+)\S* failed there)/.exec(effect.text) ?? [];
-        if (failed !== undefined && witnesses.has(`${failed} ${String(effect.fields['target'])}`))
-          reasons.set(daemon, failed);
+        const target = String(effect.fields['target']);
+        const failed = causeOf(cibs.get(daemon), target);
+        if (failed !== undefined && witnesses.has(`${failed} ${target}`)) reasons.set(daemon, failed);
       }
       const resource = reasons.get(daemon);
       if (effect.type !== 'fence' || resource === undefined) return undefined;
