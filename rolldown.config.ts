@@ -1,6 +1,6 @@
 /**
- * Bundles the programs into `dist/`, with the agents beside them, for machines without a checkout: Node 24 and this
- * folder are all they need. The folders keep their places relative to each other, so that nothing looks elsewhere there.
+ * Bundles the programs and agents into `dist/`, which runs with only Node.js 24. It has the same directory layout as the
+ * checkout, so relative paths work in both.
  */
 import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -41,14 +41,14 @@ const standalone = {
   'packages/daemon/src/disk-thread': 'packages/daemon/src/host/quorum-device/disk-thread.ts',
 };
 
-/** As deep as the folder of what the other programs share: from both, agents and programs are found by the same way. */
+/** At the same depth as `packages/shared`, so that relative paths to agents and programs work from both. */
 const shell = 'packages/shell';
 
-/** By `require`, since `import` would first search the file for what it exports. */
+/** Uses `require`, because `import` would first scan the file for its exports. */
 const runShell = `process.getBuiltinModule('module').createRequire(import.meta.url)('../${shell}/start.cjs');`;
 const runModule = (path: string): string => `await import('../${path}');`;
 
-/** What a program's name starts. */
+/** The statement that each executable runs. */
 const programs = {
   systole: runShell,
   crm: runShell,
@@ -71,7 +71,7 @@ if (daemonOptions === undefined) throw new Error('cannot read the options in pac
  */
 const startDaemon = `#!/bin/sh\n':' //; ${daemonEnvironment} exec "\${systole_node:-node}" ${daemonOptions} "\${systole_script:-$0}" "$@"`;
 
-/** Files that are used as they are. */
+/** Files that are copied unchanged. */
 const copied = [
   'packages/ra/agents',
   'packages/ra/drivers',
@@ -84,8 +84,8 @@ const copied = [
 ];
 
 /**
- * Threads are started from the bundle beside the one that starts them. A module that starts one must therefore stay in a
- * program's own bundle: shared by two of them it would move to a folder where no thread's bundle is.
+ * A thread's bundle is looked up next to the bundle that starts it. A module that starts a thread must therefore not be
+ * shared by two programs, which would move it to another directory.
  */
 const threads: Plugin = {
   name: 'threads',
@@ -94,7 +94,7 @@ const threads: Plugin = {
   generateBundle: (_options, bundle) => {
     for (const [file, chunk] of Object.entries(bundle)) {
       if (chunk.type !== 'chunk') continue;
-      // A program that is imported runs: the shell once started a second daemon.
+      // Importing an entry point would run that program.
       const run = chunk.imports.find((name) => bundle[name]?.type === 'chunk' && bundle[name].isEntry);
       if (run !== undefined) throw new Error(`${file} would run ${run}`);
       for (const [, name] of chunk.code.matchAll(/new URL\(["']\.\/([\w-]+\.js)["'], import\.meta\.url\)/gu)) {
@@ -107,9 +107,8 @@ const threads: Plugin = {
 };
 
 /**
- * Takes Node's own modules as `require` does. A statement `import` asks each of them for all that it exports, and makes what is
- * otherwise made when it is first used: of `node:http` a whole second client, 90 ms of processor time in each program that asks a
- * daemon something.
+ * Loads built-in modules as `require` does. An `import` statement evaluates all of a module's lazy exports, which for
+ * `node:http` loads a second HTTP client and costs 90 ms of CPU time.
  */
 const builtins: Plugin = {
   name: 'builtins',
@@ -117,7 +116,7 @@ const builtins: Plugin = {
     code.replaceAll(
       /^import (?:(?:\* as )?([\w$]+)(?:, | ))?(?:(\{[^}]*\}) )?from "node:([\w/]+)";$/gmu,
       (_statement, whole: string | undefined, names: string | undefined, module: string) => {
-        if (module === 'process' && whole === 'process') return ''; // as everywhere
+        if (module === 'process' && whole === 'process') return ''; // already a global
         const from = module === 'process' ? 'globalThis.process' : `globalThis.process.getBuiltinModule("${module}")`;
         const targets = [whole, names?.replaceAll(' as ', ': ')].filter((target) => target !== undefined);
         return targets.map((target) => `const ${target} = ${from};`).join(' ');
@@ -169,15 +168,18 @@ const nodeBuild = (input: Readonly<Record<string, string>>, plugins: readonly Pl
     entryFileNames: '[name].js',
     chunkFileNames: 'packages/shared/[name]-[hash].js',
     format: 'esm',
-    // A program stays in memory as text, for each thread that runs it: half of it, if no character takes two bytes.
+    // V8 keeps the source text in memory for each thread. ASCII needs one byte per character instead of two.
     charset: 'ascii',
     comments: { legal: true, annotation: false, jsdoc: false },
   },
 });
 
-export default defineConfig([
+const builds: readonly BuildOptions[] = [
   nodeBuild(entries, [assemble]),
   ...Object.entries(standalone).map(([path, source]) => nodeBuild({ [path]: source }, [])),
   ...shellBuilds(join(dist, shell), [stampVersion]),
   pageBuild(join(dist, 'packages/console/page')),
-]);
+];
+
+// Compiling the shell's code cache takes most of the build time by design, so Rolldown need not warn about it.
+export default defineConfig(builds.map((build) => ({ ...build, checks: { bundlerTimings: false } })));

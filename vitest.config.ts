@@ -29,16 +29,19 @@ const slow = [
 
 const isQuick = process.argv.includes('--mode=quick');
 
+/** Tests that replace a module, which needs Vite's module runner. */
+const mocking = ['packages/daemon/test/host/messaging/udp.test.ts', 'packages/linux/test/native/seal.test.ts'];
+
 const project = (name: string, include: readonly string[], testTimeout = 30 * seconds) => ({
   test: {
     name,
     // Files share a process and its module cache. Loading the modules for each file takes longer than the tests.
     isolate: false,
     // Node.js runs the TypeScript sources itself, which is faster than transforming them with Vite.
-    experimental: { viteModuleRunner: false, nodeLoader: false },
+    experimental: { viteModuleRunner: include === mocking, nodeLoader: false },
     maxWorkers,
     include: [...include],
-    exclude: isQuick ? slow : [],
+    exclude: [...(isQuick ? slow : []), ...(include === mocking ? [] : mocking)],
     setupFiles: ['test/support/fixed-seed.ts'],
     testTimeout,
     hookTimeout: testTimeout,
@@ -74,6 +77,7 @@ export default defineConfig({
   test: {
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'test/fuzz/*.test.ts']),
+      project('unit-mocks', mocking),
       project('property', ['packages/*/test/**/*.property.ts'], 120 * seconds),
       project('contract', ['packages/*/contract/**/*.test.ts'], 60 * seconds),
       project('transcripts', ['test/transcripts/**/*.test.ts'], 60 * seconds),
