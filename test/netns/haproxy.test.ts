@@ -34,21 +34,24 @@ describe.skipIf(reason !== undefined)('HAProxy on every node and the address on 
   test('serves through another node after a proxy crash, a graceful shutdown or a power cut', async () => {
     const apps = [new Machine('app1'), new Machine('app2')];
     let configuration = '';
-    await using cluster = await openCluster(await example('haproxy/haproxy.crm'), {
-      prepare: 'mkdir -p /run/haproxy &&',
-      beforeDaemons: async (lab) => {
-        configuration = await lab.file('haproxy.cfg', proxy);
-        for (const [index, app] of apps.entries()) {
-          await app.boot();
-          await lab.network.connect(app, `10.77.0.${31 + index}/24`);
-          app.start([process.execPath, join(root, 'test', 'lab', 'real-server.ts'), '8080'], () => undefined);
-        }
-        // Give each machine a private copy of Debian's configuration file.
-        for (const machine of lab.machines.values()) {
-          await machine.run('mount', '--bind', configuration, '/etc/haproxy/haproxy.cfg');
-        }
+    await using cluster = await openCluster(
+      await example('haproxy/haproxy.crm', { 'systemd:haproxy': 'lsb:haproxy' }),
+      {
+        prepare: 'mkdir -p /run/haproxy &&',
+        beforeDaemons: async (lab) => {
+          configuration = await lab.file('haproxy.cfg', proxy);
+          for (const [index, app] of apps.entries()) {
+            await app.boot();
+            await lab.network.connect(app, `10.77.0.${31 + index}/24`);
+            app.start([process.execPath, join(root, 'test', 'lab', 'real-server.ts'), '8080'], () => undefined);
+          }
+          // Give each machine a private copy of Debian's configuration file.
+          for (const machine of lab.machines.values()) {
+            await machine.run('mount', '--bind', configuration, '/etc/haproxy/haproxy.cfg');
+          }
+        },
       },
-    });
+    );
     try {
       const { lab } = cluster;
       const first = await cluster.runsOn('address');

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { run, until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { notHere, openCluster } from './cluster.ts';
-import { makeDisks, pgsqlDisks, prepare, programs, startWriter } from './postgresql.ts';
+import { inDataDirectory, makeDisks, pgsqlDisks, prepare, programs, startWriter } from './postgresql.ts';
 
 const missing = [`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsql'].find((path) => !existsSync(path));
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
@@ -22,7 +22,7 @@ describe.skipIf(reason !== undefined)('PostgreSQL with synchronous replication, 
       await chmod(work, 0o755); // the database user must be able to traverse it
       try {
         await makeDisks(pgsqlDisks(work));
-        await using cluster = await openCluster(await example('postgresql/postgresql.crm'), {
+        await using cluster = await openCluster(await example('postgresql/postgresql.crm', inDataDirectory), {
           nodes,
           quorum: { two_node: true },
           prepare: prepare(work),

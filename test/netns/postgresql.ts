@@ -19,6 +19,12 @@ export interface Disks {
   readonly refused?: (address: string) => readonly string[];
 }
 
+/** The lab's servers keep their settings in the data directory, and replicate as `postgres`. */
+export const inDataDirectory = {
+  'config=/etc/postgresql/15/main/postgresql.conf socketdir=/run/postgresql repuser=replicator':
+    'socketdir=/run/postgresql',
+};
+
 /** The server settings that `ocf:heartbeat:pgsql` requires. */
 export const pgsqlDisks = (work: string): Disks => ({
   work,

@@ -2,6 +2,7 @@
  * Generates the reference in `docs/reference` from the tables in the code. Each page is written by hand, except for the sections
  * between `<!-- generated: NAME -->` and `<!-- end -->`.
  */
+import { generatedExamples } from './examples.ts';
 import { read } from '../../test/support/repository.ts';
 import { agentSections } from './agents.ts';
 import { commandSections } from './commands.ts';
@@ -20,6 +21,7 @@ const page = (name: string, sections: () => Sections): readonly [string, () => s
 
 /** A function that returns the up-to-date content of each generated file, by its path in the repository. */
 export const generatedFiles: ReadonlyMap<string, () => string> = new Map([
+  ...generatedExamples,
   page('agents', agentSections),
   page('commands', commandSections),
   page('configuration', settingSections),

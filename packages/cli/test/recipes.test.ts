@@ -16,12 +16,15 @@ const samples: Readonly<Record<string, string>> = {
   number: '24',
   path: '/srv/x',
   name: 'word',
+  words: '/srv/x /srv/y',
 };
 /** Values for all parameters, or only for the required ones. */
 const words = (recipe: Recipe, isFull: boolean): readonly string[] =>
   recipe.parameters
     .filter(({ fallback, isOptional }) => isFull || (fallback === undefined && isOptional !== true))
-    .map(({ name, kind = 'name' }) => `${name}=${name === 'delay' ? '5s' : samples[kind]}`);
+    .map(
+      ({ name, kind = 'name' }) => `${name}=${name === 'delay' ? '5s' : name.endsWith('_id') ? name : samples[kind]}`,
+    );
 const named = (name: string): Recipe => recipes.find((recipe) => recipe.name === name) as Recipe;
 
 describe('a recipe', () => {

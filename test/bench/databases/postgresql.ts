@@ -6,6 +6,7 @@ import { example } from '../../lab/example.ts';
 import { address, type TestCluster } from '../../netns/cluster.ts';
 import {
   type Disks,
+  inDataDirectory,
   makeDisks,
   pafDisks,
   personalise,
@@ -67,7 +68,7 @@ export async function pgsql(work: string, replaced: Readonly<Record<string, stri
     nodes: disks.nodes,
     quorum: { two_node: true },
     // A namespace machine reboots so quickly that it would return in the middle of the failover.
-    configuration: `${await example('postgresql/postgresql.crm', replaced)}property fencing-action=off\n`,
+    configuration: `${await example('postgresql/postgresql.crm', { ...inDataDirectory, ...replaced })}property fencing-action=off\n`,
     prepare: prepare(work),
     isWhole: async ({ lab }) => {
       const asked = disks.nodes.find((node) => lab.machine(node).isOn) ?? '';

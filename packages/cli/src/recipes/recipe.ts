@@ -21,6 +21,8 @@ export interface Parameter {
   readonly meaning: string;
   /** The default value. A parameter without one is required unless `isOptional` is set. */
   readonly fallback?: string;
+  /** The default of an optional parameter that follows from the parameters before it. */
+  readonly derived?: (values: ReadonlyMap<string, string>) => string | undefined;
   readonly isOptional?: true;
   readonly kind?: keyof typeof kinds;
 }
@@ -31,6 +33,7 @@ const kinds = {
   number: [/^\d+$/, 'a number'],
   path: [/^\/\S*$/, 'an absolute path'],
   name: [/^\S+$/, 'a word without spaces'],
+  words: [/^\S+(?: \S+)*$/, 'words separated by spaces'],
 } as const;
 
 /** Parses `NAME=VALUE …`. @throws SystoleError listing all errors. */
@@ -46,8 +49,8 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
       problems.push(`${recipe.name} has no parameter "${name}"${didYouMean(name, names)}`);
     else given.set(name, word.slice(at + 1));
   }
-  for (const { name, meaning, fallback, isOptional, kind } of recipe.parameters) {
-    const value = given.get(name) ?? fallback;
+  for (const { name, meaning, fallback, derived, isOptional, kind } of recipe.parameters) {
+    const value = given.get(name) ?? fallback ?? derived?.(given);
     if (value === undefined || value === '') {
       if (isOptional !== true) problems.push(`missing parameter ${name}: ${meaning}`);
       given.delete(name);

@@ -1,16 +1,8 @@
 /** The recipes of `systole script`: templates for common cluster configurations. */
-import type { Parameter, Recipe } from './recipe.ts';
+import { address, addressOptions } from './address.ts';
+import type { Recipe } from './recipe.ts';
+import { serviceRecipes } from './services.ts';
 
-const address: Parameter = { name: 'ip', meaning: 'the IP address that clients connect to', kind: 'address' };
-const addressOptions: readonly Parameter[] = [
-  {
-    name: 'cidr_netmask',
-    meaning: 'the prefix length (default: that of the matching network)',
-    kind: 'number',
-    isOptional: true,
-  },
-  { name: 'nic', meaning: 'the network interface (default: the one on the matching network)', isOptional: true },
-];
 const vipLine = (id: string): string =>
   `primitive ${id} ocf:systole:vip params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s`;
 
@@ -26,6 +18,13 @@ const vip: Recipe = {
   text: vipLine('{id}'),
 };
 
+/** The configuration files of well-known web servers, and the command that checks them. */
+const standbyChecks: ReadonlyMap<string | undefined, { readonly files: string; readonly check: string }> = new Map([
+  ['nginx', { files: '/etc/nginx', check: 'nginx -t' }],
+  ['apache2', { files: '/etc/apache2', check: 'apachectl configtest' }],
+  ['httpd', { files: '/etc/httpd/conf /etc/httpd/conf.d', check: 'apachectl configtest' }],
+]);
+
 const web: Recipe = {
   name: 'web-server',
   summary: 'a web server with a floating IP address',
@@ -35,11 +34,25 @@ const web: Recipe = {
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'web' },
     { name: 'service', meaning: 'the systemd service', fallback: 'nginx' },
+    {
+      name: 'files',
+      meaning: 'the files that must be the same on all nodes (default for nginx and Apache: their configuration)',
+      kind: 'words',
+      isOptional: true,
+      derived: (values) => standbyChecks.get(values.get('service'))?.files,
+    },
+    {
+      name: 'check',
+      meaning: 'a command that checks a standby (default for nginx and Apache: their configuration test)',
+      kind: 'words',
+      isOptional: true,
+      derived: (values) => standbyChecks.get(values.get('service'))?.check,
+    },
     address,
     ...addressOptions,
   ],
   text: `${vipLine('{id}-ip')}
-primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=10s timeout=60s
+primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=10s timeout=60s{files? meta standby-files={files}}{check? meta standby-check={check}}
 group {id} {id}-ip {id}-server`,
 };
 
@@ -82,7 +95,7 @@ const lvs: Recipe = {
     ...addressOptions,
   ],
   text: `${vipLine('{id}-ip')}
-primitive {id}-ipvs ocf:systole:ipvs params file={rules} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=10s
+primitive {id}-ipvs ocf:systole:ipvs params file={rules} meta standby-files={rules} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=10s
 group {id} {id}-ipvs {id}-ip{sync_interface?
 primitive {id}-sync ocf:systole:ipvs-sync params interface={sync_interface} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=20s timeout=10s
 clone {id}-syncs {id}-sync meta interleave=true}`,
@@ -109,4 +122,4 @@ const ipmi: Recipe = {
 location fence-{node}-elsewhere fence-{node} -inf: {node}`,
 };
 
-export const recipes: readonly Recipe[] = [vip, web, database, lvs, ipmi];
+export const recipes: readonly Recipe[] = [vip, web, database, lvs, ipmi, ...serviceRecipes];

@@ -55,7 +55,7 @@ export const optionsLevel: Level = {
 };
 
 const recipe = (kind: readonly string[]): Argument => one('RECIPE', kind);
-const recipeNames = ['vip', 'web-server', 'database', 'lvs', 'fence-ipmi'];
+const recipeNames = ['vip', 'web-server', 'database', 'lvs', 'fence-ipmi', 'postgresql', 'haproxy', 'nfs', 'drbd'];
 
 export const scripts: Level = {
   word: 'script',

@@ -1,0 +1,121 @@
+/** Recipes for specific services. `npm run docs` generates the examples of the same names from them. */
+import { address, addressOptions } from './address.ts';
+import type { Parameter, Recipe } from './recipe.ts';
+
+const named = (name: string, what: string, fallback: string): Parameter => ({
+  name,
+  meaning: `name of the ${what}`,
+  kind: 'id',
+  fallback,
+});
+
+const addressParameters: readonly Parameter[] = [
+  address,
+  ...addressOptions,
+  named('address_id', 'IP address', 'address'),
+];
+
+const addressLines = `primitive {address_id} ocf:systole:vip \\
+    params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} \\
+    op monitor interval=10s timeout=20s`;
+
+const fileSystemOperations = 'op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s';
+
+const postgresql: Recipe = {
+  name: 'postgresql',
+  summary: "Debian's PostgreSQL with synchronous replication between two nodes",
+  details:
+    'Prepare both servers first, as examples/postgresql/README.md describes. Test fencing before you store any data.',
+  parameters: [
+    named('id', 'clone', 'database'),
+    named('server_id', 'server', 'pgsql'),
+    { name: 'nodes', meaning: 'the two nodes, separated by a space', kind: 'words' },
+    { name: 'version', meaning: 'the major version of PostgreSQL', kind: 'number', fallback: '15' },
+    { name: 'user', meaning: 'the replication user', fallback: 'replicator' },
+    ...addressParameters,
+  ],
+  text: `primitive {server_id} ocf:heartbeat:pgsql \\
+    params pgctl=/usr/lib/postgresql/{version}/bin/pg_ctl psql=/usr/lib/postgresql/{version}/bin/psql pgdata=/var/lib/postgresql/{version}/main \\
+    config=/etc/postgresql/{version}/main/postgresql.conf socketdir=/run/postgresql repuser={user} \\
+    rep_mode=sync node_list={nodes} master_ip={ip} primary_conninfo_opt="keepalives_idle=60 keepalives_interval=5 keepalives_count=5" \\
+    op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
+    op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
+clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 \\
+    standby-files=/etc/postgresql/{version}/main/pg_hba.conf
+${addressLines}
+colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
+order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`,
+};
+
+const haproxy: Recipe = {
+  name: 'haproxy',
+  summary: 'HAProxy on every node, with a floating IP address',
+  details: 'HAProxy must not start at boot, and must listen on all addresses (bind :80).',
+  parameters: [named('id', 'clone', 'proxies'), named('server_id', 'server', 'proxy'), ...addressParameters],
+  text: `primitive {server_id} systemd:haproxy \\
+    meta standby-files=/etc/haproxy \\
+    op monitor interval=5s timeout=100s op start timeout=100s op stop timeout=100s
+clone {id} {server_id} meta interleave=true migration-threshold=3
+${addressLines}
+colocation {address_id}-with-{server_id} inf: {address_id} {id}
+order {server_id}-then-{address_id} Mandatory: {id} {address_id}`,
+};
+
+const nfs: Recipe = {
+  name: 'nfs',
+  summary: "the kernel's NFS server on a shared disk, with a floating IP address",
+  details:
+    'The file system must have a directory named data, which is exported. The server must not start at boot. Only fencing\n' +
+    'keeps two nodes from mounting the disk.',
+  parameters: [
+    named('id', 'group', 'nfs'),
+    { name: 'device', meaning: 'the shared block device', kind: 'path' },
+    { name: 'directory', meaning: 'the mount point', kind: 'path', fallback: '/srv/export' },
+    { name: 'fstype', meaning: 'the file system type', fallback: 'ext4' },
+    { name: 'clients', meaning: 'the network that may mount it, such as 10.0.0.0/24' },
+    ...addressParameters,
+  ],
+  text: `primitive {id}-disk ocf:heartbeat:Filesystem \\
+    params device={device} directory={directory} fstype={fstype} \\
+    meta standby-files={directory} \\
+    ${fileSystemOperations}
+primitive {id}-server ocf:heartbeat:nfsserver \\
+    params nfs_shared_infodir={directory}/.nfs \\
+    op monitor interval=20s timeout=30s op start timeout=60s op stop timeout=60s
+primitive {id}-export ocf:heartbeat:exportfs \\
+    params clientspec={clients} options=rw,no_root_squash directory={directory}/data fsid=1 \\
+    op monitor interval=20s timeout=30s op start timeout=40s op stop timeout=120s
+${addressLines}
+group {id} {id}-disk {id}-server {id}-export {address_id}`,
+};
+
+const drbd: Recipe = {
+  name: 'drbd',
+  summary: 'a file system that DRBD replicates between two nodes, with a floating IP address',
+  details:
+    'Create the DRBD device first, as examples/drbd/README.md describes. Add your service to the group afterwards.',
+  parameters: [
+    named('id', 'group', 'service'),
+    named('clone_id', 'DRBD clone', 'copies'),
+    named('filesystem_id', 'file system', 'data'),
+    { name: 'resource', meaning: 'the name of the resource in the configuration of DRBD', kind: 'id' },
+    { name: 'device', meaning: 'the DRBD device', kind: 'path', fallback: '/dev/drbd0' },
+    { name: 'directory', meaning: 'the mount point', kind: 'path' },
+    { name: 'fstype', meaning: 'the file system type', fallback: 'ext4' },
+    ...addressParameters,
+  ],
+  text: `primitive {resource}-copy ocf:linbit:drbd params drbd_resource={resource} \\
+    meta standby-files=/etc/drbd.d \\
+    op start timeout=240s op stop timeout=100s op promote timeout=90s op demote timeout=90s \\
+    op monitor interval=20s role=Promoted timeout=20s \\
+    op monitor interval=21s role=Unpromoted timeout=20s
+clone {clone_id} {resource}-copy meta promotable=true notify=true interleave=true clone-max=2
+primitive {filesystem_id} ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} \\
+    ${fileSystemOperations}
+${addressLines}
+group {id} {filesystem_id} {address_id}
+colocation {id}-with-writer inf: {id} {clone_id}:Promoted
+order promote-then-{id} Mandatory: {clone_id}:promote {id}:start`,
+};
+
+export const serviceRecipes: readonly Recipe[] = [postgresql, haproxy, nfs, drbd];
