@@ -5,7 +5,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
@@ -84,6 +84,12 @@ describe.skipIf(notHere !== undefined || process.env['LAB_INCIDENTS'] !== '1')(
       await machines.lab.settled(nodes);
     }, 240_000);
 
+    afterEach(async () => {
+      if (!nodes.every((node) => machines.lab.machine(node).isOn)) return;
+      await everywhere('touch /run/fixed; rm -f /etc/nginx/conf.d/shop.conf');
+      await recovers();
+    });
+
     afterAll(async () => {
       await boards.close();
       await machines[Symbol.asyncDispose]();
@@ -101,10 +107,7 @@ describe.skipIf(notHere !== undefined || process.env['LAB_INCIDENTS'] !== '1')(
         /^warning \| www is running on n[12] .*start on n3.*unexpected "\}".*Fix this on n3/u,
       );
       await everywhere(`${typo}; systemctl stop nginx`);
-      await shows(
-        'typo-on-all-nodes',
-        /^down \| www is not running .*n1, n2 and n3 \| nginx: \[emerg\] unexpected "\}"/u,
-      );
+      await shows('typo-on-all-nodes', /^down \| www is not running .*n1, n2 and n3 \| .*\[emerg\] unexpected "\}"/u);
       await everywhere('rm /etc/nginx/conf.d/shop.conf');
       await recovers('systole resource cleanup www');
 
@@ -139,12 +142,11 @@ describe.skipIf(notHere !== undefined || process.env['LAB_INCIDENTS'] !== '1')(
       await everywhere(
         'printf \'#!/bin/sh\\ncase $1 in status) exit 3 ;; start) echo "FATAL: could not open /var/lib/db/control: Permission denied" >&2; exit 1 ;; stop) [ -e /run/fixed ] || sleep 100 ;; esac\\n\' >/etc/init.d/store; chmod +x /etc/init.d/store',
       );
+      await everywhere('rm -f /run/fixed');
       await configure('primitive store lsb:store op stop timeout=2s on-fail=block');
       await shows('failed-start-and-stop', /^down \| store is blocked .*Permission denied.*stop failed too/u);
       await everywhere('touch /run/fixed');
-      await sh('n1', 'systole resource stop store; systole --wait resource cleanup store');
-      await remove('store');
-      await recovers();
+      await sh('n1', 'systole resource meta store set target-role Stopped');
     });
 
     test("explains an operator's settings", async () => {
@@ -175,23 +177,24 @@ describe.skipIf(notHere !== undefined || process.env['LAB_INCIDENTS'] !== '1')(
       await shows('missing-ipmitool', /^error \| fence devices .* not working .*Ipmitool not found/u);
       await everywhere('mv /usr/bin/ipmitool.removed /usr/bin/ipmitool');
       await recovers();
-
-      await sh('n1', 'systole --force resource param power-n3 set password wrong');
-      await shows('wrong-fence-password', /^error \| fence device power-n3 is not working/u);
     });
 
     test('explains lost nodes', async () => {
       const { lab } = machines;
-      await lab.network.cut('n3');
-      await shows('fencing-fails', /^down .*n3 is not responding.*failed.*systole node clearstate n3/u);
-      await shows('cut-off', /^down \| n3 has no quorum .*n1 and n2/u, 'n3');
-      await sh(
-        'n1',
-        'systole --force resource param power-n3 set pcmk_delay_base 8s; systole --force resource param power-n3 set password secret; systole resource cleanup power-n3',
-      );
-      await shows('fencing-delayed', /^down .*n3 will be fenced.*No action is needed/u);
+      await sh('n1', 'systole --force resource param power-n3 set pcmk_delay_base 5s');
+      await lab.settled(nodes);
       lab.boot = () => Promise.resolve();
+      await lab.network.cut('n3');
+      await shows('fencing-delayed', /^down .*n3 will be fenced.*No action is needed/u);
+      await shows('cut-off', /^down \| n3 has no quorum .*n1 and n2/u, 'n3');
       await shows('node-fenced', /n3 is offline .*fenced.*All services are running/u);
+      await lab.switchOn('n3');
+      await lab.settled(nodes);
+      await sh('n1', 'systole stonith cleanup; systole --force resource param power-n3 set pcmk_delay_base 0s');
+      await sh('n1', 'systole --force resource param power-n3 set username nobody');
+      await shows('wrong-fence-login', /^error \| fence device power-n3 is not working/u);
+      await lab.powerOff('n3');
+      await shows('fencing-fails', /^down .*n3 is not responding.*fail.*systole node clearstate n3/u);
       await lab.powerOff('n2');
       await shows('two-nodes-lost', /^down \| n1 has no quorum .*n2 and n3/u);
     });

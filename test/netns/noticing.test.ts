@@ -35,7 +35,7 @@ describe.skipIf(reason !== undefined)("the loss of a resource's process or addre
       return failure.msg;
     };
     const killed = ['pkill', '-9', '-f', '^nginx: '] as const;
-    const aProcess = /not running \(process nginx \(\d+\) ended, and this monitor began \d+ ms later\)$/;
+    const aProcess = /not running \(process nginx \(\d+\) ended(?: \d+ s earlier)?\)$/;
 
     expect(await noticed('www', ...killed)).toMatch(aProcess);
     expect(await lab.systole('n1', 'explain', 'www')).toMatch(/monitor failed on n1: .*process nginx \(\d+\) ended/);

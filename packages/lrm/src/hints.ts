@@ -79,7 +79,7 @@ export class Hints {
     if (hint === undefined) return result;
     state.hints = noteTrue(state.hints);
     const waitedMs = (begunAt ?? this.#context.now) - hint.at;
-    const noticed = `${hint.what}${waitedMs < 0 ? '' : `, and this monitor began ${waitedMs} ms later`}`;
+    const noticed = `${hint.what}${waitedMs < 1000 ? '' : ` ${Math.round(waitedMs / 1000)} s earlier`}`;
     const { exitReason } = result;
     return { ...result, exitReason: exitReason ? `${exitReason}; ${noticed}` : noticed };
   }

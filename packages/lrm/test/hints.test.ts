@@ -29,7 +29,7 @@ describe('a hint that part of a resource has exited', () => {
     host.now += 30;
     const [failure] = endedOf(host.finish('web', 7));
     expect(failure?.hasSucceeded).toBe(false);
-    expect(failure?.record.exitReason).toBe('process web (7) ended, and this monitor began 0 ms later');
+    expect(failure?.record.exitReason).toBe('process web (7) ended');
   });
 
   test('causes no failure if the monitor finds the resource running, and refreshes the watch', () => {
@@ -45,7 +45,7 @@ describe('a hint that part of a resource has exited', () => {
     const host = running();
     host.give(died);
     const [failure] = endedOf(host.finish('web', 1, { stderr: 'ocf-exit-reason:no answer on port 80' }));
-    expect(failure?.record.exitReason).toMatch(/^no answer on port 80; process web \(7\) ended, /);
+    expect(failure?.record.exitReason).toMatch(/^no answer on port 80; process web \(7\) ended$/);
   });
 
   test('triggers another monitor if one is already running, because it may have checked too early', () => {
@@ -116,7 +116,7 @@ describe('a hint that part of a resource has exited', () => {
     host.expire(intervalTimer);
     expect(host.timers.has('lrm/hint/web')).toBe(false);
     const [failure] = endedOf(host.finish('web', 7));
-    expect(failure?.record.exitReason).toBe('process web (7) ended, and this monitor began 10000 ms later');
+    expect(failure?.record.exitReason).toBe('process web (7) ended 10 s earlier');
   });
 
   test('triggers the monitor with the shortest interval', () => {

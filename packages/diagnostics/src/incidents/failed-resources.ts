@@ -109,7 +109,7 @@ function titleOf(
       ? `${subject} running on ${inWords(runsOn)} after a failure`
       : `${subject} running after a failure`;
   if (state === 'unwanted') return `${subject} stopped on request`;
-  if (state === 'changing') {
+  if (state === 'changing' && !isFenceDevice) {
     const { role = '', nodes = [] } = rows.find((row) => row.role.endsWith('ing')) ?? {};
     return `${subject} ${role.toLowerCase()} on ${inWords(nodes)}`;
   }
@@ -186,11 +186,12 @@ interface Circumstances {
 }
 
 function nextStep(
-  { name, state, rows }: Service,
+  { name, state, isFenceDevice, rows }: Service,
   { failures, nodes, isBlocked, isOver }: Circumstances,
   [remedy, ...others]: Incident['remedies'],
 ): string {
-  if (state === 'changing' && !isBlocked) return 'No action is needed yet: the cluster is recovering it.';
+  if (state === 'changing' && !isBlocked && !isFenceDevice)
+    return 'No action is needed yet: the cluster is recovering it.';
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
   const isBanned = failures.some(({ count }) => count >= failCountInfinity);

@@ -6,8 +6,11 @@ const looksLikeError =
 /** What systemd logs about every unit that fails. It is only informative if the process was killed. */
 const fromSystemd = /\bsystemd\[1\]: (?!.*\bkilled\b)|^(?:Job for |See "systemctl)/u;
 
-/** A timestamp, the journal's name for the process, or a log level before the message. */
-const prefix = /^(?:\d{4}[-/]\d\d[-/]\d\d[ T][\d:.,]+\S* |\w{3} +\d+ \d\d:\d\d:\d\d )?(?:\S+\[\d+\]: )?(?:ERROR: )?/u;
+/** The journal's prefix, a program's own timestamp, or a log level before the message. */
+const prefix =
+  /^(?:\w{3} +\d+ \d\d:\d\d:\d\d )?(?:\S+\[\d+\]: )?(?:\d{4}[-/]\d\d[-/]\d\d[ T][\d:.,]+\S* )?(?:ERROR: )?/u;
+/** The last journal lines of a unit may include those of an earlier attempt. */
+const unitStarts = /\bsystemd\[1\]: Start(?:ing|ed) /u;
 /** nginx's process and thread IDs. */
 const processId = /(?<=\]) \d+#\d+:/u;
 
@@ -22,8 +25,12 @@ const lengthMax = 185;
  */
 export function firstCause(reason: string | undefined, output: readonly string[]): string | undefined {
   const exitReason = /^[^(]*\((.+)\)$/su.exec(reason ?? '')?.[1];
-  const stated = exitReason === undefined || onlyTheResult.test(exitReason) ? undefined : exitReason;
+  const stated =
+    exitReason === undefined || onlyTheResult.test(exitReason)
+      ? undefined
+      : exitReason.replace(/^the agent exited with code \d+: /u, '');
   const printed = output
+    .slice(output.findLastIndex((line) => unitStarts.test(line)) + 1)
     .filter((line) => !fromSystemd.test(line))
     .map((line) => line.trim().replace(prefix, '').replace(processId, ''))
     .find((line) => looksLikeError.test(line));

@@ -28,9 +28,11 @@ function offline(
   { name }: NodeRow,
   absence: StatusFinding,
   result: StatusFinding | undefined,
-  { services }: Situation,
+  situation: Situation,
 ): Incident {
+  const { services } = situation;
   const hasFailed = result?.code === 'fencing.failed';
+  const [staysOff] = situation.claimFindings(({ code, about }) => code === 'fencing.staysOff' && about.node === name);
   const summary = summaryOf([absence]);
   const [remedy] = summary.remedies;
   const hosts = distinct(services.all.flatMap(({ runsOn, isFenceDevice }) => (isFenceDevice ? [] : runsOn)));
@@ -44,10 +46,15 @@ function offline(
     details: [
       ...(isFine ? [`All services are running on ${inWords(hosts.toSorted())}.`] : []),
       ...(hasFailed ? [findingText(result)] : []),
-      ...(!hasFailed && result?.cause !== undefined ? [`It was fenced because ${result.cause}.`] : []),
+      ...(staysOff === undefined ? [] : [findingText(staysOff)]),
+      ...(!hasFailed && staysOff === undefined && result?.cause !== undefined
+        ? [`It was fenced because ${result.cause}.`]
+        : []),
     ],
-    next: instruction(absence.advice ?? (remedy === undefined ? `start ${name}` : remedyStep(remedy))),
-    codes: distinct([absence.code, result?.code]),
+    next: instruction(
+      staysOff?.advice ?? absence.advice ?? (remedy === undefined ? `start ${name}` : remedyStep(remedy)),
+    ),
+    codes: distinct([absence.code, result?.code, staysOff?.code]),
   };
 }
 
@@ -69,9 +76,15 @@ function unfenced(
   const summary = summaryOf(failure === undefined ? [absence] : [absence, failure]);
   const remedies = absence.cures.length > 0 || state === 'online' ? summary.remedies : [certainlyOff(name)];
   const confirmation = remedies.find(({ draft }) => 'act' in draft && draft.act === 'confirmDown');
-  const isAutomatic = failure === undefined && (pending !== undefined || node.graceLeftMs !== undefined);
-  const waits = down.length === 0 ? 'Nothing is started' : `${are(down)} started elsewhere only`;
-  const step = failure === undefined ? remedies[0] : (confirmation ?? remedies[0]);
+  const broken = namesOf(
+    situation.facts
+      .devicesFor(name)
+      .flatMap((id) => services.named(id) ?? [])
+      .filter((device) => device.state !== 'up' && report.failures.some(({ resource }) => resource === device.name)),
+  );
+  const isAutomatic =
+    failure === undefined && broken.length === 0 && (pending !== undefined || node.graceLeftMs !== undefined);
+  const step = failure === undefined && broken.length === 0 ? remedies[0] : (confirmation ?? remedies[0]);
   return {
     ...summary,
     key: `node ${name}`,
@@ -82,7 +95,9 @@ function unfenced(
     details: [
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
       failure === undefined ? progressOf(node, absence, situation) : withoutRepeats(failure.text),
-      ...(failure === undefined || down.length === 0 ? [] : [`${waits} when ${name} is known to be off.`]),
+      ...(failure === undefined && broken.length > 0
+        ? [`That will probably fail, because ${are(broken)} not working.`]
+        : []),
     ],
     ...(isAutomatic
       ? { next: automaticStep(node, down, remedies) }

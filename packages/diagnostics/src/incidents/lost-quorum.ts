@@ -20,8 +20,12 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
   const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
   const isExcluded = nodes.some(({ keepsOut }) => keepsOut === true);
   const why = isExcluded || missing.length === 0 ? lost.cause : `it cannot reach ${inWords(missing)}`;
-  // A specific cause, such as a wrong key, has better advice than the guess that a silent node gets.
-  const { advice } = causes.find(({ code }) => code !== 'peer.silent') ?? causes[0] ?? lost;
+  const specific = causes.find(({ code }) => code !== 'peer.silent');
+  // Nodes that are merely silent get long advice about setting up a network, which does not help once services exist.
+  const isOutage = down.length > 0 && specific === undefined && !isExcluded && missing.length > 0;
+  const advice = isOutage
+    ? `run systole status on ${missing[0]}. Do not override quorum unless ${are(missing)} powered off.`
+    : (specific ?? causes[0] ?? lost).advice;
   const impact =
     down.length === 0
       ? 'No failed service will be recovered.'

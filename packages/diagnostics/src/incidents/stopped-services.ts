@@ -28,7 +28,8 @@ export function stoppedServices(situation: Situation): readonly Incident[] {
         .find((one) => one !== undefined)),
   }));
   return [...Map.groupBy(obstacles, ({ reason }) => reason).values()].map((group): Incident => {
-    const services = group.map(({ service }) => service);
+    const all = group.map(({ service }) => service);
+    const services = all.some(isDown) ? all.filter(isDown) : all;
     const names = namesOf(services);
     const { reason, remedy, advice }: Obstacle = group[0] ?? {};
     // A failed check, a link that is down or a missing fence device is reported as a message.
