@@ -25,3 +25,4 @@ export * from './shell-quote.ts';
 export * from './step-context.ts';
 export * from './time-zone.ts';
 export * from './timer-table.ts';
+export { confirmedManually } from './manual-confirmation.ts';

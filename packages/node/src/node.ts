@@ -9,6 +9,7 @@
  * Messaging runs first. After a pause of the whole node, quorum is updated before any other input is handled, so that
  * nothing acts on stale state.
  */
+import type { AlertsOptions } from '@systole/alerts/context';
 import { type Cib, clusterOption, emptyCib } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import {
@@ -79,6 +80,8 @@ export class ClusterNode {
   readonly #fencer: Fencer;
   readonly #keys: KeyRotation;
   readonly #network: Network;
+  /** Set by the host once it can compute a status, so that an alert explains an outage as the status does. */
+  incidentOf: AlertsOptions['incidentOf'];
   readonly #alerts: Alerts;
   readonly #links: RemoteLinks;
   // The routers that connect them.
@@ -194,6 +197,7 @@ export class ClusterNode {
       places,
       wallClock,
       cib: () => this.#crm.cib,
+      incidentOf: (resource) => this.incidentOf?.(resource),
       isDc: () => this.#crm.state.dc === self,
       hasQuorum: () => this.#crm.state.quorum === 'held',
       isLeaving: () => this.#crm.state.isLeaving,

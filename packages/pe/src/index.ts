@@ -31,3 +31,4 @@ export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
 export { formatLacking } from './placement/placement.ts';
+export { contributionText } from './decision/explain-placement.ts';

@@ -5,6 +5,7 @@
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { baseOf } from '@systole/diagnostics/findings/names';
+import { confirmedManually } from '@systole/kernel';
 import type { EventRow, FailureRow } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
@@ -75,7 +76,10 @@ export class ChangeTimes {
         const since = this.#departures.get(node)?.at ?? at;
         const devices = Array.isArray(fields['devices']) ? fields['devices'].map(String) : [];
         const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
-        this.#departures.set(node, { at: since, text: `it was fenced${by}` });
+        this.#departures.set(node, {
+          at: since,
+          text: devices.includes(confirmedManually) ? 'an operator confirmed that it is down' : `it was fenced${by}`,
+        });
         break;
       }
       case 'node.joined':

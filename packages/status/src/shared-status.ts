@@ -52,6 +52,8 @@ export class SharedStatus {
     this.#sources = sources;
     this.resilience = new ResilienceMonitor({ sources, report: () => this.current() });
     this.#changeTimes = new ChangeTimes(events);
+    sources.node.incidentOf = (resource) =>
+      this.report().incidents?.find(({ level, resources }) => level === 'down' && resources.includes(resource));
   }
 
   /**

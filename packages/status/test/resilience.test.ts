@@ -103,7 +103,7 @@ describe('the weakest point', () => {
       return result.ok ? settled(result.value, present) : cib;
     };
     const losses = await analyze(capacity(cluster([fence, 'property placement-strategy=utilization', ...full])));
-    expect(summarizeLosses(losses, []).summary).toMatch(/\(nor of 2 other nodes\): vm-n\d could not be recovered.*cpu/);
+    expect(summarizeLosses(losses, []).summary).toMatch(/ or any of 2 other nodes: vm-n\d could not be recovered.*cpu/);
   });
 });
 

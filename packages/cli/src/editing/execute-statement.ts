@@ -30,5 +30,5 @@ export async function executeStatement(context: Context, statement: Statement): 
 async function checkRename(context: Context, [from, to]: readonly string[]): Promise<void> {
   if (from === undefined || to === undefined || context.session === undefined) return;
   const { refuseRename } = await import('@systole/language/edits/renamed-resources');
-  refuseRename(context.session.cib, from, to);
+  refuseRename(context.session.cib, from, to, Date.now());
 }

@@ -56,13 +56,13 @@ function refuseSecondNames(before: Cib, after: Cib): void {
 }
 
 test('refuses to rename a running resource, but not a stopped one', () => {
-  expect(() => refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip')).toThrow('vip is running on n1');
-  expect(() => refuseRename(cibOf(address('vip')), 'vip', 'ip')).not.toThrow();
+  expect(() => refuseRename(cibOf(address('vip'), ['vip']), 'vip', 'ip', 0)).toThrow('vip is running on n1');
+  expect(() => refuseRename(cibOf(address('vip')), 'vip', 'ip', 0)).not.toThrow();
 });
 
 test('allows renaming a group while its members run', () => {
   const cib = cibOf(`${address('vip')}\ngroup g vip`, ['vip']);
-  expect(() => refuseRename(cib, 'g', 'h')).not.toThrow();
+  expect(() => refuseRename(cib, 'g', 'h', 0)).not.toThrow();
 });
 
 test('refuses an edit, file or shadow copy that amounts to a rename', () => {

@@ -1,6 +1,6 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
 import { type Cib, formatVersion } from '@systole/cib';
-import { describeOutcome } from '@systole/kernel';
+import { confirmedManually, describeOutcome } from '@systole/kernel';
 import type { DepartedMember, Report } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
 
@@ -85,7 +85,9 @@ export function ranTwice(
 export function nodeFenced({ target, action, devices, executor }: Fenced): Report {
   const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
   const what = action === 'on' ? 'powered on or unfenced' : `fenced (${action})`;
-  const text = `${target} was ${what}${by}${executor === undefined ? '' : ` from ${executor}`}`;
+  const text = devices.includes(confirmedManually)
+    ? `an operator confirmed that ${target} is down`
+    : `${target} was ${what}${by}${executor === undefined ? '' : ` from ${executor}`}`;
   return report('warn', 'node.fenced', text, { node: target, action, devices });
 }
 

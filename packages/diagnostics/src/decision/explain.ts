@@ -11,7 +11,7 @@ import {
   isToBeStopped,
   describeNote,
   topOf,
-  formatLacking,
+  contributionText,
 } from '@systole/pe';
 import { checkReasons } from './explain-checks.ts';
 import { explainPromotion } from './explain-promotion.ts';
@@ -60,7 +60,9 @@ export function explainPlace(decision: Decision, instance: PrimitiveInstance, no
   const here = contributionsOf(decision, instance).filter(
     ({ node: on, score: added }) => (on === undefined || on === node) && added !== 0,
   );
-  const reasons = here.map((contribution) => contributionText(contribution, placement));
+  const reasons = here.map(
+    ({ score: added, source }) => `${formatScore(added).padStart(9)}  ${contributionText(source)}`,
+  );
   return {
     node: node.name,
     isHere: instance.activeNodes.includes(node),
@@ -152,55 +154,6 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
     found.push(`${what} failed on ${node.name}${reason}`);
   }
   return found;
-}
-
-function contributionText({ score, source }: Contribution, placement: Decision['placement']): string {
-  return `${formatScore(score).padStart(9)}  ${sourceText(source, placement)}`;
-}
-
-function sourceText(source: Contribution['source'], { places }: Decision['placement']): string {
-  switch (source.type) {
-    case 'status':
-      return source.reason;
-    case 'location':
-      return `location ${source.constraint}${source.rule === undefined ? '' : `, rule ${source.rule}`}`;
-    case 'stickiness':
-      return 'stickiness: it is already running there';
-    case 'failures':
-      return source.count >= INFINITY
-        ? 'its fail count there is INFINITY; fix the cause, then run systole resource cleanup'
-        : `${source.count} failures there, migration-threshold is ${source.threshold}`;
-    case 'health':
-      return 'node health';
-    case 'ticket':
-      return `ticket ${source.ticket} (${source.constraint}) is not granted`;
-    case 'lock':
-      return 'shutdown-lock: it is locked to a node that was shut down';
-    case 'exclusiveDiscovery':
-      return 'restricted to nodes with a resource-discovery=exclusive location constraint';
-    case 'remote':
-      return 'it cannot run on a remote node';
-    case 'utilization':
-      return `insufficient capacity: ${formatLacking(source.lacking)}`;
-    case 'targetRole':
-      return 'it must be stopped (target-role, or on-fail after a failure)';
-    case 'limit':
-      return 'the instance limit has been reached';
-    case 'promotion':
-      return 'promotion score';
-    case 'colocation': {
-      const place = places[source.other.index]?.node?.name;
-      const side =
-        source.direction === 'primary'
-          ? ', which depends on it'
-          : place === undefined
-            ? ''
-            : `, which is placed on ${place}`;
-      // Colocations implied by a group or clone have generated names that would mean nothing to the reader.
-      const name = source.constraint.startsWith('#') ? 'implicit colocation' : `colocation ${source.constraint}`;
-      return `${name} with ${source.other.id}${side}`;
-    }
-  }
 }
 
 export function renderExplanation(answers: readonly InstanceAnswer[], onlyNode: string | undefined): string {

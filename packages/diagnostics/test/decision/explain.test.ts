@@ -104,7 +104,7 @@ describe('an explanation', () => {
     const needs = dummy('web', '<utilization id="u"><nvpair id="u-c" name="cpu" value="1"/></utilization>');
     const options = '<nvpair id="p" name="placement-strategy" value="utilization"/>';
     expect(explained('web', { resources: needs, options })).toMatch(
-      /n1, n2: banned \(-INFINITY\)\n\s+-INFINITY {2}insufficient capacity: cpu: 1 needed, 0 free/,
+      /n1, n2: banned \(-INFINITY\)\n\s+-INFINITY {2}not enough free capacity there \(cpu: 1 needed, 0 free\)/,
     );
   });
 

@@ -35,8 +35,8 @@ const secondCopy = (from: string, to: string, places: readonly string[]): Findin
  * @throws SystoleError `refused` if `from` is running. Renaming a group or clone is safe, because its members keep
  * their names.
  */
-export function refuseRename(cib: Cib, from: string, to: string): void {
-  const places = placesOf(readClusterState(cib, Date.now()), from);
+export function refuseRename(cib: Cib, from: string, to: string, now: number): void {
+  const places = placesOf(readClusterState(cib, now), from);
   const { text, advice } = secondCopy(from, to, places);
   if (places.length > 0) throw new SystoleError('refused', `${text}. ${advice}`);
 }

@@ -32,12 +32,26 @@ interface ContributionExplanation {
   readonly sentence: string;
 }
 
+/** The resource that `instance` must run with, if that is what rules out other nodes. */
+function leaderOf({ placement }: Decision, instance: PrimitiveInstance): string | undefined {
+  const place = placement.places[instance.index]?.node;
+  for (const { instance: own, score, source } of placement.contributions) {
+    if (!isOwn(own, instance) || score > -INFINITY || source.type !== 'colocation') continue;
+    if (source.direction === 'dependent' && placement.places[source.other.index]?.node === place)
+      return source.other.id;
+  }
+  return undefined;
+}
+
 export function whyHere(decision: Decision, instance: PrimitiveInstance, place: Place | undefined): string {
   const chosen = place?.node;
   if (chosen === undefined) return `${instance.id} will not run: ${whyUnplaced(decision, instance, place)}`;
   const score = place?.allowed[chosen.index]?.score ?? 0;
   const others = decision.clusterState.nodes.filter((node) => node !== chosen && isPossible(decision, place, node));
-  if (others.length === 0) return `${instance.id} will run on ${chosen.name}, the only eligible node`;
+  if (others.length === 0) {
+    const leader = leaderOf(decision, instance);
+    return `${instance.id} will run on ${chosen.name}, ${leader === undefined ? 'the only eligible node' : `together with ${leader}`}`;
+  }
   const best = Math.max(...others.map((node) => place?.allowed[node.index]?.score ?? -INFINITY));
   if (score > best) {
     return `${instance.id} will run on ${chosen.name}: its score there, ${formatScore(score)}, is the highest (next: ${formatScore(best)})`;
@@ -191,20 +205,22 @@ function explainContribution({ score, source }: Contribution, node: Node): Contr
   };
 }
 
-function contributionText(source: ContributionSource, node: Node): string {
+/** Without `node`, the text fits any node, so that equal explanations can be merged. */
+export function contributionText(source: ContributionSource, node?: Node): string {
+  const where = node === undefined ? 'there' : `on ${node.name}`;
   switch (source.type) {
     case 'status':
       return source.reason;
     case 'location':
       return `location ${source.constraint}${source.rule === undefined ? '' : ` (rule ${source.rule})`}`;
     case 'stickiness':
-      return `stickiness: it is on ${node.name} now`;
+      return `stickiness: it is already running ${where}`;
     case 'failures':
       return source.count >= INFINITY
-        ? `it failed on ${node.name} and its fail count is INFINITY: fix the cause, then clean up the resource`
-        : `its fail count on ${node.name} is ${source.count}, and migration-threshold is ${source.threshold}`;
+        ? `it failed ${where} and its fail count is INFINITY: fix the cause, then clean up the resource`
+        : `its fail count ${where} is ${source.count}, and migration-threshold is ${source.threshold}`;
     case 'health':
-      return `node health of ${node.name}`;
+      return `node health ${where}`;
     case 'ticket':
       return `ticket ${source.ticket} is not granted (constraint ${source.constraint})`;
     case 'lock':
@@ -214,16 +230,19 @@ function contributionText(source: ContributionSource, node: Node): string {
     case 'remote':
       return 'this kind of resource cannot run on remote nodes';
     case 'utilization':
-      return `not enough free capacity on ${node.name} (${formatLacking(source.lacking)})`;
+      return `not enough free capacity ${where} (${formatLacking(source.lacking)})`;
     case 'targetRole':
       return 'it must be stopped (target-role, or on-fail after a failure)';
     case 'limit':
       return 'the maximum number of instances has been reached';
     case 'promotion':
-      return `promotion score of the agent on ${node.name}`;
-    case 'colocation':
+      return `promotion score of the agent ${where}`;
+    case 'colocation': {
+      // Colocations implied by a group or clone have generated names that would mean nothing to the reader.
+      const name = source.constraint.startsWith('#') ? 'implicit colocation' : `colocation ${source.constraint}`;
       return source.direction === 'dependent'
-        ? `colocation ${source.constraint} with ${source.other.id}`
-        : `colocation ${source.constraint}: ${source.other.id} is colocated with it`;
+        ? `${name} with ${source.other.id}`
+        : `${name}: ${source.other.id} is colocated with it`;
+    }
   }
 }

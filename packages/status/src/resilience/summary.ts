@@ -22,7 +22,9 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
     );
   const fatal = [...Map.groupBy(problems, ({ fix }) => fix)].map(([fix, [first, ...more]]) => {
     const others =
-      more.length === 0 ? '' : ` (nor of ${more.length === 1 ? more[0]?.name : counted(more.length, 'other node')})`;
+      more.length === 0
+        ? ''
+        : ` or ${more.length === 1 ? more[0]?.name : `any of ${counted(more.length, 'other node')}`}`;
     return { text: `would not survive the loss of ${first?.name}${others}: ${first?.text}`, fix };
   });
   const [weakest, ...others] = [...fatal, ...risks].filter(

@@ -7,7 +7,7 @@
  * the request merges with that one, so the target is reset only once. On the sequencer, which is usually the DC, this
  * adds no delay.
  */
-import { idMaker, sameName, unreachable } from '@systole/kernel';
+import { confirmedManually, idMaker, sameName, unreachable } from '@systole/kernel';
 import type { FencerContext } from '../contract/fencer-context.ts';
 import type { ConfirmDown, Fence } from '../contract/contract.ts';
 import { type FenceAction, type FencingEvent, withoutDelay } from '../contract/fencing-event.ts';
@@ -262,7 +262,7 @@ export class Requests {
     }
     const reason = `${by} confirmed that ${target} is down`;
     for (const operation of this.#operations.values()) {
-      if (sameName(operation.request.target, target)) operation.confirm(['a human'], reason);
+      if (sameName(operation.request.target, target)) operation.confirm([confirmedManually], reason);
     }
     const now = this.#context.options.wallClock();
     this.#context.announce({
@@ -271,14 +271,14 @@ export class Requests {
       action: 'off',
       state: 'ok',
       outcome: 'ok',
-      devices: ['a human'],
+      devices: [confirmedManually],
       originator: this.#context.self,
       client: by,
       startedAt: now,
       endedAt: now,
       reason,
     });
-    this.#answer(fence, { outcome: 'ok', devices: ['a human'], reason });
+    this.#answer(fence, { outcome: 'ok', devices: [confirmedManually], reason });
   }
 
   // -- local operations -----------------------------------------------------------------------

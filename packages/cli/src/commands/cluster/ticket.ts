@@ -65,7 +65,7 @@ function stateOf(ticket: TicketState): string {
   return ticket.isStandby === true ? 'granted, in standby' : 'granted';
 }
 
-function managerOf(ticket: Ticket): string {
+function managerOf(ticket: Ticket, self: string | undefined): string {
   if (ticket.manager === 'operator') return 'managed manually';
   const expiry = ticket.isGranted === true ? ticketExpiry(ticket) : undefined;
   const isGuarded = ticket.other?.[ticketGuardName] !== 'off';
@@ -75,13 +75,17 @@ function managerOf(ticket: Ticket): string {
     const note = ticket.other?.[siteTicketNames.note];
     const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; in progress: ${order}`;
     const pin = isPinnedTicket(ticket) ? '; pinned to this site' : '';
-    return `leased among the sites${until}${pin}${news}`;
+    // This site's own vote tells which other site it last granted the ticket to.
+    const [state, site] = ticket.other?.[siteTicketNames.loan]?.split(' ') ?? [];
+    const holder = state === 'lent' && ticket.isGranted !== true && site !== self ? `; last granted to ${site}` : '';
+    return `leased among the sites${until}${pin}${holder}${news}`;
   }
   return `managed by booth${isGuarded ? until : ', not guarded'}`;
 }
 
 export async function showTickets(context: Context, [id]: readonly string[]): Promise<void> {
-  const all = ticketsOf(await context.client.cib(), (await siteOf(context)) !== undefined);
+  const site = await siteOf(context);
+  const all = ticketsOf(await context.client.cib(), site !== undefined);
   const shown = id === undefined ? all : all.filter((ticket) => ticket.id === id);
   if (id !== undefined && shown.length === 0) throw unknown(id, all);
   const rows = shown.map((ticket) => [
@@ -89,7 +93,7 @@ export async function showTickets(context: Context, [id]: readonly string[]): Pr
     stateOf(ticket),
     ticket.lastGranted === undefined ? '' : `since ${formatTime(Number(ticket.lastGranted) * 1000)}`,
     ticket.constraints.length === 0 ? 'not used by any constraint' : `for ${ticket.constraints.join(', ')}`,
-    managerOf(ticket),
+    managerOf(ticket, site?.name),
   ]);
   context.answer(shown, () => (rows.length === 0 ? 'there are no tickets' : table(rows)));
 }
