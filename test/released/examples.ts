@@ -172,6 +172,7 @@ const controller = {
     hasSucceeded: true,
     expectedExitCode: 0,
     output: 'cannot bind to port 80',
+    view: 7,
   },
   cancelled: { type: 'cancelled', operationId: 'o1', resource: 'web', removed: ['web_monitor_10000'] },
   forgotten: { type: 'forgotten', operationId: 'o1', resource: 'web', records: ['web_last_0'] },

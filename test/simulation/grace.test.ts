@@ -131,6 +131,49 @@ test('a healthy service is not stopped for a move to the absent node', () => {
   expect(first(/n1 +agent start of mail/)).toBeLessThan(10);
 });
 
+const slowStop: Fault = {
+  kind: 'agent',
+  fault: { kind: 'long', resource: 'mail', operation: 'stop', ms: 3000 },
+  forMs: 5000,
+};
+const moveMail = (node: number): Fault => ({ kind: 'operator', command: { type: 'move', resource: 'mail', node } });
+
+// Every node takes its turn, so that the lost node is the DC in one case.
+test.for([1, 2, 3].flatMap((lost) => [0, 2].map((lostAt) => ({ lost, lostAt }))))(
+  'an interrupted move completes if node $lost is lost at $lostAt s, before or during the stop',
+  ({ lost, lostAt }) => {
+    const [source, target] = [(lost % 3) + 1, ((lost + 1) % 3) + 1];
+    const faults = [
+      [0, slowStop],
+      [lostAt, { kind: 'partition', side: [lost], forMs: 9000 }],
+      [1, moveMail(target)],
+      [3, { kind: 'operator', command: { type: 'standby', node: source } }],
+    ] as const;
+    const { first } = simulate(faults, { resources: [service('mail', source)] });
+    expect(first(/agent start of mail/)).toBeLessThan(4.5);
+  },
+);
+
+test.for([1, 2, 3, 4, 5])('a second node is recovered during the grace period of node %i', (lost) => {
+  const host = (lost % 5) + 1;
+  const faults = [
+    [0, pause(lost, 9000)],
+    [2, { kind: 'power', node: host, forMs: 9000 }],
+  ] as const;
+  const { first } = simulate(faults, { nodes: 5, resources: [service('mail', host)] });
+  expect(first(/agent start of mail/)).toBeLessThan(4.5);
+});
+
+test('a failed service that prefers the absent node is recovered on another one', () => {
+  const faults = [
+    [0, { kind: 'partition', side: [1], forMs: 9500 }],
+    [1, { kind: 'operator', command: { type: 'move', resource: 'mail', node: 1 } }],
+    [1, { kind: 'serviceDies', resource: 'mail' }],
+  ] as const;
+  const { first } = simulate(faults, { resources: [service('mail', 2)] });
+  expect(first(/n[23] +agent start of mail/)).toBeLessThan(7);
+});
+
 test('a restarted daemon ends the wait as soon as it has joined', () => {
   const { first } = simulate([[0, { kind: 'crash', node: 1, forMs: 2000 }]]);
   expect(first(/grace\.returned/)).toBeLessThan(3);

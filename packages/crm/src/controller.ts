@@ -18,6 +18,7 @@ import {
   reportsDirectors,
   reportsOutages,
   sendsFailureOutput,
+  sendsResultView,
   sharesAlerts,
   sharesFencingRecords,
   supportsFencingGrace,
@@ -127,7 +128,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       replica: this.#replica,
       messageQueue: this.#messageQueue,
       localState: this.#localState,
-      replaced: (before, after) => this.#requests.replaced(before, after),
+      replaced: (before, after) => {
+        this.#grace.permits.revoke();
+        this.#requests.replaced(before, after);
+      },
       agreed: (view) => this.#agreed(view),
     });
     this.#loop = new DcLoop({
@@ -163,6 +167,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       loop: this.#loop,
       readiness: this.#readiness,
       outages: this.#outages,
+      grace: this.#grace,
       requests: this.#requests,
       localState: this.#localState,
       gracefulLeave: this.#gracefulLeave,
@@ -310,7 +315,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       case 'operationEnded': {
         const { type: _type, output, ...result } = input;
         const hasOutput = output !== undefined && this.#agreement.commonFeatureSet >= sendsFailureOutput;
-        this.#post({ type: 'result', ...result, ...(hasOutput ? { output } : {}) });
+        const hasView = this.#grace.periods.length > 0 && this.#agreement.commonFeatureSet >= sendsResultView;
+        const view = hasView ? this.#agreement.view?.number : undefined;
+        this.#post({
+          type: 'result',
+          ...result,
+          ...(hasOutput ? { output } : {}),
+          ...(view === undefined ? {} : { view }),
+        });
         break;
       }
       case 'operationCancelled':
@@ -365,6 +377,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #viewInstalled(input: Extract<CrmInput, { type: 'viewInstalled' }>): void {
     this.#messageQueue.close();
     const undelivered = this.#messageQueue.undelivered;
+    this.#grace.permits.viewInstalled({
+      previous: this.#agreement.view?.members.map(({ name }) => name) ?? [],
+      members: input.members.map(({ name }) => name),
+      knowsAllCommands:
+        this.#agreement.isReached &&
+        this.#loop.dcName === this.#options.self &&
+        !this.#messageQueue.hasUndeliveredCommand,
+      cib: this.cib,
+    });
     this.#agreement.viewInstalled(input);
     this.#applier.viewInstalled(input.number);
     this.#quorum.viewInstalled();
@@ -443,6 +464,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     // Another partition may take over the remote nodes. Their resources keep running.
     if (state === 'lost' && clusterOption(this.cib.configuration, 'no-quorum-policy') !== 'ignore')
       this.#context.emit({ type: 'releaseRemotes', reason: 'this member has no quorum' });
+    if (state !== before && [state, before].includes('lost')) this.#grace.permits.revoke();
     if (state !== before) this.#isResetDue = state === 'lost';
     this.#messageQueue.quorum(state === 'held');
     if (state === 'uncertain') this.#loop.take({ type: 'unfit' });

@@ -25,6 +25,7 @@ import type { OutageWatch } from './dc/outage-watch.ts';
 import type { PlanningReadiness } from './dc/planning-readiness.ts';
 import { isTicketRenewal } from './dc/ticket-expiry.ts';
 import type { ClientRequests } from './member/client-requests.ts';
+import type { FencingGrace } from './member/fencing-grace.ts';
 import type { GracefulLeave } from './member/graceful-leave.ts';
 import type { LocalExecutor } from './member/local-executor.ts';
 import type { LocalNodeState } from './member/local-node-state.ts';
@@ -57,6 +58,7 @@ interface Dependencies {
   readonly loop: DcLoop;
   readonly readiness: PlanningReadiness;
   readonly outages: OutageWatch;
+  readonly grace: FencingGrace;
   readonly requests: ClientRequests;
   readonly localState: LocalNodeState;
   readonly gracefulLeave: GracefulLeave;
@@ -165,6 +167,8 @@ export class MessageApplier {
       const isHealthy = isConflictFree(before, node, begunAlone);
       this.#context.emit({ type: 'memberJoined', node, incarnation, isConflictFree: isHealthy });
     }
+    if (message.type === 'result' && message.view === position.view)
+      this.#deps.grace.operationEnding({ node: from, resource: message.resource });
     const applied = applyMessage(before, from, message, this.#deps.agreement.commonFeatureSet, position);
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);

@@ -74,6 +74,9 @@ export const reportsOutages = 10;
 /** From this feature set on, the result of a failed operation carries the agent's last output. */
 export const sendsFailureOutput = 10;
 
+/** A result names the view in which its operation ended (`member/start-permits.ts`). */
+export const sendsResultView = 11;
+
 /** From this feature set on, members answer the cluster query for the state of their load balancers. */
 export const reportsDirectors = 10;
 

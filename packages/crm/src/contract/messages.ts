@@ -125,6 +125,8 @@ export interface ResultMessage extends OperationResult {
   readonly type: 'result';
   /** The last lines of output of a failed operation. It is logged by all members and is not part of the CIB. */
   readonly output?: string;
+  /** During a grace period, the view in which the operation ended. A resent result is delivered in a later one. */
+  readonly view?: number;
 }
 
 interface Cancelled {
@@ -392,6 +394,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     hasSucceeded: Type.Boolean(),
     expectedExitCode: Type.Integer(),
     output: Type.Optional(Type.String()),
+    view: Type.Optional(Type.Integer()),
   }),
   cancelled: Type.Object({ operationId: text, resource: text, removed: names }),
   forgotten: Type.Object({ operationId: text, resource: text, records: Type.Optional(names) }),

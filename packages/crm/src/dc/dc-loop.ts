@@ -236,6 +236,7 @@ export class DcLoop {
     const isExecuted = until === undefined && plan.actions.length > 0;
     const next = isExecuted ? 'executing' : dc.pending.awaitsResults() || until !== undefined ? 'waiting' : 'idle';
     this.take({ type: 'scheduled', next });
+    if (dc.needsFollowUp && this.state === 'dc.executing') this.take({ type: 'outdated' });
   }
 
   /**
@@ -329,7 +330,11 @@ export class DcLoop {
   #settle(): void {
     const { dc, context, position } = this.#parts;
     this.#becomeIdle();
-    if (this.#parts.grace.forPlanning().length > 0) return; // not idle yet: the end of a grace period triggers a new plan
+    if (this.#parts.grace.forPlanning().length > 0) {
+      // The cluster is not idle yet: the end of a grace period triggers a new plan.
+      if (this.#waitingActions.actions.length > 0) context.post({ type: 'waiting', ...noWaitingActions });
+      return;
+    }
     const last = dc.records.at(-1)?.id;
     context.post({ type: 'settled', asOf: position(), ...(last === undefined ? {} : { transitionId: last }) });
   }

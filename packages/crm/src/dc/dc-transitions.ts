@@ -5,7 +5,7 @@
  * It executes what `controller.machine.ts` decides. Its state is discarded when the node stops being DC; operations
  * still running by then are recorded as pending in the status.
  */
-import { type Cib, clusterOption, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
+import { type Cib, clusterOption, type Location, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
 import { counted, elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
@@ -13,7 +13,7 @@ import { abortAll } from '@systole/te';
 import { historyName } from '../contract/transition-action.ts';
 import type { CrmOptions } from '../contract/contract.ts';
 import { withFinalProbe, withStopsFirst } from './final-probe.ts';
-import { asIfPresent, fencedAnyway, withoutAbsent } from './grace-plan.ts';
+import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
 import type { Ordered } from './in-flight.ts';
 import { PendingWork } from './pending-work.ts';
@@ -21,7 +21,7 @@ import { isSamePlan, withSettingsOf } from './same-plan.ts';
 import type { Fenced } from '../contract/messages.ts';
 import { report } from '../contract/reports.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import type { FencingGrace, GracePeriod } from '../member/fencing-grace.ts';
+import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
 import { causeNote, fencingCause } from '../status/fencing-causes.ts';
 import { nodeId, nodeState, targetIncarnation, reportedWatchdogMs } from '../status/node-state.ts';
 import { failureAttributes } from '../status/operations.ts';
@@ -86,13 +86,15 @@ export class DcTransitions {
   readonly #context: CrmContext;
   readonly #grace: FencingGrace;
   /** The lost nodes that were presented as online in the policy engine's last input. */
-  #absent: readonly GracePeriod[] = [];
+  #absent: readonly PlannedAbsence[] = [];
+  #recoveryBans: readonly Location[] = [];
   readonly #makeId: (prefix: string) => string;
   #engine = new TransitionEngine();
   readonly pending: PendingWork;
   #planned: Transition | undefined;
   /** The part of the plan that does not wait for operations in flight. */
   #executable: Transition | undefined;
+  #needsFollowUp = false;
   /** The `scheduleId` that produced the plan. */
   #plannedBy = 0;
   /** The CIB of the last scheduling request. */
@@ -137,6 +139,11 @@ export class DcTransitions {
 
   get progress(): TransitionEngine['current'] {
     return this.#engine.current;
+  }
+
+  /** Whether the plan stops a resource and withholds actions for a grace period, so that the next plan may differ. */
+  get needsFollowUp(): boolean {
+    return this.#needsFollowUp;
   }
 
   get blocked(): readonly BlockedAction[] {
@@ -186,6 +193,7 @@ export class DcTransitions {
   schedule(): void {
     this.#absent = this.#grace.forPlanning();
     const cib = this.pending.beginPlan();
+    this.#recoveryBans = recoveryBans(cib, this.#absent);
     const hasQuorum = this.#context.quorum() === 'held';
     this.#asked = { ...cib, header: { ...cib.header, hasQuorum, dcId: nodeId(cib, this.#options.self) } };
     this.#ask(this.#asked);
@@ -209,7 +217,7 @@ export class DcTransitions {
 
   #ask(about: Cib): void {
     this.#scheduleId += 1;
-    const cib = withClusterFacts(about, this.#options.watchdogMs);
+    const cib = withClusterFacts(withConstraints(about, this.#recoveryBans), this.#options.watchdogMs);
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
   }
 
@@ -237,7 +245,9 @@ export class DcTransitions {
     this.#planned = transition;
     this.#plannedBy = scheduleId;
     const whole = withGuestsFenced(withStopsFirst(withFinalProbe(transition), this.#context.cib()));
-    const rest = withoutAbsent(this.pending.takePlan(whole), this.#context.cib(), this.#absent);
+    const ready = this.pending.takePlan(whole);
+    const rest = withoutAbsent(ready, this.#context.cib(), this.#absent);
+    this.#needsFollowUp = rest !== ready && rest.actions.some(({ operation }) => operation === 'stop');
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;
     const isAllHeld = this.pending.held.length > 0 && !rest.actions.some(hasEffect);

@@ -6,10 +6,20 @@
  * The actions that need an absent node are then removed from the plan, together with those that are unsafe while it has not
  * been fenced.
  */
-import { allPrimitives, type Cib, clusterOption, INFINITY, type Location, type NodeState } from '@systole/cib';
+import {
+  allowsDuplicates,
+  allPrimitives,
+  type Cib,
+  clusterOption,
+  type Configuration,
+  INFINITY,
+  type Location,
+  type NodeState,
+} from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
-import { type GracePeriod, unreachableMark } from '../member/fencing-grace.ts';
+import { type GracePeriod, type PlannedAbsence, unreachableMark } from '../member/fencing-grace.ts';
+import { permitKey, rolesOf } from '../member/start-permits.ts';
 import { isPending, mayRun, newestOf, runsNothing } from '../status/may-run.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from '../status/node-state.ts';
 import { mayActivate } from '../status/operations.ts';
@@ -55,19 +65,18 @@ function asIfReachable(cib: Cib, remote: string): Cib {
       score: INFINITY / 2,
       rules: [],
     }));
-  return {
-    ...cleared,
-    configuration: {
-      ...configuration,
-      constraints: [...configuration.constraints, ...preferences, ...stayInPlace(cib, remote)],
-    },
-  };
+  return withConstraints(cleared, [...preferences, ...stayInPlace(cib, remote)]);
+}
+
+export function withConstraints(cib: Cib, added: readonly Location[]): Cib {
+  if (added.length === 0) return cib;
+  const { configuration } = cib;
+  return { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...added] } };
 }
 
 /** The connection counts towards the load of the member that retries it. A score of 1 keeps that from rebalancing services. */
 function stayInPlace({ configuration, status }: Cib, remote: string): readonly Location[] {
-  const single = configuration.resources.filter(({ kind }) => kind === 'primitive' || kind === 'group');
-  const ids = new Set(allPrimitives(single).map(({ id }) => id));
+  const ids = new Set(uncloned(configuration));
   return status.nodes.flatMap(({ id, name: node = id, history }) =>
     history
       .filter((entry) => ids.has(entry.id) && entry.id !== remote && mayRun(entry))
@@ -82,6 +91,33 @@ function stayInPlace({ configuration, status }: Cib, remote: string): readonly L
   );
 }
 
+const uncloned = ({ resources }: Configuration): readonly string[] =>
+  allPrimitives(resources.filter(({ kind }) => kind === 'primitive' || kind === 'group')).map(({ id }) => id);
+
+/**
+ * Bans for `asIfPresent(cib)`. A resource that has gone down during the wait is recovered on a node that is really present,
+ * even if it would prefer an absent one.
+ */
+export function recoveryBans({ configuration, status }: Cib, periods: readonly PlannedAbsence[]): readonly Location[] {
+  const members = periods.filter(({ isRemote }) => !isRemote);
+  if (members.length === 0) return [];
+  const online = status.nodes.filter(({ inCluster }) => inCluster === 'true');
+  const active = new Set(online.flatMap(({ history }) => history.filter(mayRun).map(({ id }) => id)));
+  const down = uncloned(configuration).filter(
+    (id) => !active.has(id) && members.some(({ permits }) => permits.counts.has(permitKey('started', id))),
+  );
+  return members.flatMap(({ node }) =>
+    down.map((resource): Location => ({
+      kind: 'location',
+      id: `fencing-grace-${node}-bans-${resource}`,
+      resource,
+      node,
+      score: -INFINITY,
+      rules: [],
+    })),
+  );
+}
+
 /** The nodes that the plan fences even though it assumes that they are present, for example after a failed stop. */
 export const fencedAnyway = ({ actions }: Transition, periods: readonly GracePeriod[]): readonly string[] =>
   periods.map(({ node }) => node).filter((node) => actions.some((action) => isFencing(action) && action.node === node));
@@ -89,21 +125,49 @@ export const fencedAnyway = ({ actions }: Transition, periods: readonly GracePer
 const isFencing = ({ kind, operation }: TransitionAction): boolean => kind === 'fence' && operation !== 'on';
 
 /** The part of a plan for `asIfPresent(cib)` that may run now. */
-export function withoutAbsent(transition: Transition, cib: Cib, periods: readonly GracePeriod[]): Transition {
-  const absent = new Set(periods.filter(({ isRemote }) => !isRemote).map(({ node }) => node));
+export function withoutAbsent(transition: Transition, cib: Cib, periods: readonly PlannedAbsence[]): Transition {
+  const members = periods.filter(({ isRemote }) => !isRemote);
+  const absent = new Set(members.map(({ node }) => node));
   if (absent.size === 0) return transition;
   const needsAbsent = ({ node, via, source, target }: TransitionAction): boolean =>
     [node, via, source, target].some((name) => name !== undefined && absent.has(name));
-  const endings = new Set(
-    transition.actions
-      .filter((action) => isEnding(action) && !needsAbsent(action) && endsActiveRole(action, cib))
-      .map(roleKey),
-  );
+  const here = transition.actions.filter((action) => !needsAbsent(action));
+  const endings = here.filter((action) => isEnding(action) && endsActiveRole(action, cib));
+  const moved = new Set(endings.map(roleKey));
+  const counts = countsAfter(here.filter(activates), endings, cib);
+  const isPermitted = (key: string): boolean =>
+    members.every(({ permits }) => permits.isUnrestricted || (permits.counts.get(key) ?? 0) >= (counts.get(key) ?? 1));
   // An absent node may have started resources that this partition does not know of: it was the DC, or it has quorum too.
-  // Only a resource that is active here cannot be among them, so only such a resource may be restarted or moved.
-  const isUnsafe = (action: TransitionAction): boolean => activates(action) && !endings.has(roleKey(action));
+  // A resource cannot be among them if it is active here, or if it has a permit.
+  const isUnsafe = (action: TransitionAction): boolean =>
+    activates(action) &&
+    !allowsDuplicates(cib.configuration, historyName(action)) &&
+    !moved.has(roleKey(action)) &&
+    !isPermitted(keyOf(action));
   const allowed = withoutActions(transition, (one) => !isFencing(one) && (needsAbsent(one) || isUnsafe(one)));
   return withoutPremature(allowed, transition, cib);
+}
+
+const keyOf = (action: TransitionAction): string =>
+  permitKey(
+    action.operation === 'promote' || action.operation === 'demote' ? 'promoted' : 'started',
+    historyName(action),
+  );
+
+/** How many instances of each resource hold each role in this partition once the actions have run. */
+function countsAfter(
+  activations: readonly TransitionAction[],
+  endings: readonly TransitionAction[],
+  { status }: Cib,
+): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  const add = (key: string, count: number): unknown => counts.set(key, (counts.get(key) ?? 0) + count);
+  for (const { history } of status.nodes.filter(({ inCluster }) => inCluster === 'true'))
+    for (const entry of history) for (const role of rolesOf(entry)) add(permitKey(role, entry.id), 1);
+  // The second half of a migration adds no further instance.
+  for (const action of activations) add(keyOf(action), action.operation === 'migrate_from' ? 0 : 1);
+  for (const action of endings) add(keyOf(action), -1);
+  return new Map([...counts].map(([key, count]) => [key, Math.max(1, count)]));
 }
 
 /** Fence devices and connections to remote nodes do no harm if they are started twice. */

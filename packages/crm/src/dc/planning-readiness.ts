@@ -113,7 +113,8 @@ export class PlanningReadiness {
     }
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);
-    if (allAllowDuplicates(cib.configuration)) return clear;
+    // A premature start of such resources is harmless, but fencing a node that is still booting is not.
+    if (allAllowDuplicates(cib.configuration) && !fencesUnseenNodes(cib)) return clear;
     return unseenNodesBarrier(partition) ?? exclusivityBarrier(partition) ?? clear;
   }
 
@@ -149,6 +150,9 @@ export class PlanningReadiness {
 }
 
 const isQuorumIgnored = (cib: Cib): boolean => clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore';
+
+const fencesUnseenNodes = ({ configuration }: Cib): boolean =>
+  clusterOption(configuration, 'fencing-enabled') && clusterOption(configuration, 'startup-fencing');
 
 const namesIn = ({ members }: View): readonly string[] => members.map(({ name }) => name);
 

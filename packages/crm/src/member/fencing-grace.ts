@@ -12,6 +12,7 @@ import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
 import { isLost, nodeState, reportedWatchdogMs, transientAttributes } from '../status/node-state.ts';
+import { type Instance, type Permits, StartPermits } from './start-permits.ts';
 
 /** This timer needs no handler, because deadlines are checked at the end of every step. */
 const graceTimer = 'crm.grace';
@@ -24,6 +25,11 @@ export interface GracePeriod {
   readonly isRemote: boolean;
   /** The node's transient attributes when it was last a member. The status drops them when a node is lost. */
   readonly attributes: NodeState['transientAttributes'];
+}
+
+/** A grace period, with what may be started during it. */
+export interface PlannedAbsence extends GracePeriod {
+  readonly permits: Permits;
 }
 
 export interface QuorumWait {
@@ -48,6 +54,7 @@ export interface FencingGraceParts {
 }
 
 export class FencingGrace {
+  readonly permits = new StartPermits();
   readonly #parts: FencingGraceParts;
   readonly #absences = new Map<string, Absence>();
   readonly #attributes = new Map<string, NodeState['transientAttributes']>();
@@ -75,11 +82,11 @@ export class FencingGrace {
   }
 
   /** The periods that the DC plans with. A partition without quorum fences nothing, and plans with the real status. */
-  forPlanning(): readonly GracePeriod[] {
+  forPlanning(): readonly PlannedAbsence[] {
     this.#follow();
     const { cib, quorum } = this.#parts.context;
     return quorum() === 'held' || clusterOption(cib().configuration, 'no-quorum-policy') === 'ignore'
-      ? this.periods
+      ? this.periods.map((period) => ({ ...period, permits: this.permits.of(period.node) }))
       : [];
   }
 
@@ -114,6 +121,16 @@ export class FencingGrace {
     if (absence?.hadGrace !== true) return {};
     // Delays decide which side wins a fence race, and a machine that is off is not in one.
     return { countsSilence: true, ...(absence.isOff ? { delayMs: -1 } : {}) };
+  }
+
+  /** Called before a result is applied that only the members of this view have received. */
+  operationEnding(instance: Instance): void {
+    this.#follow();
+    this.permits.observe(this.#parts.context.cib(), this.#lostMembers, instance);
+  }
+
+  get #lostMembers(): readonly string[] {
+    return this.periods.filter(({ isRemote }) => !isRemote).map(({ node }) => node);
   }
 
   poweredOff(node: string, devices: readonly string[]): void {
@@ -173,6 +190,7 @@ export class FencingGrace {
       const text = `${node} returned after ${seconds(elapsed(period.since, context.now))} and is not fenced`;
       context.emit(report('info', 'grace.returned', text, { node }));
     }
+    this.permits.observe(cib, this.#lostMembers);
   }
 
   #followQuorum(cib: Cib): void {

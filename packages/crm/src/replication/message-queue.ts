@@ -120,6 +120,11 @@ export class MessageQueue {
     return [...this.#sent.keys()];
   }
 
+  /** Whether a command was sent that other members may have received, although it has not been delivered here. */
+  get hasUndeliveredCommand(): boolean {
+    return this.#sent.values().some(({ message }) => message.type === 'perform');
+  }
+
   /** Returns the message if its sender must be notified. One that will be sent again is kept here and not returned. */
   rejected(id: number, mayRetry: boolean): ControllerMessage | undefined {
     const queued = this.#sent.get(id);
