@@ -15,6 +15,7 @@ export type {
 } from './contract/contract.ts';
 export { checkMessage, type ControllerMessage, type Perform, type Relayed } from './contract/messages.ts';
 export { Controller } from './controller.ts';
+export { asIfPresent, withConstraints } from './dc/grace-plan.ts';
 export { movingResources } from './dc/moving-resources.ts';
 export { recordSuperseded, lastSuperseded } from './replication/superseded.ts';
 export { clusterAuthor } from './contract/messages.ts';

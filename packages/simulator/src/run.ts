@@ -10,7 +10,8 @@ import type { WorldEvent } from './reporting/world-event.ts';
 import { safetyLaws } from './laws/all.ts';
 import type { Violation } from './laws/law.ts';
 import { Settlement } from './laws/l1-convergence.ts';
-import type { MakeNode } from './world/daemons/daemon-run.ts';
+import { runLossDrill } from './loss-drill.ts';
+import type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
 import { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
 import { WALL_ORIGIN } from './world/machines/machine.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
@@ -66,7 +67,16 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
   let began = false;
   const early: WorldEvent[] = [];
+  const nodes = new Map<number, SimNode>();
+  /** The machine whose daemon is being started. */
+  let starting = 0;
+  const makeNode: MakeNode = (start) => {
+    const node = subject.makeNode(start);
+    nodes.set(starting, node);
+    return node;
+  };
   const see = (event: WorldEvent): void => {
+    if (event.type === 'daemonStarted') starting = event.machine;
     // Skip datagrams. They are most of the events, and laws and transcripts only concern their effects.
     if (event.type === 'seen' && event.seen.effect.type === 'transmit') return;
     if (!began) {
@@ -84,7 +94,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
   const world = new World({
     plan,
-    makeNode: subject.makeNode,
+    makeNode,
     makeRemote: subject.makeRemote ?? shippedRemote,
     schedule: subject.schedule,
     see,
@@ -101,9 +111,10 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
   const isFine = (): boolean => violation === undefined;
   /** Runs for `ms`, or until a law is violated. */
-  const advance = (ms: number): void => {
+  const advance = (ms: number): boolean => {
     const until = world.now + ms;
     while (isFine() && world.events.step(until)) continue;
+    return isFine();
   };
 
   /** Runs the fault phase. */
@@ -116,10 +127,8 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
 
   /** Runs until the cluster has converged and stays converged. */
-  const settle = (): void => {
+  const settle = (stableMs: number): void => {
     const quietAt = world.now;
-    const stableMs =
-      share(plan.seed, 'rest') < LONG_STABLE_SHARE && plan.settings.careless !== true ? LONG_STABLE_MS : STABLE_MS;
     let stableSince: number | undefined;
     while (isFine()) {
       advance(500);
@@ -132,6 +141,15 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
         broken('L1', `${timeoutMs / 1000} s after all faults have stopped: ${what}`);
       }
     }
+  };
+
+  const drill = (): void => {
+    const text = runLossDrill({ plan, world, nodeOn: ({ id }) => nodes.get(id), advance });
+    if (text !== undefined) broken('L4', text);
+    // Only the shutdown needs a whole cluster again.
+    if (!plan.settings.fencing || !isFine()) return;
+    world.endFaults();
+    settle(0);
   };
 
   /** Shuts down all nodes at once. Skipped without fencing, where a failed stop would block its node forever. */
@@ -149,10 +167,11 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
 
   endure();
-  settle();
+  settle(share(plan.seed, 'rest') < LONG_STABLE_SHARE && plan.settings.careless !== true ? LONG_STABLE_MS : STABLE_MS);
   const placement = [...world.machines, ...world.remotes].flatMap(({ id, name }) =>
     world.services.running(id).map(({ instance, state }) => `${name} ${instance} ${state}`),
   );
+  if (plan.settings.lossDrill === true && isFine()) drill();
   shutDown();
   return {
     plan,

@@ -28,7 +28,120 @@ const locks = ['--locks'];
 
 const powerFaults = ['--power-faults'];
 
+/** The 60 seeds that anyone would try first must catch a defect in these safety mechanisms. */
+const inMixedSeeds = (took: number): Pick<Variant, 'first' | 'seeds' | 'took' | 'with'> => ({
+  first: 1,
+  seeds: 60,
+  took,
+  with: ['--mixed'],
+});
+
 export const variants: readonly Variant[] = [
+  {
+    name: 'grace period: every start is allowed',
+    file: 'crm/src/dc/grace-plan.ts',
+    find: '(needsAbsent(one) || isUnsafe(one))',
+    replace: 'needsAbsent(one)',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'grace period: it also applies without fencing',
+    file: 'cib/src/options/fencing-grace.ts',
+    find: "if (!clusterOption(configuration, 'fencing-enabled')) return 'fencingDisabled';",
+    replace: '',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'grace period: a new DC assumes that it knows all commands',
+    file: 'crm/src/member/start-permits.ts',
+    find: 'if (!knowsAllCommands || hasRival) return;',
+    replace: 'if (hasRival) return;',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'grace period: a resource with a pending stop counts as active',
+    file: 'crm/src/member/start-permits.ts',
+    find: 'if (!isEnding && entry.operations.some(isPending)) continue;',
+    replace: '',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'grace period: a start needs a stop in the same plan',
+    file: 'crm/src/dc/grace-plan.ts',
+    find: '!isPermitted(keyOf(action))',
+    replace: 'true',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'grace period: the absent node is fenced immediately',
+    file: 'crm/src/member/fencing-grace.ts',
+    find: 'until: later(since, graceMs), isRemote',
+    replace: 'until: later(since, graceMs / 10), isRemote',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'pending operations: those on different nodes never conflict',
+    file: 'crm/src/dc/hold-back.ts',
+    find: '(affectsOthers(operation) && affectsOthers(running.operation))',
+    replace: 'false',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'pending operations: a new DC ignores those of the previous one',
+    file: 'crm/src/dc/in-flight.ts',
+    find: 'return [...own, ...recorded(cib).filter(({ id }) => !ids.has(id))];',
+    replace: 'return own;',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'replicated settings: a node that missed a change does not adopt it',
+    file: 'node/src/network/settings-replica.ts',
+    find: 'this.#newest = announcement;',
+    replace: '',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'replicated settings: a changed timing is saved but not applied',
+    file: 'node/src/network/network.ts',
+    find: 'this.#settings = messaging ?? this.#settings;',
+    replace: 'this.#settings = { ...this.#settings, links: (messaging ?? this.#settings).links };',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'allow-duplicates: as a default, it disables dc-deadtime',
+    file: 'crm/src/dc/planning-readiness.ts',
+    find: ' && !fencesUnseenNodes(cib)',
+    replace: '',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'allow-duplicates: one such resource ends the wait for all others',
+    file: 'cib/src/configuration/duplicates.ts',
+    find: "resources.every(({ kind, id }) => kind === 'template' || allowsDuplicates(configuration, id))",
+    replace: 'resources.some(({ id }) => allowsDuplicates(configuration, id))',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'allow-duplicates: a node without quorum refuses the start',
+    file: 'crm/src/member/local-executor.ts',
+    find: 'if (allowsDuplicates(cib.configuration, resource)) return undefined;',
+    replace: '',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'resilience: quorum is assumed to hold',
+    file: 'status/src/resilience/quorum.ts',
+    find: 'if (keepsRunning(facts, remaining)) return [];',
+    replace: 'if (remaining.length > 0) return [];',
+    ...inMixedSeeds(0),
+  },
+  {
+    name: 'resilience: placement is not checked',
+    file: 'status/src/resilience/losses.ts',
+    find: 'problems.push(...placementProblems(facts, name, stranded, this.#missing));',
+    replace: '',
+    ...inMixedSeeds(0),
+  },
   {
     name: 'power: fencing waits for the machine to power on',
     file: 'stonith/src/devices/provider.ts',

@@ -141,7 +141,7 @@ export class DcTransitions {
     return this.#engine.current;
   }
 
-  /** Whether the plan stops a resource and withholds actions for a grace period, so that the next plan may differ. */
+  /** Whether the plan stops a resource and withholds other actions, so that the next plan may differ. */
   get needsFollowUp(): boolean {
     return this.#needsFollowUp;
   }
@@ -245,9 +245,8 @@ export class DcTransitions {
     this.#planned = transition;
     this.#plannedBy = scheduleId;
     const whole = withGuestsFenced(withStopsFirst(withFinalProbe(transition), this.#context.cib()));
-    const ready = this.pending.takePlan(whole);
-    const rest = withoutAbsent(ready, this.#context.cib(), this.#absent);
-    this.#needsFollowUp = rest !== ready && rest.actions.some(({ operation }) => operation === 'stop');
+    const rest = withoutAbsent(this.pending.takePlan(whole), this.#context.cib(), this.#absent);
+    this.#needsFollowUp = rest !== whole && rest.actions.some(({ operation }) => operation === 'stop');
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;
     const isAllHeld = this.pending.held.length > 0 && !rest.actions.some(hasEffect);

@@ -12,6 +12,7 @@ import {
   type Cib,
   clusterOption,
   type Configuration,
+  fencingFailuresAttribute,
   INFINITY,
   type Location,
   type NodeState,
@@ -38,7 +39,11 @@ const asMember = (state: NodeState, attributes: NodeState['transientAttributes']
   inCluster: 'true',
   controller: 'online',
   join: 'member',
-  transientAttributes: attributes,
+  // Every member holds a copy of the cluster's record of failures, and only those of the present ones are current.
+  transientAttributes: attributes.map((set) => ({
+    ...set,
+    pairs: set.pairs.filter(({ name }) => name !== fencingFailuresAttribute),
+  })),
 });
 
 /**

@@ -203,6 +203,10 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
       ),
       ...(disks.length > 0 ? byMessages : fencing && !watchdog ? devices : []),
     ],
+    resourceDefaults: attributeSets(
+      'defaults',
+      settings.duplicatesByDefault === true ? { 'allow-duplicates': 'true' } : {},
+    ),
     fencingLevels: [],
     alerts: settings.alerts === true ? [people] : [],
     constraints: resources.flatMap(({ id, prefers, with: beside }) => [

@@ -28,6 +28,8 @@ import { quorumSurvivesChanges } from './s36-one-quorum.ts';
 import { removedNodesStayRemoved } from './s37-removed-nodes.ts';
 import { changesAreHarmless } from './s38-online-changes.ts';
 import { clusterStopsCleanly } from './s39-cluster-stop.ts';
+import { oneOperationPerResource } from './s45-one-operation.ts';
+import { sparesBootingNodes } from './s46-booting-nodes.ts';
 import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { commandsAreHarmless } from './s41-careless-commands.ts';
@@ -86,6 +88,8 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   mistakesAreContained(),
   keepsDeadlines(),
   clusterStopsCleanly(),
+  oneOperationPerResource(),
+  sparesBootingNodes(),
   ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),
   ...(settings.careless === true ? [commandsAreHarmless()] : []),
   ...(settings.fencing ? [oneMachinePerName()] : []),

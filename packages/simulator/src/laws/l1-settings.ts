@@ -45,14 +45,13 @@ function settingsOf(machine: Machine, world: World): Described {
 /** The values that the operator's commands must have resulted in. */
 function expectedSettings(world: World): Described {
   const names = world.machines.map(({ name }) => name);
-  const common = { nodes: listed(names), 'nodes in the CIB': listed(names) };
-  if (world.settings.spares === undefined) return common;
   const { suspectMs, links } = world.memberChanges.acknowledged;
+  const common = { nodes: listed(names), 'nodes in the CIB': listed(names), 'timing in effect': suspectMs?.toString() };
+  if (world.settings.spares === undefined) return common;
   return {
     ...common,
     votes: listed(names.map((name) => `${name}=1`)),
     'links in effect': numbers([...links].map((id) => ({ id }))),
-    'timing in effect': suspectMs?.toString(),
   };
 }
 

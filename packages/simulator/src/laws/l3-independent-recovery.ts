@@ -1,12 +1,13 @@
 /**
- * L3: operations in flight do not delay independent recovery. The law runs the policy engine on the DC's current CIB to
- * find the actions that could start. It determines independence from the run's settings, not from the code under test:
+ * L3: operations in flight and grace periods do not delay independent recovery. The law runs the policy engine on the DC's
+ * current CIB to find the actions that could start. It determines independence from the run's settings, not from the code under test:
  * resources are related if `with` connects them, and so is everything that runs on or hosts a remote or guest node.
  */
 import { type Cib, withClusterFacts } from '@systole/cib';
 import type { CrmEffect } from '@systole/crm';
 import { schedule, type Transition, type TransitionAction } from '@systole/pe';
 import { type ClusterSettings } from '../plan/settings.ts';
+import { GracePeriods } from './l3-grace-periods.ts';
 import type { Law, TrueWorld } from './law.ts';
 
 /**
@@ -31,7 +32,8 @@ interface Dc {
   hasQuorum: boolean;
   /** Fencing has failed or a command was refused, and the DC has not planned since. */
   hasGivenUp: boolean;
-  /** Until this time the DC is paused, or a lost node is in its grace period. */
+  readonly graces: GracePeriods;
+  /** Until this time the DC is paused. */
   pausedUntil: number;
   /** Until this time the DC must not plan, for example because nodes may still be booting. */
   barrierUntil: number;
@@ -47,7 +49,8 @@ export function recoversIndependently(): Law {
   const daemons = new Map<number, Dc>();
   return {
     id: 'L3',
-    statement: 'fencing, and actions that are independent of the operations in flight, do not wait for them',
+    statement:
+      'fencing, and actions that are independent of the operations in flight and of awaited nodes, do not wait for them',
     see: (event, world) => {
       if (event.type === 'daemonStarted') daemons.set(event.daemon, newDc(event.machine));
       if (event.type === 'daemonEnded') daemons.delete(event.daemon);
@@ -61,7 +64,10 @@ export function recoversIndependently(): Law {
       // An idle daemon causes no events, so check the state before this event, which has lasted since `changedAt`.
       const text = world.now - dc.checkedAt < checkIntervalMs ? undefined : check(dc, world);
       if (event.type === 'cib') dc.cib = event.cib;
-      if (event.type === 'seen' && event.seen.part === 'crm') note(dc, event.seen.effect, world.now);
+      if (event.type === 'seen' && event.seen.part === 'crm') {
+        dc.graces.see(event.seen.effect, world.settings.noQuorumPolicy === 'ignore');
+        note(dc, event.seen.effect, world.now);
+      }
       dc.changedAt = world.now;
       return text;
     },
@@ -73,6 +79,7 @@ const newDc = (machine: number): Dc => ({
   isDc: false,
   hasQuorum: false,
   hasGivenUp: false,
+  graces: new GracePeriods(),
   pausedUntil: 0,
   barrierUntil: 0,
   checkedAt: 0,
@@ -106,7 +113,6 @@ function note(dc: Dc, effect: CrmEffect, now: number): void {
   } else if (effect.type === 'report') {
     const { event, fields } = effect;
     if (event === 'controller.state') dc.isDc = String(fields['to']).startsWith('dc.');
-    if (event === 'grace.started') pause(dc, now + Number(fields['graceMs']));
     if (event.startsWith('quorum.')) dc.hasQuorum = event === 'quorum.held';
     if (['fencing.failed', 'fencing.refused', 'operation.refused'].includes(event)) dc.hasGivenUp = true;
     if (!dc.isDc || !dc.hasQuorum || dc.hasGivenUp) dc.due = new Map();
@@ -114,18 +120,20 @@ function note(dc: Dc, effect: CrmEffect, now: number): void {
 }
 
 function check(dc: Dc, world: TrueWorld): string | undefined {
-  const { cib, asked, isDc, hasQuorum, hasGivenUp, pausedUntil, barrierUntil, orders } = dc;
+  const { asked, graces, isDc, hasQuorum, hasGivenUp, pausedUntil, barrierUntil, orders } = dc;
   const before = dc.due;
   dc.checkedAt = world.now;
   dc.due = new Map();
-  if (cib === undefined || asked === undefined || !isDc || !hasQuorum || hasGivenUp) return undefined;
+  if (dc.cib === undefined || asked === undefined || !isDc || !hasQuorum || hasGivenUp) return undefined;
+  const cib = graces.isRunning ? graces.withoutLosses(dc.cib) : dc.cib;
   if (world.now < Math.max(pausedUntil, barrierUntil)) return undefined;
   const sent = [...orders.values()].filter((one) => one !== undefined);
   const inFlight = [...sent, ...pendingIn(cib)];
-  if (inFlight.length === 0 || sent.length < orders.size) return undefined;
+  if ((inFlight.length === 0 && !graces.isRunning) || sent.length < orders.size) return undefined;
   const { transition } = schedule(withClusterFacts({ ...cib, header: asked.cib.header }), { now: asked.at });
   const independent = firstActions(transition).filter((action) => {
     const instances = instancesOf(action, cib, transition);
+    if (graces.isRunning && !graces.isDue(action, transition)) return false;
     return inFlight.every((one) => isIndependent(action, instances, one, world.settings));
   });
   dc.due = new Map(
@@ -135,7 +143,8 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
   );
   const late = [...dc.due].filter(([, since]) => world.now - since > timeoutMs).map(([name]) => name);
   if (late.length === 0) return undefined;
-  return `${world.nameOf(dc.machine)} has delayed ${late.join(', ')} during ${nameOf(inFlight[0] as Operation)}`;
+  const during = inFlight[0] === undefined ? 'a grace period' : nameOf(inFlight[0]);
+  return `${world.nameOf(dc.machine)} has delayed ${late.join(', ')} during ${during}`;
 }
 
 const nameOf = ({ operation, resource, node }: Operation): string =>

@@ -5,7 +5,7 @@
  * Premature fencing is checked in every run. The other two parts are checked only while no other fault can explain a
  * stop or a delay.
  */
-import { type Cib, fencingGraceMs, type NodeState } from '@systole/cib';
+import { type Cib, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../plan/settings.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -22,8 +22,19 @@ const powerCheckMs = 500;
 
 export const graceLaws = (settings: ClusterSettings): readonly Law[] =>
   settings.graceMs === undefined || !settings.fencing
-    ? []
+    ? [hasNoGracePeriod]
     : [waitsForLostNodes(settings), pauseRestartsNothing(settings), powerCutIsNotWaitedFor(settings)];
+
+/** Without fencing, only a prompt stop on the other side of a partition prevents a second copy. */
+const hasNoGracePeriod: Law = {
+  id,
+  statement: 'there is no grace period unless it is configured and fencing is enabled',
+  see: (event, world) => {
+    const effect = event.type === 'seen' ? event.seen.effect : undefined;
+    if (event.type !== 'seen' || effect?.type !== 'report' || effect.event !== 'grace.started') return undefined;
+    return `${world.nameOf(event.machine)} begins a grace period, which must not apply in this cluster`;
+  },
+};
 
 const isLost = ({ inCluster, expected, isRemote }: NodeState): boolean =>
   inCluster === 'false' && expected === 'member' && isRemote !== true;
@@ -31,7 +42,7 @@ const isLost = ({ inCluster, expected, isRemote }: NodeState): boolean =>
 const hasFailedToStop = ({ history }: NodeState): boolean =>
   history.some(({ operations }) => operations.some((one) => one.operation === 'stop' && one.exitCode !== 0));
 
-function waitsForLostNodes({ watchdog }: ClusterSettings): Law {
+function waitsForLostNodes({ watchdog, graceMs: configuredMs = 0 }: ClusterSettings): Law {
   /** For each daemon, the nodes that its CIB lists as lost, and since when. */
   const lostSince = new Map<number, ReadonlyMap<string, { readonly at: number; readonly graceMs: number }>>();
   const cibs = new Map<number, Cib>();
@@ -45,7 +56,10 @@ function waitsForLostNodes({ watchdog }: ClusterSettings): Law {
       const { daemon, seen } = event;
       if (seen.effect.type === 'cibChanged') {
         const { configuration, status } = seen.effect.after;
-        const graceMs = Math.min(fencingGraceMs(configuration), watchdog === true ? 2 * WATCHDOG_MS : Infinity);
+        const graceMs = Math.min(
+          hasGraceSetting(configuration) ? configuredMs : 0,
+          watchdog === true ? 2 * WATCHDOG_MS : Infinity,
+        );
         const before = lostSince.get(daemon);
         const names = status.nodes.filter(isLost).map((state) => state.name ?? state.id);
         lostSince.set(daemon, new Map(names.map((name) => [name, before?.get(name) ?? { at: world.now, graceMs }])));
@@ -110,7 +124,7 @@ function powerCutIsNotWaitedFor(settings: ClusterSettings): Law {
     statement: 'a machine that is off is fenced without waiting for the grace period',
     see: (event, world) => {
       if (isOver) return undefined;
-      if (event.type === 'cib') hasGrace = fencingGraceMs(event.cib.configuration) > 0;
+      if (event.type === 'cib') hasGrace = hasGraceSetting(event.cib.configuration);
       if (event.type === 'quiet') isOver = true;
       if (event.type === 'fault') {
         const { fault } = event;

@@ -2,12 +2,14 @@
  * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
  * laws that forbid a second copy or a start without quorum, which `withoutDuplicates` hides the resource from.
  */
-import type { ClusterSettings } from '../plan/settings.ts';
+import { type ClusterSettings, guestMachines, hasWatchdogs } from '../plan/settings.ts';
+import { firstNameOf } from '../world/services/services.ts';
 import { LastReports, tagText } from './last-reports.ts';
 import type { Law } from './law.ts';
 
 /** Time for a new view's CIB, probes, a stop and a start. No stop timeout or `dc-deadtime` fits into it. */
 const SETTLE_MS = 4000;
+const DEADTIME_MS = 20_000;
 const CHECK_INTERVAL_MS = 250;
 
 /** The faults that leave every running daemon and agent working normally. */
@@ -22,21 +24,35 @@ export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
   return {
     ...law,
     see: (event, world) => {
-      const isAboutOne = (event.type === 'service' || event.type === 'operation') && ids.includes(event.instance);
+      const isAboutOne =
+        (event.type === 'service' || event.type === 'operation') && ids.includes(firstNameOf(event.instance));
       return isAboutOne ? undefined : law.see(event, world);
     },
   };
 }
 
+/** How long a new partition may be without a copy, because of the waits that protect other resources and nodes. */
+function waitMs(settings: ClusterSettings, hasQuorum: boolean, mayHaveRebooted: boolean): number {
+  const { fencing, graceMs = 0, resources } = settings;
+  if (!hasQuorum && hasWatchdogs(settings)) return Infinity;
+  const bootMs = mayHaveRebooted ? DEADTIME_MS : 0;
+  if (fencing) return Math.max(graceMs, bootMs);
+  const stopsMs = resources.filter((one) => one.allowsDuplicates !== true).map(({ timeoutMs = 4000 }) => 2 * timeoutMs);
+  return hasQuorum && stopsMs.length > 0 ? bootMs + stopsMs.reduce((sum, ms) => sum + ms) : 0;
+}
+
 export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
   const ids = idsIn(settings);
-  if (ids.length === 0) return [];
+  // A copy on a remote or guest node belongs to no partition.
+  if (ids.length === 0 || (settings.remotes ?? 0) + guestMachines(settings).length > 0) return [];
   const lastReports = new LastReports();
+  let mayHaveRebooted = false;
   let [applies, checkAt] = [true, Infinity];
   const see: Law['see'] = (event, world) => {
     lastReports.see(event, world.now);
     if (event.type === 'fault') {
       applies &&= cleanFaults.has(event.fault.kind);
+      mayHaveRebooted ||= event.fault.kind !== 'partition';
       checkAt = world.now + SETTLE_MS;
     }
     if (!applies || world.now < checkAt) return undefined;
@@ -47,7 +63,13 @@ export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
       const members = partition.map(({ machine }) => machine);
       for (const id of ids) {
         const copies = members.filter((machine) => world.running(machine).some(({ instance }) => instance === id));
-        if (copies.length === 1) continue;
+        const viewMs = world.now - Math.max(...partition.map(({ activeAt }) => activeAt));
+        const hasQuorum = partition.every(({ quorum }) => quorum === 'held');
+        if (
+          copies.length === 1 ||
+          (copies.length === 0 && viewMs < SETTLE_MS + waitMs(settings, hasQuorum, mayHaveRebooted))
+        )
+          continue;
         const names = members.map((machine) => world.nameOf(machine)).join(', ');
         return `${id} has ${copies.length} copies in the partition of ${names}`;
       }

@@ -1,5 +1,6 @@
 /** Every fault that can occur in a run, as data. `world/inject-fault.ts` applies them. */
 import type { DiskMessage } from '@systole/stonith';
+import type { AimedFault } from './aimed-fault.ts';
 import type { OperatorCommand } from './operator-command.ts';
 
 export interface AgentFault {
@@ -121,6 +122,7 @@ export type Fault =
   | { readonly kind: 'remoteCrash'; readonly remote: number; readonly forMs: number }
   | { readonly kind: 'remotePause'; readonly remote: number; readonly forMs: number }
   | { readonly kind: 'remotePower'; readonly remote: number; readonly forMs: number }
+  | AimedFault
   | { readonly kind: 'operator'; readonly command: OperatorCommand };
 
 export type FaultKind = Fault['kind'];

@@ -14,7 +14,7 @@ const recoveryMs = 8000;
 export function withGrace(plan: FaultPlan, isForced: boolean): FaultPlan {
   const { seed } = plan;
   if (!isForced && share(seed, 'grace') >= graceShare) return plan;
-  const graceMs = pick([3000, 8000, 20_000, 35_000], seed, 'graceMs');
+  const graceMs = plan.settings.graceMs ?? pick([3000, 8000, 20_000, 35_000], seed, 'graceMs');
   const settings = { ...plan.settings, graceMs };
   if (share(seed, 'gracePrologue') < 0.5) return { ...plan, settings };
 

@@ -20,6 +20,7 @@ import {
   temporaryOperations,
   tieRules,
 } from './operator-command.ts';
+import { aimedActions, nodeRoles } from './aimed-fault.ts';
 import type { FaultKind } from './fault.ts';
 
 const defaults: ClusterSettings = {
@@ -171,6 +172,13 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   remoteCrash: Type.Object({ remote, forMs: ms }),
   remotePause: Type.Object({ remote, forMs: ms }),
   remotePower: Type.Object({ remote, forMs: ms }),
+  aimed: Type.Object({
+    action: oneOf(...aimedActions),
+    role: oneOf(...nodeRoles),
+    resource: id,
+    on: Type.Optional(id),
+    forMs: ms,
+  }),
   operator: Type.Object({ command: Type.Object({ type: oneOf(...Object.keys(commands)) }) }), // the other fields are checked by `checkCommand`
 };
 
@@ -212,6 +220,8 @@ const settingsShape = Type.Object({
       closed,
     ),
   ),
+  duplicatesByDefault: Type.Optional(Type.Boolean()),
+  lossDrill: Type.Optional(Type.Boolean()),
   spellingSeed: Type.Optional(Type.Integer()),
   alerts: Type.Optional(Type.Boolean()),
   locks: Type.Optional(Type.Boolean()),

@@ -16,6 +16,8 @@ import { withDegradedPrelude } from './degraded-machines.ts';
 import { mistakenOperatorPlan } from './mistaken-operator.ts';
 import { powerFaultPlan, withDeadMachines } from './power-faults.ts';
 import { rareFaultsFor } from './rare-faults.ts';
+import { quorumChangePlan } from './quorum-changes.ts';
+import { adaptedTo, situationFor, withSituation } from './situations.ts';
 import { type FaultPlan, type PlanEntry } from './fault-plan.ts';
 import {
   type ClusterSettings,
@@ -77,6 +79,12 @@ export interface PlanLimits {
   readonly isResized?: boolean;
   /** An operator runs procedures at the worst moment. Excludes all other variations. */
   readonly isCareless?: boolean;
+  /** Every plan changes the votes, the tie-breaking rule or the quorum device. All other limits are ignored. */
+  readonly changesQuorum?: boolean;
+  /** Every cluster of a fixed size goes through one of the `situations.ts` before its other faults. */
+  readonly hasSituation?: boolean;
+  /** Every run tests a prediction of the resilience analysis. */
+  readonly hasLossDrill?: boolean;
 }
 
 const WITNESS_SHARE = 0.06;
@@ -92,11 +100,13 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
     return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
   }
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
+  if (limits.changesQuorum === true) return quorumChangePlan(seed);
   const isResized = limits.isResized === true;
+  const situation = limits.hasSituation === true && !isResized ? situationFor(seed, limits) : undefined;
   const chosen = isResized
     ? withSpares(settingsFor(seed, { ...limits, hasCorosync: false }, foundersFor(seed)))
-    : settingsFor(seed, limits);
-  const settings = withLongTimeouts(seed, chosen);
+    : settingsFor(seed, limits, Math.max(sizeFor(seed, limits), situation?.nodesMin ?? 1));
+  const settings = withLongTimeouts(seed, situation === undefined ? chosen : adaptedTo(situation, chosen, seed));
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
   const enabled = faultKinds.filter((kind) => share(seed, 'enabled', kind) < 0.45);
   const meanGap = between(800, 6000, seed, 'gap');
@@ -122,7 +132,8 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
   const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
-  const plain = withDeadMachines({ seed, settings, faultsMs, entries: kept });
+  const random = withDeadMachines({ seed, settings, faultsMs, entries: kept });
+  const plain = situation === undefined ? random : withSituation(random, situation);
   const plan = isResized ? withMemberChanges(plain) : withGrace(withDegradedPrelude(plain), limits.hasGrace === true);
   return limits.isStopped === true ? withClusterStops(plan) : plan;
 }
@@ -206,6 +217,7 @@ function settingsFor(seed: number, limits: PlanLimits, nodes = sizeFor(seed, lim
     ...(share(seed, 'spelling') < 0.3 ? { spellingSeed: seed } : {}),
     ...(limits.hasAlerts === true ? { alerts: true } : {}),
     ...(limits.hasLocks === true ? { locks: true } : {}),
+    ...(limits.hasLossDrill === true ? { lossDrill: true } : {}),
   };
 }
 
@@ -306,6 +318,7 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'power':
     case 'leave':
       return { kind, node, forMs };
+    case 'aimed':
     case 'stun':
     case 'copy':
     case 'witness':

@@ -70,6 +70,10 @@ export interface ClusterSettings {
   /** How kernels report that part of a service has exited. If absent, only the next monitor detects it. */
   readonly hints?: HintKind;
   readonly resources: readonly ResourceSettings[];
+  /** `rsc_defaults allow-duplicates=true`, which fence devices inherit too. All `resources` must allow duplicates. */
+  readonly duplicatesByDefault?: boolean;
+  /** After convergence, a node whose loss is predicted to be survived loses power (law L4). */
+  readonly lossDrill?: boolean;
   /** Cluster options are written in several sets, under former names and in mixed letter case, as this seed decides. */
   readonly spellingSeed?: number;
   /** Alerts are configured. */

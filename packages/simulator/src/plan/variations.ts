@@ -44,27 +44,30 @@ export const variations = [
   { flag: 'mistakes', limit: 'hasMistakes', text: 'nothing fails, but an operator makes configuration mistakes' },
   { flag: 'unfenced', limit: 'isUnfenced', text: 'no cluster has fencing, and no fault keeps a node from stopping' },
   { flag: 'ignore-quorum', limit: 'ignoresQuorum', text: 'every cluster has no-quorum-policy=ignore' },
+  { flag: 'quorum-changes', limit: 'changesQuorum', text: 'votes, tie breakers and the quorum device change online' },
+  { flag: 'situations', limit: 'hasSituation', text: 'every cluster meets a situation that needs a safety mechanism' },
+  { flag: 'loss-drill', limit: 'hasLossDrill', text: 'every run tests a prediction of the resilience analysis' },
 ] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
 
 /** The probability of each variation in a mixed seed, which gives about three per seed. */
 const MIXED_SHARE = 0.25;
 
-/** A lower probability for the variations that disable other laws or faults. */
-const RESTRICTING_SHARE = 0.08;
-const restricting: ReadonlySet<string> = new Set([
-  'members',
-  'power-faults',
-  'stop-all',
-  'mistakes',
-  'unfenced',
-  'ignore-quorum',
-]);
+/** The variations that disable other laws or faults are rarer, and those that only add a phase are more frequent. */
+const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], number>>> = {
+  members: 0.08,
+  'power-faults': 0.08,
+  careless: 0,
+  'stop-all': 0.08,
+  mistakes: 0.08,
+  unfenced: 0.08,
+  'ignore-quorum': 0.08,
+  'quorum-changes': 0.05,
+  situations: 0.9,
+  'loss-drill': 0.6,
+};
 
 /** `limits` plus the variations that this seed chooses. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {
-  const drawn = variations.filter(
-    ({ flag }) =>
-      flag !== 'careless' && share(seed, 'mixed', flag) < (restricting.has(flag) ? RESTRICTING_SHARE : MIXED_SHARE),
-  );
+  const drawn = variations.filter(({ flag }) => share(seed, 'mixed', flag) < (otherShares[flag] ?? MIXED_SHARE));
   return { ...limits, ...Object.fromEntries(drawn.map(({ limit }) => [limit, true])) };
 }

@@ -36,7 +36,7 @@ export interface FaultyParts {
   readonly isQuiet: () => boolean;
 }
 
-export function inject(fault: Fault, parts: FaultyParts): void {
+export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyParts): void {
   const { events, machines, daemons, remotes, guests, network, services, agents, fence, operator, device, fenceDisks } =
     parts;
   const all = machines.all.map(({ id }) => id);

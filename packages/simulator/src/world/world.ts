@@ -10,6 +10,7 @@ import type { ScheduleOutcome } from '@systole/crm';
 import type { Epoch, QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
 import { EventQueue } from '../determinism/event-queue.ts';
+import { AimedFaults } from './aimed-faults.ts';
 import { Agents } from './services/agents.ts';
 import { fenceDisksFor } from '../configuration/cluster-configuration.ts';
 import { deviceFor, initialFile, nodeConfigurationFor } from '../configuration/node-configuration.ts';
@@ -61,15 +62,30 @@ export class World {
   readonly #see: (event: WorldEvent) => void;
   readonly #parts: FaultyParts;
   readonly #locks: LockKernels | undefined;
+  readonly #aimed: AimedFaults;
   #isQuiet = false;
   /** When setup finished. Times in the fault plan are relative to this. */
   startedAt: number | undefined;
 
-  constructor({ plan, makeNode, makeRemote, schedule, see }: WorldParts) {
+  constructor({ plan, makeNode, makeRemote, schedule, see: report }: WorldParts) {
     this.#plan = plan;
-    this.#see = see;
     const { events } = this;
     const { seed, settings } = plan;
+    this.#aimed = new AimedFaults({
+      seed,
+      events,
+      partition: () => {
+        const quorate = daemons.all.filter(([id, { quorum }]) => quorum === 'held' && !isCopy(id));
+        return { dc: daemons.dc, members: quorate.map(([id]) => id) };
+      },
+      runs: (machine, resource) => services.running(machine).some(({ instance }) => instance === resource),
+      inject: (fault) => this.#injectPlanned(fault),
+    });
+    const see = (event: WorldEvent): void => {
+      report(event);
+      this.#aimed.see(event);
+    };
+    this.#see = see;
     const ids = Array.from({ length: settings.nodes }, (_, index) => index + 1);
     const remoteIds = remoteMachines(settings.remotes);
     const network = new Network(seed, events, ids, (to, datagram) => {
@@ -323,8 +339,8 @@ export class World {
   #begin(): void {
     this.startedAt = this.now;
     const { entries, faultsMs } = this.#plan;
-    for (const { at, fault } of entries) this.events.after(at, () => this.#inject(fault));
-    this.events.after(faultsMs, () => this.#quiet());
+    for (const { at, fault } of entries) this.events.after(at, () => this.#injectPlanned(fault));
+    this.events.after(faultsMs, () => this.endFaults());
   }
 
   /** Shuts down all nodes gracefully and permanently. */
@@ -332,14 +348,19 @@ export class World {
     for (const machine of this.machines) this.#parts.daemons.leave(machine, Infinity);
   }
 
-  #inject(fault: Fault): void {
-    if (this.#isQuiet) return;
+  #injectPlanned(fault: Fault): void {
+    if (!this.#isQuiet) this.inject(fault);
+  }
+
+  /** After the fault phase, a fault lasts until `endFaults` is called again. */
+  inject(fault: Fault): void {
+    if (fault.kind === 'aimed') return this.#aimed.add(fault);
     this.#see({ type: 'fault', fault });
     inject(fault, this.#parts);
   }
 
   /** Ends all faults: heals the network, restores power, disks and agents, and starts the daemons. */
-  #quiet(): void {
+  endFaults(): void {
     this.#isQuiet = true;
     const { network, agents, fence, fenceDisks, machines, daemons, remotes, operator, device } = this.#parts;
     operator.quiesce();

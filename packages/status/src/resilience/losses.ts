@@ -4,35 +4,59 @@ import type { Cib } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
-import { missingSoftware } from './missing-software.ts';
+import { type Missing, missingSoftware } from './missing-software.ts';
 import { placementProblems, predictionInput } from './placement.ts';
 import { deviceLoss, linkLoss, quorumProblems } from './quorum.ts';
 
 /** Asks the policy engine; it may answer from another process. */
 export type Predict = (cib: Cib, lostNode: string) => Promise<StrandedServices>;
 
-export async function analyzeLosses(facts: LossFacts, predict: Predict): Promise<readonly Loss[]> {
-  const { nodes, resources } = facts.report;
-  const online = nodes.filter(({ state, kind }) => state === 'online' && kind !== 'guest');
-  const members = membersIn(facts, 'online');
-  const missing = missingSoftware(facts);
-  const coverage = new FencingCoverage(facts, missing);
-  const input = predictionInput(facts, missing);
-  // A member may also run what the status does not list, such as the container of a bundle.
-  const hosts = new Set(resources.flatMap((row) => row.nodes));
-  const isIdle = (name: string): boolean => !hosts.has(name) && nodes.every(({ kind }) => kind !== 'guest');
-  const losses: Loss[] = [];
-  for (const { name, kind } of online) {
-    const others = members.filter((member) => member !== name);
-    const problems = [...(kind === 'member' ? quorumProblems(facts, others) : [])];
+/** The loss of one node at a time. The caller runs the policy engine, which may be in another process. */
+export class NodeLosses {
+  readonly #facts: LossFacts;
+  readonly #missing: readonly Missing[];
+  readonly #hosts: ReadonlySet<string>;
+  readonly coverage: FencingCoverage;
+  /** The CIB for `strandedServices`. */
+  readonly input: Cib;
+
+  constructor(facts: LossFacts) {
+    this.#facts = facts;
+    this.#missing = missingSoftware(facts);
+    this.#hosts = new Set(facts.report.resources.flatMap((row) => row.nodes));
+    this.coverage = new FencingCoverage(facts, this.#missing);
+    this.input = predictionInput(facts, this.#missing);
+  }
+
+  needsPrediction(name: string): boolean {
+    // A member may also run what the status does not list, such as the container of a bundle.
+    const mayHost = this.#hosts.has(name) || this.#facts.report.nodes.some(({ kind }) => kind === 'guest');
+    return mayHost && this.#others(name).length > 0;
+  }
+
+  lossOf(name: string, stranded: StrandedServices = noneStranded): Loss {
+    const [facts, others, { coverage }] = [this.#facts, this.#others(name), this];
+    const problems = [...(membersIn(facts, 'online').includes(name) ? quorumProblems(facts, others) : [])];
     if (others.length > 0) {
       if (coverage.isEnabled && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
-      problems.push(
-        ...placementProblems(facts, name, isIdle(name) ? noneStranded : await predict(input, name), missing),
-      );
+      problems.push(...placementProblems(facts, name, stranded, this.#missing));
     }
-    losses.push({ kind: 'node', name, isSurvived: problems.length === 0, problems });
+    return { kind: 'node', name, isSurvived: problems.length === 0, problems };
   }
+
+  #others(name: string): readonly string[] {
+    return membersIn(this.#facts, 'online').filter((member) => member !== name);
+  }
+}
+
+export async function analyzeLosses(facts: LossFacts, predict: Predict): Promise<readonly Loss[]> {
+  const online = facts.report.nodes.filter(({ state, kind }) => state === 'online' && kind !== 'guest');
+  const members = membersIn(facts, 'online');
+  const nodeLosses = new NodeLosses(facts);
+  const { coverage, input } = nodeLosses;
+  const losses: Loss[] = [];
+  for (const { name } of online)
+    losses.push(nodeLosses.lossOf(name, nodeLosses.needsPrediction(name) ? await predict(input, name) : undefined));
   if (members.length < 2) return losses;
   return [
     ...losses,

@@ -1,0 +1,46 @@
+/**
+ * L4: if the resilience analysis says that the loss of a node is survived, and that node loses power, the services return.
+ * The prediction comes from the production analysis, and the outcome from the true state of the machines.
+ */
+import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import type { Epoch, Instant } from '@systole/kernel';
+import type { ClusterNode } from '@systole/node';
+import { quorumOn } from '@systole/status/disk-problems';
+import { quorumReport } from '@systole/status/messaging-facts';
+import { NodeLosses } from '@systole/status/resilience/losses';
+import { readinessIn } from '@systole/status/resilience/readiness';
+import { readCib } from '@systole/status/status-report';
+import type { World } from '../world/world.ts';
+
+/** Whether this member predicts that the cluster survives the loss of the named node. */
+export function predictsSurvival(node: ClusterNode, lost: string, now: Instant, at: Epoch): boolean {
+  const present = { at, timeZone: 'UTC' };
+  const reading = readCib(node.cib, { isQuorate: true, dc: node.controller.state.dc, ...present });
+  if (reading.nodes.some(({ unclean }) => unclean === true)) return false;
+  const quorum = quorumReport({ state: 'held', reason: '' }, node.messagingStatus(now), node.quorumSettings, now);
+  const losses = new NodeLosses({
+    cib: reading.cib,
+    report: { ...reading, quorum },
+    links: node.network.links.map(({ id }) => id),
+    readiness: readinessIn(node.cib),
+    votes: node.quorumSettings.votes ?? {},
+    isQuorum: quorumOn(node, () => now),
+    ...present,
+  });
+  const stranded = losses.needsPrediction(lost)
+    ? strandedServices(losses.input, lost, { now: at, timeZone: 'UTC' })
+    : undefined;
+  return losses.lossOf(lost, stranded).isSurvived;
+}
+
+/** The roles that are really active somewhere, such as `web started` and `db-p promoted`. */
+export function activeRoles(world: World): ReadonlySet<string> {
+  const services = [...world.machines, ...world.remotes].flatMap(({ id }) => world.running(id));
+  return new Set(
+    services.flatMap(({ instance, state }) => {
+      const resource = instance.replace(/:\d+$/, '');
+      if (state === 'promoted') return [`${resource} started`, `${resource} promoted`];
+      return state === 'started' ? [`${resource} started`] : [];
+    }),
+  );
+}

@@ -1,0 +1,107 @@
+/**
+ * The phase of a run that tests law L4. The converged cluster is weakened at random, so that many predictions are close
+ * calls. One of the nodes whose loss is predicted to be survived then loses power, and does not return.
+ */
+import { epoch, instant } from '@systole/kernel';
+import { ClusterNode } from '@systole/node';
+import { between, draw, pick } from './determinism/random-choices.ts';
+import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
+import type { Fault } from './plan/fault.ts';
+import type { FaultPlan } from './plan/fault-plan.ts';
+import type { OperatorCommand } from './plan/operator-command.ts';
+import { hasArbiter } from './plan/settings.ts';
+import type { SimNode } from './world/daemons/daemon-run.ts';
+import type { Machine } from './world/machines/machine.ts';
+import type { World } from './world/world.ts';
+
+const STEP_MS = 250;
+const IDLE_MAX_MS = 20_000;
+/** Enough for the longest grace period, a witness's lease, fencing by disk and the boot of a guest. */
+const RECOVERY_MAX_MS = 100_000;
+/** The faults of the drill last until it ends. */
+const FOREVER_MS = 1_000_000;
+/** The status allows an arbiter this long to vote for a new view. */
+const ARBITER_NOTICED_MS = 5500;
+
+export interface DrillParts {
+  readonly plan: FaultPlan;
+  readonly world: World;
+  /** The node that a machine's daemon runs. */
+  readonly nodeOn: (machine: Machine) => SimNode | undefined;
+  /** Runs the world for a while. Returns false once a law is violated. */
+  readonly advance: (ms: number) => boolean;
+}
+
+/** Returns the violation of L4, if any. The caller must end the faults. */
+export function runLossDrill(parts: DrillParts): string | undefined {
+  const { plan, world, advance } = parts;
+  for (let index = 0; index < between(0, 2, plan.seed, 'drillWeaknesses'); index += 1) {
+    const fault = weakness(parts, index);
+    world.inject(fault);
+    advance(fault.kind === 'arbiterDown' ? ARBITER_NOTICED_MS : 500);
+    if (!waitUntil(parts, IDLE_MAX_MS, () => isIdle(parts))) return undefined;
+  }
+  const lost = members(parts)
+    .toSorted((a, b) => draw(plan.seed, 'drillLoss', a.machine.id) - draw(plan.seed, 'drillLoss', b.machine.id))
+    .toSorted((a, b) => Number(world.running(b.machine.id).length > 0) - Number(world.running(a.machine.id).length > 0))
+    .find(
+      ({ machine, node }) =>
+        node.controller.state.quorum === 'held' &&
+        predictsSurvival(node, machine.name, instant(machine.monotonic()), epoch(machine.wall())),
+    )?.machine;
+  if (lost === undefined) return undefined;
+  const before = activeRoles(world);
+  world.inject({ kind: 'power', node: lost.id, forMs: FOREVER_MS });
+  const missing = (): readonly string[] => [...before.difference(activeRoles(world))];
+  if (waitUntil(parts, RECOVERY_MAX_MS, () => isIdle(parts) && missing().length === 0)) return undefined;
+  const what = missing().length === 0 ? 'the cluster has not recovered' : `these are missing: ${missing().join(', ')}`;
+  return `the loss of ${lost.name} was predicted to be survived, but after ${RECOVERY_MAX_MS / 1000} s ${what}`;
+}
+
+function waitUntil({ world, advance }: DrillParts, maxMs: number, isDone: () => boolean): boolean {
+  const until = world.now + maxMs;
+  while (world.now < until && advance(STEP_MS)) if (isDone()) return true;
+  return false;
+}
+
+const members = ({ world, nodeOn }: DrillParts): readonly { readonly machine: Machine; readonly node: ClusterNode }[] =>
+  world.machines.flatMap((machine) => {
+    const node = world.isRunning(machine.id) ? nodeOn(machine) : undefined;
+    return node instanceof ClusterNode ? [{ machine, node }] : [];
+  });
+
+/** Whether the running daemons form one partition that may act and has nothing left to do. */
+function isIdle(parts: DrillParts): boolean {
+  const all = members(parts);
+  const ignoresQuorum = parts.plan.settings.noQuorumPolicy === 'ignore';
+  return (
+    all.length > 0 &&
+    all.every(({ node }) => {
+      const { isSettled, isLeaving, quorum, members: view } = node.controller.state;
+      return isSettled && !isLeaving && view.length === all.length && (quorum === 'held' || ignoresQuorum);
+    })
+  );
+}
+
+function weakness({ plan: { seed, settings }, world }: DrillParts, index: number): Fault {
+  const { id: node } = pick(world.machines, seed, 'drillNode', index);
+  const { id: resource } = pick(settings.resources, seed, 'drillResource', index);
+  const commands: readonly OperatorCommand[] = [
+    { type: 'standby', node },
+    { type: 'standby', node },
+    { type: 'move', resource, node },
+    { type: 'maintenance', isOn: true },
+    { type: 'maintenance', isOn: true, node },
+    { type: 'managed', resource, isOn: false },
+    { type: 'stop', resource: 'fence1' },
+  ];
+  const faults: readonly Fault[] = [
+    ...commands.map((command) => ({ kind: 'operator' as const, command })),
+    ...Array.from({ length: 3 }, () => ({ kind: 'leave' as const, node, forMs: FOREVER_MS })),
+    ...Array.from({ length: hasArbiter(settings) ? 4 : 0 }, () => ({
+      kind: 'arbiterDown' as const,
+      forMs: FOREVER_MS,
+    })),
+  ];
+  return pick(faults, seed, 'drillWeakness', index);
+}
