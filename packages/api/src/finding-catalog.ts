@@ -1,6 +1,7 @@
 /** Every code that the status can report, with its meaning in Markdown. `npm run docs` publishes this table and checks it against the source. */
 export const findingCatalog: Readonly<Record<string, string>> = {
   'action.waiting': 'Actions are waiting for fencing or for a long operation.',
+  'address.untracked': 'A node cannot track the links of its floating addresses, usually because `/run` is full.',
   'alert.failed': 'An alert could not be delivered several times in a row. Run `systole alert test`.',
   'clock.skew': "The nodes' clocks differ. Set up NTP.",
   'cluster.maintenance': 'The cluster is in maintenance mode, so nothing is monitored or recovered.',
@@ -22,6 +23,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'disk.failed': "Writes to a node's state disk fail.",
   'disk.full': "A node's state disk is full.",
   'disk.hung': "A write to a node's state disk has not finished within 15 s.",
+  'disk.nearlyFull': "A node's state disk has less than 100 MiB and 10 % free, or almost no free inodes.",
   'disk.slow': "A node's state disk is slow.",
   'disk.unread': 'A node cannot read a shared fencing disk. Run `systole sbd status`.',
   'dns.failed': 'A node cannot resolve a host name, and uses its last known address.',
@@ -34,7 +36,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'fencing.sharedOutlet':
     'Two nodes would be fenced through the same address and plug. The device is not used for either.',
   'fencing.staysOff': 'A fenced node could not be powered on again.',
-  'link.down': 'One of several links to a peer is down.',
+  'link.down': 'One of several links to a peer is down, or works in one direction only.',
   'link.mtu': 'The path to a peer drops large packets, so the cluster uses smaller ones.',
   'link.multicast': 'Multicast does not reach a peer, so the cluster uses unicast.',
   'link.sendFails': 'This node cannot send on a link, for example because of its own firewall.',

@@ -6,7 +6,8 @@ import type { StandbyProblem } from './standby-checks.ts';
 export interface Resilience {
   readonly format: 'systole-resilience/1';
   /**
-   * `resilient`: every service survives the loss of any one node. `degraded`: the loss of some node causes an outage.
+   * `resilient`: every service survives the loss of any one node. `degraded`: the loss of some node causes an outage,
+   * or a service is already down or blocked.
    * `unknown`: the cluster is busy, has no quorum or has an unclean node, or the analysis is still running.
    */
   readonly state: 'resilient' | 'degraded' | 'unknown';

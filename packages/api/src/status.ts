@@ -213,6 +213,10 @@ export interface NodeRow {
   readonly diskProblem?: string;
   /** The problem with the node's state disk. Absent while the disk is healthy. */
   readonly disk?: { readonly state: 'slow' | 'hung' | 'failed' | 'full'; readonly description: string };
+  /** Set if the state disk still works, but is nearly full. */
+  readonly lowDiskSpace?: string;
+  /** Why the node cannot track the links of its floating addresses, such as a full `/run`. */
+  readonly linkTrackingProblem?: string;
   /** The host names that the node cannot resolve, each with its error. */
   readonly dnsProblem?: string;
   /** The versions of the node's daemon and of its installed package. Absent if they are the same. */

@@ -63,7 +63,23 @@ const leftoversIn = ({ constraints }: Configuration): readonly Leftover[] =>
     return [{ id, resource, ...(node === undefined ? {} : { node }), isBan }];
   });
 
-/** For each member: the links that are down while another link to it is up, and its clock skew. */
+/**
+ * The links to a member that do not work in both directions. All of them can be down while the member is still reachable,
+ * if each carries one direction. They are also all down just before a member is lost, and just after it has joined.
+ */
+export function downLinksOf(
+  links: readonly Pick<EngineStatus['peers'][number]['links'][number], 'link' | 'up' | 'lastHeardMs'>[],
+  silentMs: number,
+): readonly { readonly link: number; readonly isOneWay?: true }[] {
+  const heard = links.filter(({ lastHeardMs = Infinity }) => lastHeardMs < silentMs);
+  const isCrossed = heard.length > 0 && heard.length < links.length;
+  if (!isCrossed && !links.some(({ up }) => up)) return [];
+  return links
+    .filter(({ up }) => !up)
+    .map((one) => ({ link: one.link, ...(heard.includes(one) ? { isOneWay: true } : {}) }));
+}
+
+/** For each member: the links that are down although it is reachable, and its clock skew. */
 export function memberFacts(
   { peers, view }: EngineStatus,
   nameOf: (id: number) => string | undefined,
@@ -73,8 +89,8 @@ export function memberFacts(
     return name !== undefined && view.members.some(({ node }) => node === peer.node) ? [{ ...peer, name }] : [];
   });
   return {
-    downLinks: members.flatMap(({ name, links }) =>
-      links.some(({ up }) => up) ? links.filter(({ up }) => !up).map(({ link }) => ({ link, peer: name })) : [],
+    downLinks: members.flatMap(({ name, links, limitMs }) =>
+      downLinksOf(links, limitMs).map((link) => ({ ...link, peer: name })),
     ),
     clocks: members.flatMap(({ name, clockSkewMs }) =>
       clockSkewMs === undefined ? [] : [{ peer: name, aheadMs: clockSkewMs }],

@@ -13,6 +13,7 @@ import { watchdogDevice } from '@systole/stonith';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
 import { type Arrival, arrivalsIn, type Planner, previewResilience } from './resilience-preview.ts';
+import { withCurrentOutages } from './resilience/current-outages.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import { fencingEvidence } from './resilience/fencing-proofs.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
@@ -76,7 +77,7 @@ export class ResilienceMonitor {
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
     const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
     return {
-      ...(await this.#analyze(report, mode)),
+      ...withCurrentOutages(await this.#analyze(report, mode), report),
       ...(fencing === undefined ? {} : { fencing }),
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),

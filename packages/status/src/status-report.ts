@@ -19,6 +19,7 @@ import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { version } from '@systole/kernel/version';
+import { machineWarningsOf } from './machine-warnings.ts';
 import { nameProblemOf } from './name-problems.ts';
 import { pendingRestartOf } from './pending-restart.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
@@ -73,6 +74,7 @@ export function readCib(
         ...defined({ outdatedUnits, isRebootRequired }),
         ...(disk === undefined ? {} : { diskProblem: disk }),
         ...(health === undefined ? {} : { disk: health }),
+        ...machineWarningsOf(cib, name),
         ...(dns === undefined ? {} : { dnsProblem: dns }),
         ...(pendingRestart === undefined ? {} : { pendingRestart }),
         ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),

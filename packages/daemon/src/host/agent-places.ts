@@ -32,6 +32,9 @@ export function agentPlaces(
   };
 }
 
+/** The directory in which the executor for bundle replicas is installed. */
+export const runtimesIn = (state: string): string => join(state, 'container');
+
 export function replicaPlaces(
   { state, run }: Pick<DaemonConfiguration, 'state' | 'run'>,
   packages: string,
@@ -39,7 +42,7 @@ export function replicaPlaces(
   const sockets = join(run, 'bundles');
   return {
     sockets,
-    starter: [process.execPath, ownProgram(packages, 'start-replica'), join(state, 'container'), sockets],
+    starter: [process.execPath, ownProgram(packages, 'start-replica'), runtimesIn(state), sockets],
   };
 }
 

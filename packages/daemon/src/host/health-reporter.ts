@@ -7,6 +7,7 @@ import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
 import type { NameProblem } from '@systole/node';
 import { diskProblemAttribute } from '@systole/status/disk-problems';
+import { linkTrackingAttribute, lowSpaceAttribute } from '@systole/status/machine-warnings';
 import { nameProblemAttribute } from '@systole/status/name-problems';
 import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
 import type { DiskWatch } from './storage/disk-watch.ts';
@@ -17,7 +18,8 @@ const namesListedMax = 3;
 
 interface HealthReporterParts {
   readonly self: string;
-  readonly disk: Pick<DiskWatch, 'check' | 'health'>;
+  readonly disk: Pick<DiskWatch, 'check' | 'health' | 'lowSpace'>;
+  readonly linkTrackingProblem?: () => string | undefined;
   readonly nameProblems: () => readonly NameProblem[];
   readonly pendingRestart: () => Promise<PendingRestart | undefined>;
   readonly networkFindings: () => readonly StatusFinding[];
@@ -129,6 +131,8 @@ export class HealthReporter {
     const wanted = {
       [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
       [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
+      [lowSpaceAttribute]: this.#parts.disk.lowSpace ?? null,
+      [linkTrackingAttribute]: this.#parts.linkTrackingProblem?.() ?? null,
       [nameProblemAttribute]: this.#names ?? null,
       [pendingRestartAttribute]: this.#restart === undefined ? null : formatPendingRestart(this.#restart),
     };

@@ -37,8 +37,10 @@ export class ResilienceReporter {
   async check(): Promise<void> {
     const { node, resilience, setAttributes } = this.#parts;
     if (node.controller.state.dc !== node.self || node.cib.configuration.alerts.length === 0) return;
-    const { state, summary, fix, standbyProblems = [] } = await resilience.current('background');
-    if (state === 'unknown') return;
+    const { state, summary, fix, losses, standbyProblems = [] } = await resilience.current('background');
+    // A service that is already down has an alert of its own.
+    const isOutage = state === 'degraded' && losses.every(({ kind, isSurvived }) => kind !== 'node' || isSurvived);
+    if (state === 'unknown' || isOutage) return;
     const weakPoints = [
       ...(state === 'resilient' ? [] : [{ text: summary, fix }]),
       ...standbyProblems.filter(({ text }) => state === 'resilient' || !summary.includes(text)).slice(0, problemsMax),

@@ -10,6 +10,7 @@ import { AddressTracker } from '../host/addresses/address-tracker.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { correctFailureDates } from '../host/failure-dates.ts';
+import { runtimesIn } from '../host/agent-places.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
 import { reportProcedures } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
@@ -179,6 +180,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     disk,
     nameProblems: () => hostNames.resolver.problems,
     pendingRestart: () => pendingRestart(started.packages),
+    linkTrackingProblem: () => addresses.problem,
     networkFindings: () => networkFindings(self, networkProblemsOf(backend)),
     cib: () => node.cib,
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
@@ -196,6 +198,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     sources: backend,
     places: started.places,
     runDirectory: configuration.run,
+    runtimes: runtimesIn(configuration.state),
     deviceProblem: () => messaging.deviceProblem,
     request: backend.request,
     log,

@@ -34,8 +34,8 @@ export interface FindingFacts {
   readonly violations?: readonly Finding[];
   /** Present if the CIB is close to its size limit, or above it. */
   readonly cibSize?: Finding;
-  /** Links that are down to peers that are still reachable on another link. */
-  readonly downLinks: readonly { readonly link: number; readonly peer: string }[];
+  /** Links that are down to peers that are still reachable. `isOneWay`: the peer's packets still arrive on it. */
+  readonly downLinks: readonly { readonly link: number; readonly peer: string; readonly isOneWay?: true }[];
   readonly networkProblems?: readonly NetworkProblem[];
   readonly settingsProblems?: readonly SettingsProblem[];
   /** How far each member's clock is ahead of this node's. */

@@ -103,6 +103,12 @@ function uncleanRemedies(
 ): Pick<StatusFinding, 'advice' | 'cures'> {
   const { name } = node;
   if (!report.quorate && !isPending) return { cures: [] };
+  // Its daemon may merely be stopped. Fencing would kill its services, and maintenance mode would not recover them.
+  if (report.modes?.includes('maintenance') === true && !isPending && !isRunning(node))
+    return {
+      advice: `start its daemon before you end maintenance mode; on ${name}, run: systole cluster start`,
+      cures: [],
+    };
   const retry = hasDevice && !isPending ? [fenceAgain(name)] : [];
   const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
   if (isRunning(node) || !(hasFailed || (!hasDevice && !isPending))) return { cures: retry };

@@ -198,7 +198,7 @@ function quorumFindings({ quorum, quorate, transition }: StatusReport): readonly
 }
 
 /** Reports cluster-wide modes in which the cluster does less than operators would expect. */
-const modeFindings = ({ modes = [] }: StatusReport, { authorOf }: FindingFacts): readonly StatusFinding[] =>
+const modeFindings = ({ modes = [], nodes }: StatusReport, { authorOf }: FindingFacts): readonly StatusFinding[] =>
   modes.map((mode): StatusFinding => {
     switch (mode) {
       case 'maintenance':
@@ -208,7 +208,8 @@ const modeFindings = ({ modes = [] }: StatusReport, { authorOf }: FindingFacts):
           text: 'the cluster is in maintenance mode: no resource is monitored, recovered or moved',
           ...requestedBy(authorOf(undefined, 'maintenance-mode')),
           about: {},
-          cures: [endMaintenance],
+          // An unclean node would be fenced immediately.
+          cures: nodes.some(({ unclean }) => unclean === true) ? [] : [endMaintenance],
         };
       case 'stop-all':
         return {
@@ -251,11 +252,13 @@ function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: Fin
 }
 
 const linkFindings = ({ node }: StatusReport, { downLinks }: FindingFacts): readonly StatusFinding[] =>
-  downLinks.map(({ link, peer }) => ({
+  downLinks.map(({ link, peer, isOneWay = false }) => ({
     code: 'link.down',
     level: 'warning',
-    text: `link ${link} from ${node} to ${peer} is down: if the remaining link fails too, they lose contact`,
-    advice: 'check its cable, switch and IP addresses; for details: systole net status',
+    text: isOneWay
+      ? `link ${link} works in one direction only: ${node} receives packets from ${peer}, but its own do not arrive`
+      : `link ${link} from ${node} to ${peer} is down: if the remaining link fails too, they lose contact`,
+    advice: `check its ${isOneWay ? 'firewall rules and routes' : 'cable, switch and IP addresses'}; for details: systole net status`,
     about: { node: peer },
     cures: [],
   }));

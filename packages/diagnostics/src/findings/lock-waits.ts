@@ -3,7 +3,6 @@
  */
 import type { LockspaceRow, StatusFinding } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
-import { certainlyOff } from '@systole/language/edits/remedies';
 
 /** Shorter waits are a normal part of a membership change. */
 const shortMs = 1000;
@@ -28,7 +27,6 @@ export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly St
             level: 'error',
             text: `${since}: waiting until ${nodeList} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
             advice: 'check whether fencing is in progress: systole stonith history',
-            cures: [certainlyOff(first)],
           },
         ];
       case 'quorum':

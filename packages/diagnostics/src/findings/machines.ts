@@ -51,6 +51,27 @@ function diskFinding(node: NodeRow, { changesRefused }: StatusReport): readonly 
   return [disk.state === 'hung' ? { ...broken, code: 'disk.hung' } : { ...broken, code: 'disk.failed' }];
 }
 
+function warningFindings({ name, lowDiskSpace, linkTrackingProblem }: NodeRow): readonly StatusFinding[] {
+  const common = { level: 'warning', about: { node: name }, cures: [] } as const;
+  const found: StatusFinding[] = [];
+  if (lowDiskSpace !== undefined)
+    found.push({
+      ...common,
+      code: 'disk.nearlyFull',
+      text: `node ${name}: ${lowDiskSpace}`,
+      advice: `${diskAdvice.full(name)}; once it is full, ${name} cannot store configuration changes`,
+    });
+  if (linkTrackingProblem !== undefined)
+    found.push({
+      ...common,
+      code: 'address.untracked',
+      text: `node ${name} cannot track the links of its floating addresses`,
+      cause: linkTrackingProblem,
+      advice: `fix the cause on ${name} (df /run); tracking resumes within a few seconds`,
+    });
+  return found;
+}
+
 const nameFinding = ({ name, dnsProblem }: NodeRow): readonly StatusFinding[] =>
   dnsProblem === undefined
     ? []
@@ -102,6 +123,7 @@ function updateFinding({
 export const machineFindings = (report: StatusReport): readonly StatusFinding[] =>
   report.nodes.flatMap((node) => [
     ...diskFinding(node, report),
+    ...warningFindings(node),
     ...nameFinding(node),
     ...updateFinding(node),
     ...(node.pendingRestart === undefined ? [] : [outdatedDaemon(node.name, node.pendingRestart)]),

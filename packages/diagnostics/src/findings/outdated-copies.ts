@@ -10,7 +10,7 @@ export const outdatedFindings = ({ outdatedCopies = [] }: StatusReport): readonl
     code: 'copies.outdated',
     level: 'warning',
     text: `DRBD allows ${resource} to be promoted only on ${current.join(' and ')}: the other replicas are outdated`,
-    advice: `wait for the resync (drbdadm status); if this warning remains afterwards: ${sh`systole configure delete ${constraint}`}`,
+    advice: `wait for the resync; only if drbdadm status shows every replica as UpToDate and this warning remains: ${sh`systole configure delete ${constraint}`}`,
     about: { resource },
     cures: [],
   }));

@@ -49,3 +49,16 @@ test.each<[string, string]>([
 test('a node that has just started reports itself as joining, not as unclean', () => {
   expect(output({ ...withN2(), node: 'n2' })).toBe('warning: node n2 is joining');
 });
+
+test('is not offered for a blocked lockspace, which only waits for fencing', () => {
+  const waitsFor = { what: 'proof', nodes: ['n2'], forMs: 5000 } as const;
+  const text = output({ ...withN2({ graceLeftMs: 5000 }), lockspaces: [{ name: 'data', members: ['n1'], waitsFor }] });
+  expect(text).toContain('lockspace data');
+  expect(text).not.toContain('clearstate');
+});
+
+test('in maintenance mode, no remedy gets a node fenced whose daemon may merely be stopped', () => {
+  const text = output({ ...withN2(), modes: ['maintenance'] });
+  expect(text).toContain('on n2, run: systole cluster start');
+  expect(text).not.toMatch(/clearstate|node fence|maintenance off/);
+});

@@ -3,6 +3,7 @@ import type { WeakPoint } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { standbyProblems } from '../standby/published-problems.ts';
 import type { LossFacts } from './loss-facts.ts';
+import { bundleProblem } from './unready-bundles.ts';
 
 export interface Missing {
   readonly resource: string;
@@ -11,8 +12,10 @@ export interface Missing {
   readonly what?: string;
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
-  /** The software is installed, but its standby check fails. */
+  /** A standby check fails, or a bundle could not start. */
   readonly failedCheck?: WeakPoint;
+  /** The bundle that the resource is a part of. */
+  readonly bundle?: string;
 }
 
 const [exitNotInstalled, statusNotInstalled] = [5, 7];
@@ -31,8 +34,16 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     .flatMap(({ primitives, node, text, fix }) =>
       primitives.map((resource) => ({ resource, node, failedCheck: { text, fix } })),
     );
+  const containers = [...readiness].flatMap(([node, { unreadyBundles = [] }]) =>
+    unreadyBundles.flatMap((unready) => {
+      const { bundle } = unready;
+      const failedCheck = bundleProblem(cib.configuration, node, unready);
+      const parts = report.resources.flatMap((row) => (row.within === bundle ? [row.rsc, ...(row.parts ?? [])] : []));
+      return failedCheck === undefined ? [] : parts.map((resource) => ({ resource, node, failedCheck, bundle }));
+    }),
+  );
   const merged = new Map<string, Missing>();
-  for (const one of [...failedProbes(cib), ...reported, ...failed]) {
+  for (const one of [...failedProbes(cib), ...reported, ...failed, ...containers]) {
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });
   }

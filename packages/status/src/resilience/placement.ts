@@ -17,7 +17,10 @@ export function predictionInput({ cib, report }: LossFacts, missing: readonly Mi
   const bans = missing.filter(
     ({ resource, node, isProbed = false }) => !isProbed && !running.has(`${node} ${resource}`),
   );
-  const { configuration, ...rest } = withBans(cib, bans);
+  const byId = new Map(
+    bans.map(({ node, resource, bundle = resource }) => [`${node} ${bundle}`, { node, resource: bundle }]),
+  );
+  const { configuration, ...rest } = withBans(cib, [...byId.values()]);
   const name = 'enable-startup-probes';
   const options = [
     ...configuration.options.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),

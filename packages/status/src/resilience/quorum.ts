@@ -51,7 +51,11 @@ export function quorumProblems(facts: LossFacts, remaining: readonly string[]): 
       `add a node or an arbiter, or give each node one vote: systole quorum votes ${equal}`,
     );
   }
-  return problem('', 'add a third node or an arbiter, or enable two-node mode: systole quorum set two_node auto');
+  // In two-node mode both sides of a split keep quorum, which only a fence device can resolve.
+  const { configuration } = facts.cib;
+  const isTwoNodeSafe = clusterOption(configuration, 'fencing-enabled') && watchdogTimeoutMs(configuration, 1) === 0;
+  const twoNode = isTwoNodeSafe ? ', or enable two-node mode: systole quorum set two_node auto' : '';
+  return problem('', `add a third node or an arbiter${twoNode}`);
 }
 
 const bringBack = (offline: readonly string[]): string => `bring ${listed(offline)} back online`;

@@ -4,12 +4,14 @@
  */
 import type { Cib } from '@systole/cib';
 import { transientAttributes } from '@systole/crm';
+import type { UnreadyBundle } from './unready-bundles.ts';
 
 export const readinessAttribute = '#readiness';
 
 /** Empty lists are omitted, and a node with nothing to report has no attribute. */
 export interface Readiness {
   readonly missing?: readonly MissingSoftware[];
+  readonly unreadyBundles?: readonly UnreadyBundle[];
   /** For the fence devices that run here: the nodes that they are configured for, but do not know. */
   readonly unknownHosts?: readonly { readonly device: string; readonly nodes: readonly string[] }[];
   readonly downLinks?: readonly { readonly link: number; readonly peer: string }[];
@@ -34,7 +36,7 @@ export interface MissingSoftware {
 
 /** Keeps the attribute small, however many resources a mistake affects. */
 const listedMax = 50;
-const lists = ['missing', 'unknownHosts', 'downLinks', 'enabledUnits', 'outdatedUnits'] as const;
+const lists = ['missing', 'unreadyBundles', 'unknownHosts', 'downLinks', 'enabledUnits', 'outdatedUnits'] as const;
 
 /** Returns null if there is nothing to report. */
 export function formatReadiness(readiness: Readiness): string | null {

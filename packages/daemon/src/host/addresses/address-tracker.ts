@@ -38,6 +38,8 @@ export interface AddressHost {
 
 type AddressTrackerParts = AddressHost & Pick<Backend, 'node' | 'request' | 'record' | 'wall'>;
 
+type Task = 'file' | 'check' | 'events';
+
 export class AddressTracker {
   readonly #parts: AddressTrackerParts;
   readonly #file: string;
@@ -52,6 +54,8 @@ export class AddressTracker {
   readonly #contested = new Set<string>();
   #hasEvents: boolean | undefined;
   #isPublishing = false;
+  /** The last error of each task that has not succeeded since. */
+  readonly #errors = new Map<Task, string>();
   #isStopped = false;
   #checkedAt = -Infinity;
   #timer: { readonly at: number; readonly handle: NodeJS.Timeout } | undefined;
@@ -59,6 +63,11 @@ export class AddressTracker {
   constructor(parts: AddressTrackerParts) {
     this.#parts = parts;
     this.#file = join(parts.agentState, 'vip.tracked');
+  }
+
+  /** Why link tracking does not work at the moment. Without kernel events it still works, by polling. */
+  get problem(): string | undefined {
+    return this.#addresses.length === 0 ? undefined : (this.#errors.get('file') ?? this.#errors.get('check'));
   }
 
   /** Follows the CIB. Call it after every turn; it does nothing unless something relevant has changed. */
@@ -103,7 +112,7 @@ export class AddressTracker {
 
   #writeFile(): void {
     const listed = this.#isSupported ? this.#addresses.filter(({ isManaged }) => isManaged) : [];
-    this.#guarded(() => {
+    this.#guarded('file', () => {
       if (listed.length === 0) return rmSync(this.#file, { force: true });
       writeFileSync(`${this.#file}.new`, ` ${listed.map(({ resource }) => resource).join(' ')} \n`);
       renameSync(`${this.#file}.new`, this.#file);
@@ -123,7 +132,8 @@ export class AddressTracker {
     const now = performance.now();
     this.#checkedAt = now;
     if (this.#addresses.length > 0 && !this.#listen()) this.#checkAt(now + pollIntervalMs);
-    const hasChecked = this.#guarded(() => {
+    if (this.#errors.has('file')) this.#writeFile();
+    const hasChecked = this.#guarded('check', () => {
       const { problems, recovered, recheckAt } = this.#conditions.check(this.#addresses, now);
       this.#log(problems);
       this.#problems = problems;
@@ -131,7 +141,7 @@ export class AddressTracker {
       this.#publish();
       if (recheckAt !== undefined) this.#checkAt(recheckAt);
     });
-    if (!hasChecked) this.#checkAt(now + 10 * pollIntervalMs);
+    if (!hasChecked || this.#errors.has('file')) this.#checkAt(now + 10 * pollIntervalMs);
   }
 
   /** Subscribes to the kernel's notifications once. Returns false if they are unavailable. */
@@ -142,7 +152,7 @@ export class AddressTracker {
       if (due <= performance.now()) this.#check();
       else this.#checkAt(due);
     };
-    this.#hasEvents ??= events !== undefined && this.#guarded(() => events.onNetworkChange(changed));
+    this.#hasEvents ??= events !== undefined && this.#guarded('events', () => events.onNetworkChange(changed));
     return this.#hasEvents;
   }
 
@@ -190,13 +200,15 @@ export class AddressTracker {
   }
 
   /** Logs an error and returns false, so that a full run directory or a lack of file descriptors stops no service. */
-  #guarded(work: () => void): boolean {
+  #guarded(task: Task, work: () => void): boolean {
     try {
       work();
+      this.#errors.delete(task);
       return true;
     } catch (error) {
       const text = `cannot track the links of floating addresses: ${errorText(error)}`;
-      this.#parts.record('warn', 'watch.failed', text, { node: this.#parts.node.self });
+      if (!this.#errors.has(task)) this.#parts.record('warn', 'watch.failed', text, { node: this.#parts.node.self });
+      this.#errors.set(task, errorText(error));
       return false;
     }
   }

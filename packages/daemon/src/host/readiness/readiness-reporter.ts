@@ -11,6 +11,7 @@ import { memberFacts } from '@systole/status/finding-facts';
 import { formatReadiness, type Readiness, readinessAttribute } from '@systole/status/resilience/readiness';
 import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
+import { BundleWatch } from './bundles.ts';
 import { type ConfiguredService, configuredServices, lastAction } from './configured-services.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
 import { PendingUpdates } from './pending-updates.ts';
@@ -29,6 +30,8 @@ interface ReadinessParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
   readonly places: AgentPlaces;
   readonly runDirectory: string;
+  /** Where the executor for bundle replicas is installed. */
+  readonly runtimes: string;
   readonly deviceProblem: () => string | undefined;
   readonly request: Backend['request'];
   readonly log: Logger;
@@ -39,6 +42,7 @@ export class ReadinessReporter {
   readonly #units: UnitWatch;
   readonly #software: SoftwareWatch;
   readonly #updates: PendingUpdates;
+  readonly #bundles: BundleWatch;
   readonly #fenceHosts: FenceHostWatch;
   #timer: NodeJS.Timeout | undefined;
   #isChecking = false;
@@ -52,6 +56,7 @@ export class ReadinessReporter {
     this.#units = new UnitWatch(parts.places.systemdUnits);
     this.#software = new SoftwareWatch(parts.places);
     this.#updates = new PendingUpdates(parts.runDirectory);
+    this.#bundles = new BundleWatch(parts.runtimes);
     this.#fenceHosts = new FenceHostWatch(parts.request, () => this.#isIdle);
   }
 
@@ -115,6 +120,7 @@ export class ReadinessReporter {
     const units = await this.#units.read([daemonUnit, ...owners.map(({ unit }) => unit)], at);
     return {
       missing: await this.#software.check(this.#services, history, units),
+      unreadyBundles: await this.#bundles.check(configuration, history, at),
       unknownHosts: this.#fenceHosts.unknown,
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
       enabledUnits: owners

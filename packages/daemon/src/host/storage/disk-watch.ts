@@ -1,5 +1,5 @@
 /** Tests the state disk every few seconds with a small flushed write, so that a fault is known before anything depends on it. */
-import { constants } from 'node:fs';
+import { constants, type StatsFs } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -12,14 +12,27 @@ import { errorText } from '@systole/linux/system/error-text';
 const spareBytes = 256 * 1024;
 
 /** Whether the next CIB would fit. All its copies are written as temporary files while the old ones still exist. */
-async function hasRoom(directory: string): Promise<boolean> {
-  const { bsize, bfree, bavail } = await statfs(directory);
+async function hasRoom(directory: string, { bsize, bfree, bavail }: StatsFs): Promise<boolean> {
   let needed = spareBytes;
   for (const name of await readdir(directory)) {
     if (name === 'cib' || name.startsWith('cib.'))
       needed += (await stat(join(directory, name)).catch(() => undefined))?.size ?? 0;
   }
   return (process.getuid?.() === 0 ? bfree : bavail) * bsize >= needed;
+}
+
+/** A disk is nearly full below this much free space, or below a tenth of its size if that is less. */
+const lowSpaceMb = 100;
+
+/** Describes the shortage in words that stay the same while it lasts, because they are sent to all members. */
+export function describeLowSpace(
+  directory: string,
+  { bsize, bavail, blocks, files, ffree }: Pick<StatsFs, 'bsize' | 'bavail' | 'blocks' | 'files' | 'ffree'>,
+): string | undefined {
+  // Some file systems allocate inodes on demand, and report none.
+  if (ffree < Math.min(1000, files / 10)) return `the disk under ${directory} has almost no free inodes`;
+  if (bavail * bsize >= lowSpaceMb * 1024 * 1024 || bavail >= blocks / 10) return undefined;
+  return `the disk under ${directory} is nearly full`;
 }
 
 /** Overwrites one block in place. Returns how long the write and its flush took. */
@@ -35,11 +48,15 @@ async function timeWrite(directory: string): Promise<number> {
   }
 }
 
-export async function probeDisk(directory: string): Promise<DiskProbe> {
+type Probe = DiskProbe & { readonly lowSpace?: string | undefined };
+
+export async function probeDisk(directory: string): Promise<Probe> {
   try {
     // The write comes first: a read-only file system may well be full too, and freeing space would not help.
     const tookMs = await timeWrite(directory);
-    return (await hasRoom(directory)) ? { type: 'written', tookMs } : { type: 'full' };
+    const space = await statfs(directory);
+    if (!(await hasRoom(directory, space))) return { type: 'full' };
+    return { type: 'written', tookMs, lowSpace: describeLowSpace(directory, space) };
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOSPC' || code === 'EDQUOT') return { type: 'full' };
@@ -52,7 +69,7 @@ interface DiskWatchParts {
   /** The error of the last attempt to save a record, or undefined if it succeeded. */
   readonly saveProblem: () => string | undefined;
   /** Default: `probeDisk`. */
-  readonly probe?: (directory: string) => Promise<DiskProbe>;
+  readonly probe?: (directory: string) => Promise<Probe>;
 }
 
 export class DiskWatch {
@@ -60,6 +77,7 @@ export class DiskWatch {
   readonly #verdict: DiskVerdict;
   #probingSince: number | undefined;
   #lastFlushMs = 0;
+  #lowSpace: string | undefined;
 
   constructor(parts: DiskWatchParts) {
     this.#parts = parts;
@@ -69,6 +87,11 @@ export class DiskWatch {
   /** Undefined: the disk is healthy. */
   get health(): DiskHealth | undefined {
     return this.#verdict.health;
+  }
+
+  /** Set while the disk is nearly full. */
+  get lowSpace(): string | undefined {
+    return this.#lowSpace;
   }
 
   /** How long the last test write took, or the current one has taken so far if that is longer. */
@@ -83,6 +106,7 @@ export class DiskWatch {
       return this.#verdict.take({ type: 'waiting', forMs: systemClock.now() - this.#probingSince });
     this.#probingSince = systemClock.now();
     const result = await probe(directory);
+    this.#lowSpace = result.type === 'written' ? result.lowSpace : undefined;
     this.#probingSince = undefined;
     if (result.type === 'written') this.#lastFlushMs = result.tookMs;
     const error = result.type === 'written' ? saveProblem() : undefined;

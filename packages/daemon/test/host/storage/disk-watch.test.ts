@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { emptyCib } from '@systole/cib';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { HealthReporter } from '../../../src/host/health-reporter.ts';
-import { DiskWatch, probeDisk } from '../../../src/host/storage/disk-watch.ts';
+import { describeLowSpace, DiskWatch, probeDisk } from '../../../src/host/storage/disk-watch.ts';
 import type { NameProblem } from '../../../../node/src/index.ts';
 import { type DiskProbe, DiskVerdict } from '../../../../node/src/storage/disk-verdict.ts';
 
@@ -18,6 +18,14 @@ test('a probe writes to the disk, and reports the error if it cannot', async () 
     rmSync(directory, { recursive: true });
   }
   expect(await probeDisk(directory)).toEqual({ type: 'failed', error: 'ENOENT: no such file or directory' });
+});
+
+test('a disk is nearly full if little space is left, both in bytes and as a share, or almost no inode', () => {
+  const low = (freeMb: number, sizeMb: number, ffree = 50_000, files = 100_000): string | undefined =>
+    describeLowSpace('/state', { bsize: 1024, bavail: freeMb * 1024, blocks: sizeMb * 1024, files, ffree });
+  expect(low(90, 20_000)).toBe('the disk under /state is nearly full');
+  expect(low(5000, 20_000, 10)).toBe('the disk under /state has almost no free inodes');
+  expect([low(500, 20_000), low(8, 16), low(500, 20_000, 0, 0)]).toEqual([undefined, undefined, undefined]);
 });
 
 describe('the verdict', () => {

@@ -1,0 +1,114 @@
+/** The status gives no assurance that it has not earned, and no advice that would make things worse. */
+import type { Resilience, StatusReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { describe, expect, test } from 'vitest';
+import { downLinksOf } from '../src/finding-facts.ts';
+import { withCurrentOutages } from '../src/resilience/current-outages.ts';
+import type { LossFacts } from '../src/resilience/loss-facts.ts';
+import { analyzeLosses } from '../src/resilience/losses.ts';
+import { risksOf } from '../src/resilience/risks.ts';
+import { summarizeLosses } from '../src/resilience/summary.ts';
+import type { UnreadyBundle } from '../src/resilience/unready-bundles.ts';
+import { cluster, factsOf, fence, names, present, web } from './resilience-support.ts';
+
+async function analyze(cib: Cib, more: Partial<LossFacts> = {}): Promise<Resilience> {
+  const facts = factsOf(cib, more);
+  const losses = await analyzeLosses(facts, (given, node) => Promise.resolve(strandedServices(given, node, present)));
+  return withCurrentOutages(summarizeLosses(losses, risksOf(facts)), facts.report as StatusReport);
+}
+
+const survives = 'Survives the loss of any one node';
+
+describe('a service that is down', () => {
+  const nowhere = names.map((node) => `location not-${node} web -inf: ${node}`);
+
+  test('replaces the assurance, and keeps the other weak points', async () => {
+    expect(await analyze(cluster([...web, ...nowhere, 'property fencing-enabled=false']))).toMatchObject({
+      state: 'degraded',
+      summary: 'Already degraded: web is not running',
+      fix: expect.stringContaining('systole explain web'),
+      otherWeakPoints: [{ text: expect.stringMatching(/^fencing is disabled/) }],
+    });
+  });
+
+  test('is reported if it is blocked, although it may still be running', async () => {
+    const { report } = factsOf(cluster([fence, ...web]));
+    const resources = report.resources.map((row) => (row.id === 'web' ? { ...row, flags: ['blocked'] } : row));
+    const result = await analyze(cluster([fence, ...web]), { report: { ...report, resources } });
+    expect(result.summary).toBe('Already degraded: web is blocked');
+  });
+
+  test.for([
+    ['it was stopped on purpose', ['primitive web ocf:heartbeat:Dummy meta target-role=Stopped']],
+    ['all resources were stopped on purpose', [...web, 'property stop-all-resources=true']],
+    ['it is a spare instance of a clone', ['primitive web ocf:heartbeat:Dummy', 'clone webs web meta clone-max=5']],
+  ] as const)('does not count if %s', async ([, statements]) => {
+    expect((await analyze(cluster([fence, ...statements]))).summary).toBe(survives);
+  });
+});
+
+describe('a bundle', () => {
+  const bundle = (image: string): Cib =>
+    cluster([fence, `bundle app podman image=${image}`, 'location home app 100: n1']);
+  const lacking = (nodes: readonly string[], what: Omit<UnreadyBundle, 'bundle'>): Partial<LossFacts> => ({
+    readiness: new Map(nodes.map((node) => [node, { unreadyBundles: [{ bundle: 'app', ...what }] }])),
+  });
+
+  test('survives if one other node could start it', async () => {
+    expect((await analyze(bundle('localhost/app'), lacking(['n2'], { lacks: 'image' }))).summary).toBe(survives);
+  });
+
+  test.for([
+    [
+      'localhost/app',
+      { lacks: 'image' },
+      'n2 does not have the image localhost/app',
+      'build or load the image localhost/app on n2',
+    ],
+    [
+      'quay.io/app:1',
+      { lacks: 'image' },
+      'n2 does not have the image quay.io/app:1',
+      'on n2, run: podman pull quay.io/app:1',
+    ],
+    ['localhost/app', { lacks: 'engine' }, 'podman does not work on n2', 'install or start podman on n2'],
+    [
+      'localhost/app',
+      { lacks: 'room', directory: '/var/lib/systole', neededMb: 150 },
+      'n2 has no room for the executor of app',
+      'on n2, make sure that /var/lib/systole has 150 MB free',
+    ],
+  ] as const)('does not survive if no other node could start %s: %o', async ([image, what, text, fix]) => {
+    const result = await analyze(bundle(image), lacking(['n2', 'n3'], what));
+    expect(result).toMatchObject({ state: 'degraded', summary: expect.stringContaining(text), fix });
+  });
+});
+
+test.for([
+  [[fence], true],
+  [['property fencing-enabled=false'], false],
+  [['property fencing-watchdog-timeout=10s'], false],
+] as const)('two-node mode is advised only with fence devices: %j', async ([statements, isAdvised]) => {
+  const { losses } = await analyze(cluster([...statements, ...web], ['n1', 'n2']));
+  const fix = losses[0]?.problems.find(({ kind }) => kind === 'quorum')?.fix;
+  expect(fix).toContain('add a third node or an arbiter');
+  expect(fix?.includes('two_node')).toBe(isAdvised);
+});
+
+describe('the links to a member', () => {
+  const down = (...links: readonly (readonly [up: boolean, lastHeardMs: number])[]): ReturnType<typeof downLinksOf> =>
+    downLinksOf(
+      links.map(([up, lastHeardMs], link) => ({ link, up, lastHeardMs })),
+      350,
+    );
+
+  test('are all reported if each works in one direction only', () => {
+    expect(down([false, 20], [false, 9000])).toEqual([{ link: 0, isOneWay: true }, { link: 1 }]);
+  });
+
+  test('are not reported while it is joining or being lost', () => {
+    expect(down([false, 20], [false, 20])).toEqual([]);
+    expect(down([false, 400], [false, 400])).toEqual([]);
+  });
+});
