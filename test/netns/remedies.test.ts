@@ -16,7 +16,8 @@ const poll = { timeout: 30_000, interval: 200 };
 const reportOf = (lab: Lab, node = 'n1'): Promise<StatusReport> => lab.ask<StatusReport>(node, 'GET', '/v1/status');
 const codesOf = async (lab: Lab): Promise<readonly string[]> =>
   (await reportOf(lab)).troubles?.map(({ code }) => code) ?? [];
-const statusOf = async (lab: Lab, node = 'n1'): Promise<string> => (await lab.trySystole(node, ['status'])).stdout;
+const statusOf = async (lab: Lab, node = 'n1'): Promise<string> =>
+  (await lab.trySystole(node, ['status', 'full'])).stdout;
 
 const run = (lab: Lab, command: string): Promise<string> =>
   lab.systole('n1', '--wait', '--force', ...command.replace(/^systole /, '').split(' '));

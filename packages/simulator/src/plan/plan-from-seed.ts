@@ -103,9 +103,10 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
   const isResized = limits.isResized === true;
   const situation = limits.hasSituation === true && !isResized ? situationFor(seed, limits) : undefined;
+  const outsiders = situation?.isMembersOnly === true ? { hasRemotes: false, hasGuests: false, hasBundles: false } : {};
   const chosen = isResized
     ? withSpares(settingsFor(seed, { ...limits, hasCorosync: false }, foundersFor(seed)))
-    : settingsFor(seed, limits, Math.max(sizeFor(seed, limits), situation?.nodesMin ?? 1));
+    : settingsFor(seed, { ...limits, ...outsiders }, Math.max(sizeFor(seed, limits), situation?.nodesMin ?? 1));
   const settings = withLongTimeouts(seed, situation === undefined ? chosen : adaptedTo(situation, chosen, seed));
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
   const enabled = faultKinds.filter((kind) => share(seed, 'enabled', kind) < 0.45);

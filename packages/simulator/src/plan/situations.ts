@@ -1,6 +1,6 @@
 /**
  * Situations in which a safety mechanism is all that prevents harm. Independent faults reach them too rarely, because they
- * need a healthy cluster, certain settings, and a fault at the right node. A seed draws one situation, adapts its settings to
+ * need a healthy cluster, certain settings, and a fault at the right node. A seed gets one situation, adapts its settings to
  * it, and goes through it before its other faults. The nodes, times and kinds of fault within a situation are random.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
@@ -18,6 +18,8 @@ export interface Situation {
   readonly nodesMin: number;
   /** Absent if the situation works with and without fencing. */
   readonly fencing?: boolean;
+  /** The laws about it do not apply to remote and guest nodes. */
+  readonly isMembersOnly?: boolean;
   readonly adapt: (settings: ClusterSettings, seed: number) => ClusterSettings;
   readonly faults: (settings: ClusterSettings, seed: number) => readonly Timed[];
   /** The time until the laws have seen the outcome. */
@@ -33,11 +35,16 @@ const withSubject = (settings: ClusterSettings, more: Partial<ResourceSettings> 
   ...settings,
   resources: [
     ...settings.resources,
-    { id: subject, kind: 'primitive', members: [], stickiness: 100, migrationThreshold: 0, ...more },
+    { id: subject, kind: 'primitive', members: [], stickiness: 100, migrationThreshold: 0, prefers: 1, ...more },
   ],
 });
 
 const withLongGrace = (settings: ClusterSettings): ClusterSettings => withSubject({ ...settings, graceMs: 20_000 });
+
+const oftenUnfenced = (settings: ClusterSettings, seed: number): ClusterSettings => ({
+  ...settings,
+  fencing: settings.fencing && share(seed, 'situationFencing') < 0.55,
+});
 
 const aimed = (action: AimedAction, role: NodeRole, forMs = 0, on?: string): Fault => ({
   kind: 'aimed',
@@ -96,7 +103,7 @@ const situations: Readonly<Record<string, Situation>> = {
         aimed('partition', pick(['dc', 'bystander'], seed, 'situationRole'), 11_500),
       ],
       [2000, aimed('move', 'spare')],
-      [3500, aimed('move', 'spare')],
+      [3500, operator({ type: 'parameter', resource: subject, value: 1 })],
     ],
     forMs: 13_000,
   },
@@ -118,6 +125,7 @@ const situations: Readonly<Record<string, Situation>> = {
     weight: 3,
     nodesMin: 3,
     fencing: false,
+    isMembersOnly: true,
     adapt: (settings, seed) => {
       const harmless = { id: 'address', allowsDuplicates: true };
       const base = share(seed, 'situationAddress') < 0.6 ? withSubject(settings, harmless) : settings;
@@ -161,10 +169,11 @@ const situations: Readonly<Record<string, Situation>> = {
   lateBoot: {
     weight: 2,
     nodesMin: 3,
-    adapt: ({ remotes: _remotes, ...settings }, seed) => {
+    isMembersOnly: true,
+    adapt: (settings, seed) => {
       const prefers = between(1, settings.nodes, seed, 'situationPrefers');
       return withSubject(
-        { ...settings, resources: [], duplicatesByDefault: true },
+        { ...oftenUnfenced(settings, seed), resources: [], duplicatesByDefault: true },
         { allowsDuplicates: true, prefers },
       );
     },
@@ -174,13 +183,21 @@ const situations: Readonly<Record<string, Situation>> = {
     ],
     forMs: 15_000,
   },
-  /** The node that runs a resource with `allow-duplicates` is lost, beside resources that must not run twice. */
+  /** A node is lost in a cluster that has a resource with `allow-duplicates`, and others that must not run twice. */
   duplicatesSplit: {
     weight: 2,
     nodesMin: 2,
-    adapt: (settings) => withSubject(settings, { allowsDuplicates: true }),
+    isMembersOnly: true,
+    adapt: (settings, seed) => withSubject(oftenUnfenced(settings, seed), { allowsDuplicates: true }),
     faults: (_settings, seed) => [
-      [0, aimed(pick(['partition', 'partition', 'power'], seed, 'situationLoss'), 'host', 6000)],
+      [
+        0,
+        aimed(
+          pick(['partition', 'partition', 'power'], seed, 'situationLoss'),
+          pick(['host', 'spare'], seed, 'situationRole'),
+          6000,
+        ),
+      ],
     ],
     forMs: 11_000,
   },
@@ -214,11 +231,9 @@ export function situationFor(
   const possible = Object.values(situations).filter(
     ({ fencing, nodesMin }) => nodesMin <= Math.max(2, nodesMax) && !(isUnfenced === true && fencing === true),
   );
-  return pick(
-    possible.flatMap((one) => Array.from({ length: one.weight }, () => one)),
-    seed,
-    'situation',
-  );
+  // Consecutive seeds take turns, so that even a short run meets every situation.
+  const turns = possible.flatMap((one) => Array.from({ length: one.weight }, () => one));
+  return turns[seed % turns.length] as Situation;
 }
 
 export const adaptedTo = ({ adapt, fencing }: Situation, settings: ClusterSettings, seed: number): ClusterSettings =>

@@ -54,6 +54,10 @@ const MIXED_SHARE = 0.25;
 
 /** The variations that disable other laws or faults are rarer, and those that only add a phase are more frequent. */
 const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], number>>> = {
+  // Some situations exclude these three.
+  remotes: 0.33,
+  guests: 0.33,
+  bundles: 0.33,
   members: 0.08,
   'power-faults': 0.08,
   careless: 0,
