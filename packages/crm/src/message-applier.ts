@@ -6,7 +6,7 @@
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
 import { type Cib, isHarmlessTwice, type Replica } from '@systole/cib';
-import { type Epoch, describeOutcome, unreachable } from '@systole/kernel';
+import { type Epoch, describeOutcome, invariant, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions, Report } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
 import { holdsRemoteNodes } from './contract/feature-set.ts';
@@ -20,7 +20,8 @@ import {
   report,
 } from './contract/reports.ts';
 import type { DcLoop } from './dc/dc-loop.ts';
-import { clearedCauses, type DcTransitions } from './dc/dc-transitions.ts';
+import type { DcTransitions } from './dc/dc-transitions.ts';
+import { clearedCauses } from './dc/transition-history.ts';
 import type { OutageWatch } from './dc/outage-watch.ts';
 import type { PlanningReadiness } from './dc/planning-readiness.ts';
 import { isTicketRenewal } from './dc/ticket-expiry.ts';
@@ -142,6 +143,7 @@ export class MessageApplier {
   /** Applies a message to the CIB. The view must be agreed. */
   apply(delivered: Delivered): void {
     const { from, message, messageId, position, isTransitional } = delivered;
+    invariant(this.#deps.agreement.isReached, 'messages are applied only to an agreed CIB');
     const before = this.#cib;
     if (message.type === 'change' && message.change.edits.length > 0) {
       this.#applyChange(delivered);

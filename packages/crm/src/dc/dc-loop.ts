@@ -196,7 +196,7 @@ export class DcLoop {
       firstQuorateAt: quorum.firstHeldAt,
       exclusiveAt: quorum.exclusiveAt,
       quorumWait: this.#parts.grace.quorumWait(),
-      backoffLeftMs: dc.backoffLeftMs(),
+      backoffLeftMs: dc.backoff.leftMs(context.now),
       now: context.now,
     });
     switch (barrier.type) {
@@ -270,7 +270,7 @@ export class DcLoop {
       context.emit({ type: 'startTimer', id: replanTimer, delayMs });
       return false;
     }
-    dc.noteContinuation();
+    dc.backoff.noteContinuation();
     this.#replan(finished.reason);
     return true;
   }
@@ -315,7 +315,7 @@ export class DcLoop {
     this.#lastProgress = progress;
     if (!isStalled || dc.isExecuting((action) => action.kind === 'fence' || isNotification(action))) return;
     if (!this.#machine.context.isStale && !dc.isRecheckDue && dc.pending.finished() === undefined) return;
-    dc.noteContinuation();
+    dc.backoff.noteContinuation();
     this.#replan('further work is due while a long operation is in flight');
   }
 

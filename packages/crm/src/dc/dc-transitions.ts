@@ -1,31 +1,28 @@
 /**
  * The DC's work on transitions. It passes the CIB to the policy engine and the resulting transition to the transition
- * engine, turns actions into commands for members and requests to the fencer, and feeds their results back.
+ * engine, dispatches its actions, and feeds their results back.
  *
  * It executes what `controller.machine.ts` decides. Its state is discarded when the node stops being DC; operations
  * still running by then are recorded as pending in the status.
  */
-import { type Cib, clusterOption, type Location, watchdogTimeoutMs, withClusterFacts } from '@systole/cib';
-import { counted, elapsed, idMaker, type Instant, later, unreachable } from '@systole/kernel';
+import { type Cib, clusterOption, type Location, withClusterFacts } from '@systole/cib';
+import { idMaker, invariant, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
-import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
-import { abortAll } from '@systole/te';
-import { historyName } from '../contract/transition-action.ts';
+import { abortAll, type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
 import type { CrmOptions } from '../contract/contract.ts';
+import type { CrmContext } from '../contract/crm-context.ts';
+import type { Fenced } from '../contract/messages.ts';
+import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
+import { nodeId } from '../status/node-state.ts';
+import { ActionDispatcher } from './action-dispatcher.ts';
+import { Backoff } from './backoff.ts';
 import { withFinalProbe, withStopsFirst } from './final-probe.ts';
 import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
 import type { Ordered } from './in-flight.ts';
 import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
-import type { Fenced } from '../contract/messages.ts';
-import { report } from '../contract/reports.ts';
-import type { CrmContext } from '../contract/crm-context.ts';
-import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
-import { causeNote, fencingCause } from '../status/fencing-causes.ts';
-import { nodeId, nodeState, targetIncarnation, reportedWatchdogMs } from '../status/node-state.ts';
-import { failureAttributes } from '../status/operations.ts';
-import { holderOf } from '../status/remote-nodes.ts';
+import { TransitionHistory, type TransitionRecord } from './transition-history.ts';
 
 interface Running extends Ordered {
   readonly transitionId: string;
@@ -33,51 +30,6 @@ interface Running extends Ordered {
   /** The id of the command's message, which messaging may still reject. */
   readonly messageId?: number;
 }
-
-/** One transition, as `systole history` shows it. Times are in seconds since the Unix epoch. */
-export interface TransitionRecord {
-  readonly id: string;
-  readonly number: number;
-  readonly startedAt: number;
-  readonly endedAt?: number;
-  /** The change that made the transition necessary. */
-  readonly cause: string;
-  readonly actions: number;
-  readonly outcome?: string;
-  readonly reason?: string;
-  readonly done?: number;
-  readonly failed?: number;
-  readonly skipped?: number;
-}
-
-/** Maximum number of transitions kept for the history. */
-const transitionsMax = 100;
-
-/**
- * The DC pauses after this many transitions without becoming idle, which indicates that something fails as fast as it
- * is recovered.
- */
-const transitionsWithoutIdleMax = 30;
-/**
- * After this many transitions with a failed action, the DC pauses after each further one. An action that fails
- * immediately, such as a fence device monitor on an isolated node, would otherwise be retried every 50 ms.
- */
-const failingMax = 3;
-const backoffMs = 1000;
-
-/** The causes of a transition that only follows up on what the previous one cleared. */
-export const clearedCauses = { failures: 'cleared failures', history: 'a deleted history' } as const;
-
-/** Uninformative causes, which the next recorded cause replaces. */
-const weakCauses: ReadonlySet<string> = new Set([
-  '',
-  'start',
-  'a new DC',
-  'a new view',
-  'the view ended',
-  'quorum held',
-  ...Object.values(clearedCauses),
-]);
 
 const retryMs = 60_000; // retry delay after fencing has been given up
 
@@ -91,6 +43,9 @@ export class DcTransitions {
   readonly #makeId: (prefix: string) => string;
   #engine = new TransitionEngine();
   readonly pending: PendingWork;
+  readonly backoff = new Backoff();
+  readonly #history: TransitionHistory;
+  readonly #dispatcher: ActionDispatcher;
   #planned: Transition | undefined;
   /** The part of the plan that does not wait for operations in flight. */
   #executable: Transition | undefined;
@@ -103,25 +58,18 @@ export class DcTransitions {
   #reconsidered: { readonly scheduleId: number; readonly reason: string; hasMoreNews: boolean } | undefined;
   /** Whether the policy engine's last run failed. */
   #isFailing = false;
-  #number = 0;
   #scheduleId = 0;
-  #cause = 'start';
   readonly #running = new Map<string, Running>();
   readonly #fenceFailures = new Map<string, number>();
   #hasGivenUp = false;
-  #records: readonly TransitionRecord[] = [];
-  #transitionsWithoutIdle = 0;
-  #isContinuation = false;
-  /** The current transition is the last one before a pause. */
-  #isPauseDue = false;
-  #failing = 0;
-  #backoffUntil: Instant | undefined;
 
   constructor(options: CrmOptions, context: CrmContext, grace: FencingGrace) {
     this.#options = options;
     this.#grace = grace;
     this.#context = context;
     this.#makeId = idMaker(options.random);
+    this.#history = new TransitionHistory(context, options.wallClock);
+    this.#dispatcher = new ActionDispatcher(options, context, grace);
     this.pending = new PendingWork(context, {
       cib: () => asIfPresent(context.cib(), grace.forPlanning()),
       ordered: () => [...this.#running.values()],
@@ -129,12 +77,12 @@ export class DcTransitions {
   }
 
   get records(): readonly TransitionRecord[] {
-    return this.#records;
+    return this.#history.records;
   }
 
   /** The transition in progress, if any. */
   get current(): TransitionRecord | undefined {
-    return this.#engine.current === undefined ? undefined : this.#records.at(-1);
+    return this.#engine.current === undefined ? undefined : this.records.at(-1);
   }
 
   get progress(): TransitionEngine['current'] {
@@ -182,12 +130,12 @@ export class DcTransitions {
 
   /** Records why the next transition is needed, for the history. The first informative cause wins. */
   noteCause(reason: string): void {
-    if (weakCauses.has(this.#cause)) this.#cause = reason;
+    this.#history.noteCause(reason);
   }
 
   /** Discards the cause, because another member is the DC and plans for it. */
   forgetCause(): void {
-    this.#cause = '';
+    this.#history.resetCause();
   }
 
   schedule(): void {
@@ -262,7 +210,7 @@ export class DcTransitions {
     if (this.#isFailing) return undefined;
     this.#isFailing = true;
     const id = this.#makeId('tr');
-    const cause = this.#cause;
+    const { cause } = this.#history;
     this.#context.emit({ type: 'keepInput', scheduleId: this.#plannedBy, transitionId: id, number: 0, cause });
     return id;
   }
@@ -279,37 +227,15 @@ export class DcTransitions {
   carryOut(): void {
     const transition = this.#executable;
     if (transition === undefined) return;
+    invariant(
+      this.#engine.current === undefined,
+      'a transition starts only after the previous one has ended or been aborted',
+    );
     for (const node of fencedAnyway(transition, this.#absent)) this.#grace.cancel(node);
     this.#hasGivenUp = false;
-    this.#number += 1;
-    if (!this.#isContinuation) this.#transitionsWithoutIdle += 1;
-    this.#isPauseDue = !this.#isContinuation && this.#transitionsWithoutIdle % transitionsWithoutIdleMax === 0;
-    this.#isContinuation = false;
+    this.backoff.transitionStarted();
     const id = this.#makeId('tr');
-    const record: TransitionRecord = {
-      id,
-      number: this.#number,
-      startedAt: Math.floor(this.#options.wallClock() / 1000),
-      cause: this.#cause,
-      actions: transition.actions.length,
-    };
-    this.#cause = '';
-    this.#records = [...this.#records.slice(1 - transitionsMax), record];
-    const real = transition.actions.filter(({ kind }) => kind !== 'pseudo').length;
-    const { number, cause } = record;
-    this.#context.emit({ type: 'keepInput', scheduleId: this.#plannedBy, transitionId: id, number, cause });
-    this.#context.emit(
-      report(
-        'info',
-        'transition.started',
-        `transition ${record.number}: ${counted(real, 'action')}, because of ${record.cause}`,
-        {
-          transition: id,
-          actions: real,
-          cause: record.cause,
-        },
-      ),
-    );
+    this.#history.started(id, transition, this.#plannedBy);
     const nodes = Object.fromEntries(
       transition.actions.flatMap(({ maintenance }) => (maintenance === undefined ? [] : Object.entries(maintenance))),
     );
@@ -320,11 +246,6 @@ export class DcTransitions {
   abort(reason: string): void {
     this.noteCause(reason);
     this.#feed(this.#engine.step({ type: 'abort', reason, priority: abortAll, then: 'restart' }, this.#context.now));
-  }
-
-  /** Marks the next transition as a continuation of earlier ones, so that it does not count towards a pause. */
-  noteContinuation(): void {
-    this.#isContinuation = true;
   }
 
   timerExpired(id: string): void {
@@ -393,23 +314,10 @@ export class DcTransitions {
     this.#fenceFailures.clear();
   }
 
-  /** How long to wait before the next transition. Almost always 0. */
-  backoffLeftMs(): number {
-    return this.#backoffUntil === undefined ? 0 : Math.max(0, elapsed(this.#context.now, this.#backoffUntil));
-  }
-
   /** Called when this node becomes the DC of a new view. Clears any backoff, so that it plans immediately. */
   lead(): void {
     this.noteCause('a new view');
-    this.#failing = 0;
-    this.#backoffUntil = undefined;
-  }
-
-  /** Decides at the end of a transition whether to back off before the next. */
-  #noteEnd(failed: number): void {
-    if (failed > 0) this.#failing += 1;
-    const needsBackoff = this.#isPauseDue || (failed > 0 && this.#failing >= failingMax);
-    this.#backoffUntil = needsBackoff ? later(this.#context.now, backoffMs) : undefined;
+    this.backoff.cancel();
   }
 
   /**
@@ -417,12 +325,8 @@ export class DcTransitions {
    * only postponed.
    */
   rest(keepsCause: boolean): number {
-    this.#transitionsWithoutIdle = 0;
-    this.#isContinuation = false;
-    this.#isPauseDue = false;
-    this.#failing = 0;
-    this.#backoffUntil = undefined;
-    if (!keepsCause) this.#cause = '';
+    this.backoff.reset();
+    if (!keepsCause) this.#history.resetCause();
     const { wallClock } = this.#options;
     const own = clusterOption(this.#context.cib().configuration, 'cluster-recheck-interval');
     const by = this.#planned?.settings.recheckBy;
@@ -447,7 +351,7 @@ export class DcTransitions {
     this.#reconsidered = undefined;
     this.#scheduleId += 1;
     this.#fenceFailures.clear();
-    this.#cause = 'a new DC';
+    this.#history.resetCause('a new DC');
   }
 
   /** Set when the current transition has ended or was aborted, until the DC loop consumes it. */
@@ -489,14 +393,14 @@ export class DcTransitions {
         }
         case 'lateFailure':
           this.#lateFailure ??= effect.reason;
-          this.#noteEnd(1);
+          this.backoff.transitionEnded(true, this.#context.now);
           break;
         case 'transitionAborted':
           this.#aborted.add(effect.transitionId);
           this.#currentEnded(effect, false);
           break;
         case 'transitionEnded':
-          this.#record(effect);
+          this.#history.ended(effect);
           // A cycle in the graph counts as done, because replanning would produce the same graph.
           if (!this.#aborted.delete(effect.transitionId))
             this.#currentEnded(effect, effect.outcome === 'complete' || effect.outcome === 'failed');
@@ -510,148 +414,25 @@ export class DcTransitions {
   #currentEnded({ reason, failed }: { readonly reason?: string; readonly failed: number }, isDone: boolean): void {
     if (reason !== undefined) this.noteCause(reason);
     this.#reconsidered = undefined;
-    this.#noteEnd(failed);
+    this.backoff.transitionEnded(failed > 0, this.#context.now);
     // Fencing that was given up also counts as done, or it would be planned again immediately.
     this.#ended = { isDone: isDone || this.#hasGivenUp };
   }
 
-  #record(effect: Extract<TransitionEffect, { type: 'transitionEnded' }>): void {
-    const { transitionId, outcome, reason, done, failed, skipped } = effect;
-    const endedAt = Math.floor(this.#options.wallClock() / 1000);
-    const end = { endedAt, outcome, done, failed, skipped, ...(reason === undefined ? {} : { reason }) };
-    const number = this.#records.findLast(({ id }) => id === transitionId)?.number;
-    this.#records = this.#records.map((record) => (record.id === transitionId ? { ...record, ...end } : record));
-    const text = `transition ${number ?? '?'} ${outcome}${reason === undefined ? '' : `: ${reason}`}`;
-    const fields = { transition: transitionId, outcome, done, failed, skipped };
-    this.#context.emit(report(outcome === 'failed' ? 'error' : 'info', 'transition.ended', text, fields));
-  }
-
   #run({ transitionId, index, action }: Extract<TransitionEffect, { type: 'runAction' }>): void {
     const operationId = `${transitionId}.${index}`;
-    const transitionKey = `${index}:${this.#number}:${action.expectedExitCode ?? 0}:${transitionId}`;
+    const transitionKey = `${index}:${this.#history.number}:${action.expectedExitCode ?? 0}:${transitionId}`;
     const running = { transitionId, index, action, transitionKey, orderedBy: this.#options.self };
+    invariant(!this.#running.has(operationId), 'an action is dispatched only once');
     this.#running.set(operationId, running);
-    if (action.kind === 'fence') {
-      this.#fence(operationId, action);
-      return;
-    }
-    if (action.kind === 'cluster' && action.operation === 'clear_failcount') {
-      const node = action.node ?? '';
-      const failuresOf = historyName(action);
-      const attributes = failureAttributes(this.#context.cib(), node, { resource: failuresOf });
-      const values = Object.fromEntries(attributes.map((name) => [name, null]));
-      this.#context.post({ type: 'attributes', node, values, operationId, failuresOf });
-      return;
-    }
-    if (action.kind === 'cluster' && action.operation !== 'do_shutdown' && action.operation !== 'lrm_delete') {
-      // Actions such as `maintenance_nodes` concern remote nodes, which learn of them with their next operation.
-      this.actionEnded(operationId, true, undefined);
-      return;
-    }
-    if (action.operation === 'notify' && nodeState(this.#context.cib(), action.node ?? '')?.inCluster !== 'true') {
-      // An aborted transition still sends its notifications, and the node may have left since it was planned.
-      this.actionEnded(operationId, true, undefined);
-      return;
-    }
-    if (
-      action.via !== undefined &&
-      action.via !== action.node &&
-      holderOf(this.#context.cib(), action.node ?? '') === undefined
-    ) {
-      this.#refuse(operationId, action, 'the node is not connected and cannot be reached');
-      return;
-    }
-    if (begins.has(action.operation) && this.#context.quorum() === 'lost' && this.#hasWatchdog(action.node ?? '')) {
-      // A node that runs resources without quorum stops feeding its watchdog. Its peers count the watchdog timeout from its
-      // last heartbeat, so a resource that starts later could also outlive that timeout.
-      this.#refuse(operationId, action, 'the partition has no quorum, so the watchdog would reset the node');
-      return;
-    }
-    const to = action.node ?? '';
-    const messageId = this.#context.post({ type: 'perform', to, operationId, transitionKey, action });
-    this.#running.set(operationId, { ...running, messageId });
-    if (action.meta['op_no_wait'] === 'true') this.actionEnded(operationId, true, undefined);
-  }
-
-  /** Whether the cluster relies on watchdog fencing, or the node has reported a watchdog of its own. */
-  #hasWatchdog(node: string): boolean {
-    const cib = this.#context.cib();
-    const state = nodeState(cib, node);
-    const reportedMs = state === undefined ? undefined : reportedWatchdogMs(state);
-    return (reportedMs ?? 0) > 0 || watchdogTimeoutMs(cib.configuration, this.#options.watchdogMs) > 0;
-  }
-
-  /** Fails an action without sending it. */
-  #refuse(operationId: string, action: TransitionAction, why: string): void {
-    const { operation, node } = action;
-    const resource = historyName(action);
-    const text = `skipped ${operation} of ${resource} on ${node}: ${why}`;
-    this.#context.emit(report('warn', 'operation.refused', text, { node, resource }));
-    this.#hasGivenUp = true;
-    this.actionEnded(operationId, false, undefined);
-  }
-
-  #fence(operationId: string, action: TransitionAction): void {
-    const { node = '', operation, timeoutMs, meta } = action;
-    if (action.isImplied === true) {
-      // The guest's machine is stopped or its host is fenced, so inform all members that nothing runs there.
-      const at = Math.floor(this.#options.wallClock() / 1000);
-      const incarnation = targetIncarnation(this.#context.cib(), node);
-      const how = operation === 'off' ? 'off' : 'reboot';
-      this.#context.post({
-        type: 'fenced',
-        requestId: operationId,
-        target: node,
-        action: how,
-        devices: [],
-        at,
-        incarnation,
-      });
-      return;
-    }
-    // Never fence without quorum at this instant, whatever the plan says.
-    const mayFence =
-      this.#context.isQuorumHeldNow() ||
-      clusterOption(this.#context.cib().configuration, 'no-quorum-policy') === 'ignore';
-    if (!mayFence) {
-      const text = `not fencing ${node}: this partition has no quorum`;
-      this.#context.emit(report('error', 'fencing.refused', text, { target: node }));
-      this.#hasGivenUp = true;
-      this.actionEnded(operationId, false, undefined);
-      return;
-    }
-    const timeout = timeoutMs ?? this.#planned?.settings.fencingTimeoutMs ?? 60_000;
-    const delaySeconds = Number(meta['priority_fencing_delay'] ?? Number.NaN);
-    const cib = this.#context.cib();
-    const cause = fencingCause(cib, node, this.#options.wallClock(), action.reason);
-    this.#context.emit(
-      report('warn', 'fencing.requested', `fencing ${node} (${operation}): ${cause}`, {
-        target: node,
-        action: operation,
-      }),
-    );
-    this.#context.emit({
-      type: 'fence',
-      requestId: operationId,
-      target: node,
-      action: operation === 'off' || operation === 'on' ? operation : 'reboot',
-      timeoutMs: timeout,
-      ...(Number.isFinite(delaySeconds) ? { delayMs: 1000 * delaySeconds } : {}),
-      ...this.#grace.fenceOptions(node),
-      incarnation: targetIncarnation(cib, node),
-      client: 'te',
-    });
-    if (operation === 'on') return;
-    const values = causeNote(node, cause, this.#options.wallClock());
-    for (const { id, name = id, inCluster } of cib.status.nodes) {
-      if (inCluster === 'true' && name !== node)
-        this.#context.post({ type: 'attributes', node: name, values, isPrivate: true });
-    }
+    const fencingTimeoutMs = this.#planned?.settings.fencingTimeoutMs ?? 60_000;
+    const outcome = this.#dispatcher.dispatch({ operationId, transitionKey, action, fencingTimeoutMs });
+    if (outcome.type === 'refused') this.#hasGivenUp = true;
+    if (outcome.type !== 'sent') this.actionEnded(operationId, outcome.type === 'done', undefined);
+    else if (outcome.messageId !== undefined)
+      this.#running.set(operationId, { ...running, messageId: outcome.messageId });
   }
 }
 
 /** Operations that are reported by `cancelled` or `forgotten` instead of a result. */
 const endsOthers: ReadonlySet<string> = new Set(['cancel', 'delete', 'lrm_delete']);
-
-/** Operations that may activate a resource on a node. */
-const begins: ReadonlySet<string> = new Set(['start', 'promote', 'migrate_to', 'migrate_from']);
