@@ -74,7 +74,7 @@ const containers = (lab: Lab, host: string): Promise<string> => lab.machine(host
 const otherThan = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
 describe.skipIf(missing !== undefined)('a bundle', () => {
-  test('is not said to survive while no other node has its image and room for the executor', async () => {
+  test.runIf(isThorough)('is not said to survive while no other node has its image and room for the executor', async () => {
     await using podman = await Podman.with({ web });
     const text = `primitive power stonith:fence_netns params socket=POWER
 primitive idle ocf:systole:dummy

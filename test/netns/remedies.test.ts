@@ -39,7 +39,7 @@ const findings: readonly (readonly [readonly string[], string])[] = [
   [['configure property stop-all-resources=true'], 'cluster.stopped'],
   [['resource unmanage web'], 'resource.unmanaged'],
   [['resource maintenance web on'], 'resource.maintenance'],
-  [['resource move web n2'], 'move.leftover'],
+  [['resource move web n2 keep'], 'move.leftover'],
   [['resource ban web n3', 'resource ban web n2', 'resource ban web n1'], 'resource.nowhere'],
 ];
 

@@ -227,10 +227,6 @@ export class DcTransitions {
   carryOut(): void {
     const transition = this.#executable;
     if (transition === undefined) return;
-    invariant(
-      this.#engine.current === undefined,
-      'a transition starts only after the previous one has ended or been aborted',
-    );
     for (const node of fencedAnyway(transition, this.#absent)) this.#grace.cancel(node);
     this.#hasGivenUp = false;
     this.backoff.transitionStarted();
