@@ -74,33 +74,36 @@ const containers = (lab: Lab, host: string): Promise<string> => lab.machine(host
 const otherThan = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
 describe.skipIf(missing !== undefined)('a bundle', () => {
-  test.runIf(isThorough)('is not said to survive while no other node has its image and room for the executor', async () => {
-    await using podman = await Podman.with({ web });
-    const text = `primitive power stonith:fence_netns params socket=POWER
+  test.runIf(isThorough)(
+    'is not said to survive while no other node has its image and room for the executor',
+    async () => {
+      await using podman = await Podman.with({ web });
+      const text = `primitive power stonith:fence_netns params socket=POWER
 primitive idle ocf:systole:dummy
 bundle app podman image=localhost/web primitive idle
 location home app 100: n1
 property fencing-enabled=true systole-bundles=true`;
-    await using cluster = await openCluster(text, {
-      prepare: podman.prepare,
-      beforeDaemons: async (lab) => {
-        await lab.machine('n2').run('podman', 'tag', 'localhost/web', 'localhost/other');
-        await lab.machine('n2').run('podman', 'untag', 'localhost/web', 'localhost/web');
-        const state = `${lab.folder}/n3/state`;
-        await lab.machine('n3').run('sh', '-c', `mkdir -p ${state} && mount -t tmpfs -o size=60m tmpfs ${state}`);
-      },
-    });
-    const { lab } = cluster;
-    const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;
-    const poll = { timeout: 40_000, interval: 1000 };
-    await cluster.runsOn('app-0');
-    await expect
-      .poll(status, poll)
-      .toMatch(/Would not survive the loss of n1.*n2 does not have the image localhost\/web; n3 has no room/);
+      await using cluster = await openCluster(text, {
+        prepare: podman.prepare,
+        beforeDaemons: async (lab) => {
+          await lab.machine('n2').run('podman', 'tag', 'localhost/web', 'localhost/other');
+          await lab.machine('n2').run('podman', 'untag', 'localhost/web', 'localhost/web');
+          const state = `${lab.folder}/n3/state`;
+          await lab.machine('n3').run('sh', '-c', `mkdir -p ${state} && mount -t tmpfs -o size=60m tmpfs ${state}`);
+        },
+      });
+      const { lab } = cluster;
+      const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;
+      const poll = { timeout: 40_000, interval: 1000 };
+      await cluster.runsOn('app-0');
+      await expect
+        .poll(status, poll)
+        .toMatch(/Would not survive the loss of n1.*n2 does not have the image localhost\/web; n3 has no room/);
 
-    await lab.machine('n2').run('podman', 'tag', 'localhost/other', 'localhost/web');
-    await expect.poll(status, poll).toContain('Survives the loss of any one node');
-  });
+      await lab.machine('n2').run('podman', 'tag', 'localhost/other', 'localhost/web');
+      await expect.poll(status, poll).toContain('Survives the loss of any one node');
+    },
+  );
 
   test('restarts its web server in the container, and starts its replica elsewhere after the host is fenced', async () => {
     await using podman = await Podman.with({ web });
