@@ -1,4 +1,4 @@
-/** Resources with `allow-duplicates` in a cluster without fencing. Law S40 requires one copy in every partition. */
+/** Resources with `allow-duplicates` in a cluster with or without fencing. Law S40 requires one copy in every partition. */
 import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 
@@ -45,6 +45,17 @@ describe.for<Partial<ClusterSettings>>([
     expect(violation, transcript.lines().slice(-40).join('\n')).toBeUndefined();
     expect(placement).toEqual(['n1 address started']);
   });
+});
+
+test('with fencing, allowing duplicates by default does not get a booting node fenced', () => {
+  const settings = { ...base, nodes: 3, fencing: true, duplicatesByDefault: true };
+  const coldStart = [
+    { at: 3000, fault: { kind: 'powerAll', forMs: 100 } },
+    { at: 3001, fault: power(3, 11_000) },
+  ] as const;
+  const { violation, transcript } = run({ seed: 1, settings, faultsMs: 25_000, entries: coldStart }, shipped);
+  expect(violation).toBeUndefined();
+  expect(transcript.lines().filter((line) => line.includes('fencing.requested'))).toEqual([]);
 });
 
 test('the law is violated if the policy engine waits for quorum', () => {

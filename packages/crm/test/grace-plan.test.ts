@@ -1,8 +1,8 @@
-import { type Cib, emptyCib } from '@systole/cib';
+import { type Cib, emptyCib, fencingFailures, fencingFailuresAttribute } from '@systole/cib';
 import { instant } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { expect, test } from 'vitest';
-import { withoutAbsent } from '../src/dc/grace-plan.ts';
+import { asIfPresent, withoutAbsent } from '../src/dc/grace-plan.ts';
 import { noPermits, type Permits, permitKey, StartPermits } from '../src/member/start-permits.ts';
 import { action, transition } from './bus.ts';
 
@@ -90,4 +90,14 @@ test('a DC needs no permits if all its commands were delivered, unless quorum is
   expect(isUnrestricted(true, 'stop')).toBe(true);
   expect(isUnrestricted(false, 'stop')).toBe(false);
   expect(isUnrestricted(true, 'ignore')).toBe(false);
+});
+
+test("an absent node's outdated record of failures does not hide the current one", () => {
+  const attributes = (value: string) => [{ id: 'status', pairs: [{ name: fencingFailuresAttribute, value }] }];
+  const nodes = [
+    { id: 'n1', name: 'n1', inCluster: 'false', transientAttributes: [], history: [] },
+    { id: 'n2', name: 'n2', inCluster: 'true', transientAttributes: attributes('db,stop,n1,1,5, db,stop,n2,1,9,'), history: [] },
+  ];
+  const cib = asIfPresent({ ...emptyCib, status: { nodes, tickets: [] } }, [{ ...absent, attributes: attributes('db,stop,n1,1,5,') }]);
+  expect(fencingFailures(cib).map(({ node }) => node)).toEqual(['n1', 'n2']);
 });

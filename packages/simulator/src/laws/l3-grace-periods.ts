@@ -6,14 +6,22 @@ import type { Transition, TransitionAction } from '@systole/pe';
 
 const activating: ReadonlySet<string> = new Set(['start', 'promote', 'migrate_to', 'migrate_from']);
 
-/** Whether the resource has been started and nothing has been ordered since. */
-function isStarted({ id, agent, operations }: ResourceHistory): boolean {
-  const last = operations.find((record) => record.id === `${id}_last_0`);
-  const isPlain = agent.provider === 'sim' && !id.includes('-p');
-  return (
-    isPlain && last?.operation === 'start' && last.exitCode === 0 && operations.every(({ status }) => status !== -1)
-  );
+/** A stop that is still pending this long after the last view change cannot have ended before it. */
+const RESEND_MS = 1500;
+
+/** The uncloned resources that have been started on members. With `withStopping`, a pending stop does not exclude one. */
+function startedIn({ status }: Cib, withStopping: boolean): readonly string[] {
+  const isStarted = ({ id, agent, operations }: ResourceHistory): boolean => {
+    const last = operations.find((record) => record.id === `${id}_last_0`);
+    const pending = operations.find((record) => record.status === -1);
+    if (agent.provider !== 'sim' || id.includes('-p') || last?.operation !== 'start' || last.exitCode !== 0)
+      return false;
+    return pending === undefined || (withStopping && pending.operation === 'stop');
+  };
+  return status.nodes.filter(isMember).flatMap(({ history }) => history.filter(isStarted).map(({ id }) => id));
 }
+
+const isMember = ({ inCluster, isRemote }: NodeState): boolean => inCluster === 'true' && isRemote !== true;
 
 /** What one daemon has seen of the current grace periods. */
 export class GracePeriods {
@@ -21,22 +29,40 @@ export class GracePeriods {
   readonly #ranHere = new Map<string, Set<string>>();
   readonly #attributes = new Map<string, NodeState['transientAttributes']>();
   readonly #remotes = new Set<string>();
+  #hasQuorum = false;
+  /** An awaited node is in the view, but has not joined. */
+  #isWithAwaited = false;
+  #viewAt = 0;
 
   get isRunning(): boolean {
     return this.#ranHere.size > 0;
   }
 
-  see(effect: CrmEffect, ignoresQuorum: boolean): void {
-    if (effect.type === 'cibChanged') this.#follow(effect.after);
+  see(effect: CrmEffect, now: number, ignoresQuorum: boolean): void {
+    if (effect.type === 'cibChanged') {
+      this.#follow(effect.after);
+      // The CIB before a loss belongs to the previous view.
+      const isLoss =
+        effect.before.status.nodes.filter(isMember).length > effect.after.status.nodes.filter(isMember).length;
+      if (!effect.isWhole && !isLoss) this.#record(effect.before, now - this.#viewAt >= RESEND_MS);
+    }
     if (effect.type !== 'report') return;
     const { event, fields } = effect;
     if (event === 'grace.started') this.#ranHere.set(String(fields['node']), new Set());
     if (event === 'grace.ended') this.#ranHere.delete(String(fields['node']));
+    if (event === 'quorum.lost' || event === 'quorum.held') this.#hasQuorum = event === 'quorum.held';
+    if (event === 'node.lost' || event === 'dc.elected') this.#viewAt = now;
+    if (event === 'dc.elected')
+      this.#isWithAwaited = (fields['members'] as readonly string[]).some((name) => this.#ranHere.has(name));
     // In these cases, another partition may have started the resources.
-    const members = event === 'dc.elected' ? (fields['members'] as readonly string[]) : undefined;
-    const isShared = members !== undefined && (ignoresQuorum || members.some((name) => this.#ranHere.has(name)));
-    if (isShared || event === 'quorum.lost' || event === 'cib.takenOver')
+    if (!this.#hasQuorum || this.#isWithAwaited || event === 'cib.takenOver' || (ignoresQuorum && this.#viewAt === now))
       for (const resources of this.#ranHere.values()) resources.clear();
+  }
+
+  #record(cib: Cib, withStopping: boolean): void {
+    if (!this.isRunning || !this.#hasQuorum || this.#isWithAwaited) return;
+    const started = startedIn(cib, withStopping);
+    for (const resources of this.#ranHere.values()) for (const id of started) resources.add(id);
   }
 
   #follow({ status }: Cib): void {
@@ -49,9 +75,8 @@ export class GracePeriods {
 
   /** Records what runs on the members, and returns the CIB as it would be without the losses. */
   withoutLosses(cib: Cib): Cib {
-    const members = cib.status.nodes.filter(({ inCluster, isRemote }) => inCluster === 'true' && isRemote !== true);
-    const started = members.flatMap(({ history }) => history.filter(isStarted).map(({ id }) => id));
-    for (const resources of this.#ranHere.values()) for (const id of started) resources.add(id);
+    this.#record(cib, false);
+    const members = cib.status.nodes.filter(isMember);
     const periods = [...this.#ranHere.keys()].map((node) => ({
       node,
       since: instant(0),

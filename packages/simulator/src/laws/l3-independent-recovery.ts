@@ -65,7 +65,7 @@ export function recoversIndependently(): Law {
       const text = world.now - dc.checkedAt < checkIntervalMs ? undefined : check(dc, world);
       if (event.type === 'cib') dc.cib = event.cib;
       if (event.type === 'seen' && event.seen.part === 'crm') {
-        dc.graces.see(event.seen.effect, world.settings.noQuorumPolicy === 'ignore');
+        dc.graces.see(event.seen.effect, world.now, world.settings.noQuorumPolicy === 'ignore');
         note(dc, event.seen.effect, world.now);
       }
       dc.changedAt = world.now;

@@ -41,9 +41,9 @@ const withSubject = (settings: ClusterSettings, more: Partial<ResourceSettings> 
 
 const withLongGrace = (settings: ClusterSettings): ClusterSettings => withSubject({ ...settings, graceMs: 20_000 });
 
-const oftenUnfenced = (settings: ClusterSettings, seed: number): ClusterSettings => ({
+const alternatelyFenced = (settings: ClusterSettings, seed: number): ClusterSettings => ({
   ...settings,
-  fencing: settings.fencing && share(seed, 'situationFencing') < 0.55,
+  fencing: settings.fencing && seed % 2 === 0,
 });
 
 const aimed = (action: AimedAction, role: NodeRole, forMs = 0, on?: string): Fault => ({
@@ -170,10 +170,10 @@ const situations: Readonly<Record<string, Situation>> = {
     weight: 2,
     nodesMin: 3,
     isMembersOnly: true,
-    adapt: (settings, seed) => {
+    adapt: ({ witness: _witness, ...settings }, seed) => {
       const prefers = between(1, settings.nodes, seed, 'situationPrefers');
       return withSubject(
-        { ...oftenUnfenced(settings, seed), resources: [], duplicatesByDefault: true },
+        { ...alternatelyFenced(settings, seed), quorum: 'majority', resources: [], duplicatesByDefault: true },
         { allowsDuplicates: true, prefers },
       );
     },
@@ -188,7 +188,7 @@ const situations: Readonly<Record<string, Situation>> = {
     weight: 2,
     nodesMin: 2,
     isMembersOnly: true,
-    adapt: (settings, seed) => withSubject(oftenUnfenced(settings, seed), { allowsDuplicates: true }),
+    adapt: (settings, seed) => withSubject(alternatelyFenced(settings, seed), { allowsDuplicates: true }),
     faults: (_settings, seed) => [
       [
         0,
