@@ -96,8 +96,16 @@ test("an absent node's outdated record of failures does not hide the current one
   const attributes = (value: string) => [{ id: 'status', pairs: [{ name: fencingFailuresAttribute, value }] }];
   const nodes = [
     { id: 'n1', name: 'n1', inCluster: 'false', transientAttributes: [], history: [] },
-    { id: 'n2', name: 'n2', inCluster: 'true', transientAttributes: attributes('db,stop,n1,1,5, db,stop,n2,1,9,'), history: [] },
+    {
+      id: 'n2',
+      name: 'n2',
+      inCluster: 'true',
+      transientAttributes: attributes('db,stop,n1,1,5, db,stop,n2,1,9,'),
+      history: [],
+    },
   ];
-  const cib = asIfPresent({ ...emptyCib, status: { nodes, tickets: [] } }, [{ ...absent, attributes: attributes('db,stop,n1,1,5,') }]);
+  const cib = asIfPresent({ ...emptyCib, status: { nodes, tickets: [] } }, [
+    { ...absent, attributes: attributes('db,stop,n1,1,5,') },
+  ]);
   expect(fencingFailures(cib).map(({ node }) => node)).toEqual(['n1', 'n2']);
 });
