@@ -1,5 +1,5 @@
 /** Procedures at the worst moment. `npm run sim -- --careless` runs random plans of this kind. */
-import { type ClusterSettings, type Fault, planFor, quickLimits, run, shipped } from '@systole/simulator';
+import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
@@ -48,6 +48,19 @@ test('a node is not replaced while the absence of another would then cost quorum
   expect(text).toContain('would lose quorum when the new n3 joins; start or remove n1 first');
 });
 
+test.for([
+  ['would cost quorum', {}, { kind: 'leave', node: 3, forMs }, 'n1 would have no quorum'],
+  [
+    'would start a service twice',
+    { fencing: false },
+    operator({ type: 'maintenance', node: 2, isOn: true }),
+    'second copy of web0',
+  ],
+] as const)('a restart that %s is refused', ([, settings, first, reason]) => {
+  const text = transcriptOf(settings, [2, first], [7, operator({ type: 'procedure', kind: 'restart', node: 2 })]);
+  expect(text).toMatch(new RegExp(`cluster restart: .*${reason}.*--force`));
+});
+
 test('of two simultaneous removals, the second is refused and names the first', () => {
   const text = transcriptOf({}, [4, remove(2)], [4, remove(3)]);
   expect(text.match(/cluster remove n\d --drain: done/g)).toHaveLength(1);
@@ -81,8 +94,4 @@ test('an old machine is kept out of a restored cluster, and is told why', () => 
   );
   expect(text).toMatch(/n3 +quorum lost: the cluster was restored from a backup|n3 .*superseded/);
   expect(text.split('restores the cluster')[1]).not.toContain('3 of 3 members');
-});
-
-test.for([1, 2, 3, 4, 5, 6, 7, 8])('seed %i with a careless operator keeps every law', (seed) => {
-  expect(run(planFor(seed, { ...quickLimits, isCareless: true }), shipped).violation).toBeUndefined();
 });

@@ -41,7 +41,11 @@ describe('the CI seeds', () => {
     expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(20);
   });
 
-  test.for(variations)('draw --$flag', ({ limit }) => {
+  test('include a careless operator, whose plans exclude all other variations', () => {
+    expect(read('.ci/run')).toMatch(/^npm run sim -- --careless --seeds \d+$/mu);
+  });
+
+  test.for(variations.filter(({ flag }) => flag !== 'careless'))('draw --$flag', ({ limit }) => {
     expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(10);
   });
 });

@@ -1,7 +1,7 @@
 /** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
-import { describeProcedure } from '@systole/cib';
+import { clusterOption, describeProcedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { call, type Steps } from './host.ts';
+import { call, type Observation, type Steps } from './host.ts';
 import { isOnline, refused, type Run, turnIsTaken } from './run.ts';
 
 /** How long the restarted daemon may take to rejoin. */
@@ -10,11 +10,11 @@ const rejoinTimeoutMs = 60_000;
 const idleTimeoutMs = 10_000;
 const pollMs = 500;
 
-/** A restart may be the repair, so only another procedure or the loss of quorum stands in its way. */
+/** A restart may be the repair, so only another procedure or a harmful outcome stands in its way. */
 export function* restartNode(run: Run): Steps {
   let obstacle: string | undefined;
   try {
-    obstacle = (yield* waitForTurn(run)) ?? (yield* quorumProblem(run));
+    obstacle = (yield* waitForTurn(run)) ?? (yield* restartProblem(run));
     if (obstacle === undefined) yield* run.step('restarting the daemon', { isLong: true });
     else yield* run.release('refused');
   } catch (error) {
@@ -49,18 +49,34 @@ function* releaseAfterRejoin(run: Run): Steps {
   }
 }
 
-/** Why the other nodes would lose quorum and stop their resources, if they would. */
-function* quorumProblem(run: Run): Steps<string | undefined> {
+const hasOtherMembers = ({ node, nodes }: Observation['status']): boolean =>
+  nodes.some(({ name, kind, state }) => name !== node && kind === 'member' && state === 'online');
+
+const servicesIn = ({ resources }: Observation['status']): Observation['status']['resources'] =>
+  resources.filter(({ nodes, agent }) => nodes.length > 0 && agent?.startsWith('stonith:') !== true);
+
+/** Without fencing, the policy engine ignores what an offline node has left running in its own maintenance. */
+export function secondCopyProblem({
+  cib: { configuration },
+  status,
+}: Pick<Observation, 'cib' | 'status'>): string | undefined {
+  if (clusterOption(configuration, 'fencing-enabled') || clusterOption(configuration, 'maintenance-mode'))
+    return undefined;
+  const isInMaintenance = status.nodes.some(({ name, maintenance }) => name === status.node && maintenance === true);
+  const left = servicesIn(status).filter(({ nodes }) => nodes.includes(status.node));
+  if (!isInMaintenance || left.length === 0 || !hasOtherMembers(status)) return undefined;
+  return `${status.node} is in maintenance and fencing is disabled, so another node would start a second copy of ${left.map(({ id }) => id).join(', ')}; put the whole cluster in maintenance first: systole maintenance on`;
+}
+
+/** Why the restart would start a service twice, or cost the other nodes their quorum and their resources. */
+function* restartProblem(run: Run): Steps<string | undefined> {
   if (run.procedure === undefined) return undefined;
   const end = (yield* run.observe()).now + idleTimeoutMs;
-  const { status } = yield* run.until('the cluster to become idle', ({ isIdle, now }) => isIdle || now > end);
-  const isAlone = !status.nodes.some(
-    ({ name, kind, state }) => name !== status.node && kind === 'member' && state === 'online',
-  );
-  const isAtStake = status.resources.some(
-    ({ nodes, managed, agent }) => nodes.length > 0 && managed && agent?.startsWith('stonith:') !== true,
-  );
-  if (isAlone || !isAtStake) return undefined;
+  const seen = yield* run.until('the cluster to become idle', ({ isIdle, now }) => isIdle || now > end);
+  const { status } = seen;
+  const twice = secondCopyProblem(seen);
+  if (twice !== undefined || !hasOtherMembers(status) || !servicesIn(status).some(({ managed }) => managed))
+    return twice;
   const loss = yield* call('assess', status.node);
   const problem = typeof loss === 'string' ? undefined : loss.problems.find(({ kind }) => kind === 'quorum');
   return problem && `while ${status.node} restarts, ${problem.text}; ${problem.fix}`;

@@ -29,6 +29,11 @@ export async function service(context: Context, action: ServiceAction): Promise<
 export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
+  if (!context.options.isForced && report.nodes.some(({ maintenance }) => maintenance === true)) {
+    const { secondCopyProblem } = await import('@systole/language/procedures/restart');
+    const problem = secondCopyProblem({ cib: await context.client.cib(), status: report });
+    if (problem !== undefined) throw new SystoleError('refused', `${problem}. To stop the daemon anyway, use --force`);
+  }
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   await warnOfLowerResilience(context, { stoppedNode: report.node });
   if (context.options.isDryRun) {
