@@ -42,7 +42,7 @@ export interface DeclaredState {
   readonly configuration: Configuration;
   /** Descriptions of the operational state that was preserved although the file omits it. */
   readonly preserved: readonly string[];
-  /** Descriptions of what the file sets in vain, because agents maintain it. */
+  /** Descriptions of values in the file that were ignored, because agents maintain them. */
   readonly ignored: readonly string[];
 }
 
