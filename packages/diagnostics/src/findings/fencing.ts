@@ -104,14 +104,14 @@ function uncleanRemedies(
   const { name } = node;
   if (!report.quorate && !isPending) return { cures: [] };
   // Its daemon may merely be stopped. Fencing would kill its services, and maintenance mode would not recover them.
-  if (report.modes?.includes('maintenance') === true && !isPending && !isRunning(node))
+  if (report.modes?.includes('maintenance') === true && !isPending && !isKnownAlive(node))
     return {
       advice: `start its daemon before you end maintenance mode; on ${name}, run: systole cluster start`,
       cures: [],
     };
   const retry = hasDevice && !isPending ? [fenceAgain(name)] : [];
   const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
-  if (isRunning(node) || !(hasFailed || (!hasDevice && !isPending))) return { cures: retry };
+  if (isKnownAlive(node) || !(hasFailed || (!hasDevice && !isPending))) return { cures: retry };
   return {
     advice: `if ${name} cannot be fenced, power it off manually before you confirm it; otherwise its resources will run twice`,
     cures: [...retry, certainlyOff(name)],
@@ -119,7 +119,7 @@ function uncleanRemedies(
 }
 
 /** Whether the node is a member, or still sends heartbeats although it is not admitted. */
-const isRunning = ({ state, keptOutMs, release }: NodeRow): boolean =>
+export const isKnownAlive = ({ state, keptOutMs, release }: NodeRow): boolean =>
   state !== 'offline' || keptOutMs !== undefined || release !== undefined;
 
 function whyNotFenced({ quorate, modes = [] }: StatusReport): string {

@@ -1,6 +1,7 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
 import { certainlyOff } from '@systole/language/edits/remedies';
+import { isKnownAlive } from '../findings/fencing.ts';
 import { findingText } from '../findings/format.ts';
 import { formatTime } from '../text/time.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
@@ -74,7 +75,9 @@ function unfenced(
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
   const what = state === 'online' ? 'must be fenced' : 'is not responding';
   const summary = summaryOf(failure === undefined ? [absence] : [absence, failure]);
-  const remedies = absence.cures.length > 0 || state === 'online' ? summary.remedies : [certainlyOff(name)];
+  // An operator who has powered the node off need not wait for a fence device that does not respond.
+  const mayConfirm = absence.cures.length === 0 && pending !== undefined && !isKnownAlive(node);
+  const remedies = mayConfirm ? [certainlyOff(name)] : summary.remedies;
   const confirmation = remedies.find(({ draft }) => 'act' in draft && draft.act === 'confirmDown');
   const broken = namesOf(
     situation.facts
@@ -85,6 +88,8 @@ function unfenced(
   const isAutomatic =
     failure === undefined && broken.length === 0 && (pending !== undefined || node.graceLeftMs !== undefined);
   const step = failure === undefined && broken.length === 0 ? remedies[0] : (confirmation ?? remedies[0]);
+  const manual = step === undefined ? absence.advice && instruction(absence.advice) : remedyStep(step);
+  const next = isAutomatic ? automaticStep(node, down, remedies) : manual;
   return {
     ...summary,
     key: `node ${name}`,
@@ -99,11 +104,7 @@ function unfenced(
         ? [`That will probably fail, because ${are(broken)} not working.`]
         : []),
     ],
-    ...(isAutomatic
-      ? { next: automaticStep(node, down, remedies) }
-      : step === undefined
-        ? {}
-        : { next: remedyStep(step) }),
+    ...(next === undefined ? {} : { next }),
     remedies,
     resources: down,
   };

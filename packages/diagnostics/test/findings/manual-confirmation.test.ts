@@ -1,9 +1,10 @@
 /** `node clearstate` causes a split brain if the node is running, so the status offers it only as a last resort. */
-import type { FencingRow, NodeRow, StatusReport } from '@systole/api';
+import type { FencingRow, NodeRow, StatusFinding, StatusReport } from '@systole/api';
 import { expect, test } from 'vitest';
 import { noFacts } from '../../src/findings/facts.ts';
 import { troubles } from '../../src/findings/findings.ts';
 import { formatStatusFinding } from '../../src/findings/format.ts';
+import { incidentsOf } from '../../src/incidents/incidents.ts';
 import { node, report } from '../status-report.ts';
 
 const failed: FencingRow = {
@@ -20,10 +21,18 @@ const failed: FencingRow = {
 const withN2 = (more: Partial<NodeRow> = {}): Partial<StatusReport> => ({
   nodes: [node('n1'), node('n2', { state: 'offline', unclean: true, ...more })],
 });
-const output = (status: Partial<StatusReport>, devices: readonly string[] = ['power2']): string =>
-  troubles(report(status), 1000, { ...noFacts, devicesFor: () => devices })
-    .map(formatStatusFinding)
-    .join('\n');
+const findings = (status: Partial<StatusReport>, devices: readonly string[] = ['power2']): readonly StatusFinding[] =>
+  troubles(report(status), 1000, { ...noFacts, devicesFor: () => devices });
+
+/** The findings, followed by the next steps and remedies of the incidents that they are grouped into. */
+function output(status: Partial<StatusReport>, devices?: readonly string[]): string {
+  const found = findings(status, devices);
+  const steps = incidentsOf({ ...report(status), troubles: found }, 1000).flatMap(({ next = '', remedies }) => [
+    next,
+    ...remedies.map(({ command }) => command),
+  ]);
+  return [...found.map(formatStatusFinding), ...steps].join('\n');
+}
 
 test.each<[string, string]>([
   ['fencing has failed', output({ ...withN2(), fencing: [failed] })],
@@ -47,7 +56,7 @@ test.each<[string, string]>([
 });
 
 test('a node that has just started reports itself as joining, not as unclean', () => {
-  expect(output({ ...withN2(), node: 'n2' })).toBe('warning: node n2 is joining');
+  expect(findings({ ...withN2(), node: 'n2' }).map(formatStatusFinding)).toEqual(['warning: node n2 is joining']);
 });
 
 test('is not offered for a blocked lockspace, which only waits for fencing', () => {
