@@ -34,6 +34,7 @@ import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { commandsAreHarmless } from './s41-careless-commands.ts';
 import { configurationStaysValid } from './s48-valid-configurations.ts';
+import { rebootsInTurn } from './s42-rolling-reboots.ts';
 import { order } from './s5-order.ts';
 import { fencingEndsWhenOff, miswiredDeviceIsExposed, rebootIsCompleted } from './s50-power.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
@@ -90,6 +91,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   clusterStopsCleanly(),
   oneOperationPerResource(),
   sparesBootingNodes(),
+  rebootsInTurn(),
   ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),
   ...(settings.careless === true ? [commandsAreHarmless()] : []),
   ...(settings.fencing ? [oneMachinePerName()] : []),

@@ -87,6 +87,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'cleanUp':
     case 'refresh':
     case 'fence':
+    case 'reboot':
     case 'rotateKey':
     case 'addLink':
     case 'removeLink':

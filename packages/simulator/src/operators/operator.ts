@@ -23,6 +23,7 @@ import { foundersOf } from '../plan/settings.ts';
 import type { MachineControl } from '../world/machines/machine-control.ts';
 import { CarelessOperator } from './careless-operator.ts';
 import { MemberChanges } from './member-changes.ts';
+import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
 
@@ -51,6 +52,7 @@ export class Operator {
   readonly #parts: OperatorParts;
   readonly roster: Roster;
   readonly members: MemberChanges;
+  readonly reboots: Reboots;
   readonly careless: CarelessOperator | undefined;
   #isConfigured = false;
   #isStopped = false;
@@ -58,6 +60,7 @@ export class Operator {
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
+    this.reboots = new Reboots(parts);
     const rosterParts = { ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] };
     this.roster = new Roster(rosterParts);
     this.members = new MemberChanges(rosterParts, this.roster);
@@ -94,6 +97,7 @@ export class Operator {
     this.roster.quietAt = this.#parts.events.now;
     this.members.quiesce();
     this.careless?.quiesce();
+    this.reboots.quiesce();
     const { events, daemons, plan } = this.#parts;
     const nodes = Array.from({ length: plan.settings.nodes }, (_, index) => nodeIdOf(machineName(index + 1)));
     for (const after of CLEANUP_AFTER_MS) {
@@ -118,6 +122,7 @@ export class Operator {
 
   command(command: OperatorCommand): void {
     const { daemons, events, plan } = this.#parts;
+    if (command.type === 'reboot') return this.reboots.command(command);
     if (isCarelessCommand(command)) return this.careless?.command(command);
     if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
       return this.members.command(command);

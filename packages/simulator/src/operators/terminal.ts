@@ -111,6 +111,12 @@ export class Terminal {
     return this.request(describe(change), { type: 'changeNetwork', change });
   }
 
+  /** The effect of a node's absence; undefined if the daemon cannot tell. */
+  lossOf(name: string): Loss | undefined {
+    const loss = this.#node && this.#assess(this.#node, name);
+    return typeof loss === 'string' ? undefined : loss;
+  }
+
   /** `node online`. */
   *online(name: string): Procedure<boolean> {
     const cib = this.#node?.cib;

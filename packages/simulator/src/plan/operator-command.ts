@@ -32,6 +32,7 @@ export type OperatorCommand =
   /** Rotates the cluster key. */
   | { readonly type: 'rotateKey' }
   | LinkCommand
+  | RebootCommand
   /** Sets a node's votes, which adds it to the voters or removes it from them. */
   | { readonly type: 'votes'; readonly node: number; readonly votes: number }
   /** Sets the rule that breaks a tie, without first turning off the previous one. */
@@ -49,6 +50,15 @@ export const temporaryOperations = ['restart', 'move', 'relocate'] as const;
 export interface LinkCommand {
   readonly type: 'addLink' | 'removeLink';
   readonly link: number;
+}
+
+/** `node reboot --run`, on the node itself. An update that `breaks` succeeds, but makes the node's standby check fail. */
+export interface RebootCommand {
+  readonly type: 'reboot';
+  readonly node: number;
+  readonly updateMs: number;
+  readonly update: 'works' | 'fails' | 'breaks';
+  readonly killedAfterMs?: number;
 }
 
 export const isLinkCommand = (command: OperatorCommand): command is LinkCommand =>

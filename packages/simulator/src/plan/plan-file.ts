@@ -80,6 +80,12 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
   restore: Type.Object({ old: nodes, oldAfterMs: ms }),
+  reboot: Type.Object({
+    node,
+    updateMs: ms,
+    update: oneOf('works', 'fails', 'breaks'),
+    killedAfterMs: Type.Optional(ms),
+  }),
   stopCluster: Type.Object({ downMs: ms }),
   quorumProceed: Type.Object({}),
   parameter: Type.Object({ resource: id, name: Type.Optional(oneOf(...parameterNames)), value: Type.Number() }),

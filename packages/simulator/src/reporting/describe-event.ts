@@ -48,6 +48,7 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `OPERATOR ${event.text}: ${event.problem ?? 'done'}`;
     case 'disaster':
       return 'OPERATOR restores the cluster from a backup';
+    case 'reboot':
     case 'roster':
       return `OPERATOR ${event.step}`;
     case 'changeRefused':

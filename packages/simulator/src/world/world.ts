@@ -233,8 +233,8 @@ export class World {
 
   /** What the operator has yet to finish, if anything. */
   get unfinishedWork(): string | undefined {
-    const { members, careless } = this.#parts.operator;
-    return careless?.unfinished ?? (members.unfinished && JSON.stringify(members.unfinished));
+    const { members, careless, reboots } = this.#parts.operator;
+    return careless?.unfinished ?? reboots.unfinished ?? (members.unfinished && JSON.stringify(members.unfinished));
   }
 
   isMember(machine: number): boolean {

@@ -1,0 +1,74 @@
+/**
+ * Plans in which all nodes run `systole node reboot` at the same moment. In some an update is bad, and most have faults at
+ * random points of the rollout.
+ */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import type { Fault } from './fault.ts';
+import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
+import type { RebootCommand } from './operator-command.ts';
+import { type ClusterSettings, startupMs } from './settings.ts';
+
+/** Enough for one node to drain, update, boot and wait for its replica. */
+const NODE_MS = 32_000;
+const FAULT_FREE_SHARE = 0.3;
+
+const clusters = [
+  { nodes: 3, quorum: 'majority' },
+  { nodes: 3, quorum: 'majority', watchdog: true },
+  { nodes: 4, quorum: 'majority' },
+  { nodes: 2, quorum: 'twoNode', fenceDelay: 'first' },
+  { nodes: 2, quorum: 'arbiter' },
+  { nodes: 2, quorum: 'arbiter', witness: 'disk' },
+  { nodes: 2, quorum: 'arbiter', witness: 'http' },
+] as const;
+
+const rebootOf = (seed: number, node: number, more: Partial<RebootCommand> = {}): Fault => {
+  const update = pick(['works', 'works', 'works', 'works', 'fails', 'breaks'] as const, seed, 'rebootUpdate');
+  const updateMs = between(0, 4000, seed, 'rebootUpdateMs', node);
+  return { kind: 'operator', command: { type: 'reboot', node, updateMs, update, ...more } };
+};
+
+function faultOf(seed: number, nodes: number, index: number): Fault {
+  const node = between(1, nodes, seed, 'rebootVictim', index);
+  const forMs = pick([300, 3000, 15_000, 50_000], seed, 'rebootFaultMs', index);
+  const faults: readonly Fault[] = [
+    { kind: 'power', node, forMs },
+    { kind: 'crash', node, forMs: Math.min(forMs, 3000) },
+    { kind: 'pause', node, forMs: Math.min(forMs, 3000) },
+    { kind: 'partition', side: [node], forMs },
+    { kind: 'leave', node, forMs },
+    { kind: 'diskSlow', node, flushMs: 400, forMs },
+    { kind: 'agent', fault: { kind: 'fails', resource: 'web0', operation: 'start', machine: node }, forMs },
+    // A timer fires again, or an operator resumes the rollout and loses the session.
+    rebootOf(seed, node),
+    rebootOf(seed, node, { killedAfterMs: forMs }),
+  ];
+  return pick(faults, seed, 'rebootFault', index);
+}
+
+export function rebootPlan(seed: number): FaultPlan {
+  const common = { members: [], stickiness: 100, migrationThreshold: 0 };
+  const settings: ClusterSettings = {
+    ...pick(clusters, seed, 'rebootCluster'),
+    links: 1,
+    multicast: false,
+    fencing: true,
+    noQuorumPolicy: 'stop',
+    resources: [
+      { ...common, id: 'web0', kind: 'primitive' },
+      { ...common, id: 'db1', kind: 'promotable' },
+    ],
+    loadMs: 3000,
+    isSealed: false,
+  };
+  const { nodes } = settings;
+  const at = startupMs(settings);
+  const faultsMs = at + nodes * NODE_MS;
+  const commands = Array.from({ length: nodes }, (_, index): PlanEntry => ({ at, fault: rebootOf(seed, index + 1) }));
+  const count = share(seed, 'rebootFaultFree') < FAULT_FREE_SHARE ? 0 : between(1, 4, seed, 'rebootFaults');
+  const faults = Array.from({ length: count }, (_, index) => ({
+    at: at + between(0, nodes * NODE_MS * 0.6, seed, 'rebootFaultAt', index),
+    fault: faultOf(seed, nodes, index),
+  }));
+  return withEntries({ seed, settings, faultsMs, entries: commands }, faults);
+}
