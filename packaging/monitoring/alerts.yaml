@@ -61,6 +61,14 @@ groups:
           summary: 'Link {{ $labels.link }} of {{ $labels.instance }}{{ with $labels.peer }} to {{ . }}{{ end }} is down'
           description: 'Run "systole net link show" on a node'
 
+      - alert: SystoleStandbyCheckFailed
+        expr: max by (cluster, resource, node) (systole_standby_check_failed) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A standby check of {{ $labels.resource }} fails on {{ $labels.node }}'
+          description: 'Run "systole resilience" on a node for the file or the output of the command'
+
       - alert: SystoleUnrest
         expr: changes(systole_view[15m]) > 6
         labels: { severity: warning }

@@ -41,6 +41,11 @@ const cases: Readonly<Record<string, Case>> = {
     after: '1m',
     firing: `alertname="SystoleNoQuorum",${shop},severity="critical"`,
   },
+  'a standby check that fails': {
+    series: { [`systole_standby_check_failed{${shop},resource="www",node="n2",instance="n1"}`]: '1x20' },
+    after: '3m',
+    firing: `alertname="SystoleStandbyCheckFailed",${shop},node="n2",resource="www",severity="warning"`,
+  },
   'the first fencing that fails': {
     series: {
       [`systole_fencing_total{${shop},instance="n1",outcome="failed"}`]: '0x4 1x8',
