@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { expect } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
-import { until } from '../lab/command.ts';
+import { tryRun, until } from '../lab/command.ts';
 import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { longestOutage } from '../lab/outage.ts';
@@ -168,7 +168,10 @@ systemctl daemon-reload`);
     let [status, attempt] = ['', 0];
     const matches = async (): Promise<boolean> => {
       const node = this.nodes[attempt++ % this.nodes.length] ?? '';
-      if (this.lab.machine(node).isOn) status = (await this.machines.sh(node, 'systole status full')).stdout;
+      if (!this.lab.machine(node).isOn) return false;
+      // Asks from outside, because a process that enters a machine during its shutdown keeps it from rebooting.
+      const socket = `/proc/${this.lab.machine(node).pid}/root/run/systole/systole.sock`;
+      status = (await tryRun([join(root, 'dist', 'bin', 'systole'), '--socket', socket, 'status', 'full'])).stdout;
       return pattern.test(status);
     };
     await this.lab.until(`the status matches ${pattern}`, matches, timeoutMs, 2000).catch((error: unknown) => {

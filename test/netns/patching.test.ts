@@ -77,7 +77,10 @@ describe.skipIf(isSkipped)('patching', () => {
 
   test('a bad update stops at the first node, and drift is reported', { timeout }, async () => {
     await using cluster = await PatchedCluster.open(debianPackage, { nodes: three, hasDatabase: false });
+    await cluster.run('n1', 'systole --wait resource move web n1');
     const command = `systole node reboot --run 'echo oops >/etc/nginx/conf.d/bad.conf'`;
+    // The drift is planted now, so that most of the time for which it is tolerated has passed when it is checked.
+    await cluster.onAll('[ $(uname -n) = n3 ] && echo expired >/etc/ssl/www.pem || echo renewed >/etc/ssl/www.pem');
     expect(await cluster.run('n1', `${command} --dry-run`)).toContain('would reboot n1');
     const before = await cluster.bootIds();
     let broken = '';
@@ -114,12 +117,8 @@ describe.skipIf(isSkipped)('patching', () => {
     await cluster.untilStatus(healthy);
     expect(await cluster.bootIds()).toEqual(after);
 
-    await cluster.run(broken, "echo '# stale' >>/etc/nginx/nginx.conf");
-    await cluster.measure('drift on a standby', async () => {
-      process.stdout.write(
-        await cluster.untilStatus(new RegExp(`/etc/nginx/nginx.conf on ${broken} differs from`), 240_000),
-      );
-    });
+    await cluster.run('n1', 'systole resource meta www set standby-files "/etc/nginx /etc/ssl/www.pem"');
+    process.stdout.write(await cluster.untilStatus(/www\.pem on n3 differs from n1/, 240_000));
   });
 
   test('an unattended upgrade restarts nothing that belongs to the cluster', { timeout }, async () => {
