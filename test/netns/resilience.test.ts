@@ -51,6 +51,8 @@ describe.skipIf(notHere !== undefined)('the resilience analysis', () => {
       (await lab.trySystole('n1', ['--dry-run', 'resource', 'move', 'web', node])).stderr;
     expect(await moveTo('n2')).toContain(`warning: web would move to n2, but ${failure}`);
     expect(await moveTo('n3')).toContain('warning: web would move to n3, but /run/web.conf on n3 differs from n1');
+    const standby = await lab.trySystole('n1', ['--dry-run', 'node', 'standby', 'n1', 'reboot']);
+    expect(standby.stderr).toContain('warning: web would move to n');
     const status = await lab.systole('n3', 'status');
     expect(status).toContain(`Survives the loss of any one node, but ${failure}`);
     // A deployment may still be on its way.

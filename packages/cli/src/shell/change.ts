@@ -61,6 +61,7 @@ export async function changeConfiguration(
   if (shouldConfirm && !(await isAgreed(context, cib, after, namesWithin(draft, resources)))) return undefined;
   const wanted = wants?.(subjectsOf(draft, resources));
   if (attributes.length === 0 || isDryRun) return await commit(context, command, cib, after, wanted);
+  await warnOfRiskyChange(context, cib, after);
   for (const update of attributes) await context.client.setAttributes(update);
   if (diff(cib, edited).edits.length > 0) return await commit(context, command, cib, edited, wanted);
   await waitIfAsked(context, wanted);

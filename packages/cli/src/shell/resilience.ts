@@ -89,6 +89,7 @@ const previewed = new WeakSet<Cib>();
 export async function warnOfRiskyChange(context: Context, before: Cib, after: Cib): Promise<void> {
   if (context.copy !== undefined || previewed.has(after)) return;
   previewed.add(after);
-  if (affectsResilience(before.configuration, after.configuration))
+  // A transient standby changes only the status.
+  if (before.status !== after.status || affectsResilience(before.configuration, after.configuration))
     await warnOfLowerResilience(context, { change: diff(before, after) });
 }
