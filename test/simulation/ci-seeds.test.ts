@@ -45,7 +45,8 @@ describe('the CI seeds', () => {
     expect(read('.ci/run')).toMatch(/^npm run sim -- --careless --seeds \d+$/mu);
   });
 
-  test.for(variations.filter(({ flag }) => flag !== 'careless'))('draw --$flag', ({ limit }) => {
+  // Rolling reboots exclude the other variations too, and `reboots.test.ts` runs them.
+  test.for(variations.filter(({ flag }) => flag !== 'careless' && flag !== 'reboots'))('draw --$flag', ({ limit }) => {
     expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(10);
   });
 });

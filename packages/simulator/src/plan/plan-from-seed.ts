@@ -17,6 +17,7 @@ import { mistakenOperatorPlan } from './mistaken-operator.ts';
 import { powerFaultPlan, withDeadMachines } from './power-faults.ts';
 import { rareFaultsFor } from './rare-faults.ts';
 import { quorumChangePlan } from './quorum-changes.ts';
+import { rebootPlan } from './reboots.ts';
 import { adaptedTo, situationFor, withSituation } from './situations.ts';
 import { type FaultPlan, type PlanEntry } from './fault-plan.ts';
 import {
@@ -81,6 +82,8 @@ export interface PlanLimits {
   readonly isCareless?: boolean;
   /** Every plan changes the votes, the tie-breaking rule or the quorum device. All other limits are ignored. */
   readonly changesQuorum?: boolean;
+  /** Every plan is a rolling reboot. All other limits are ignored. */
+  readonly hasReboots?: boolean;
   /** Every cluster of a fixed size goes through one of the `situations.ts` before its other faults. */
   readonly hasSituation?: boolean;
   /** Every run tests a prediction of the resilience analysis. */
@@ -100,6 +103,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
     return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
   }
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
+  if (limits.hasReboots === true) return rebootPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
   const isResized = limits.isResized === true;
   const situation = limits.hasSituation === true && !isResized ? situationFor(seed, limits) : undefined;
