@@ -135,6 +135,14 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
       ...['0', '1'].map((name) => ({ kind: 'link' as const, name, isSurvived: true, problems: [] })),
       { kind: 'fence-device', name: 'ipmi', isSurvived: true, problems: [] },
     ],
+    fencing: {
+      nodes: ['n1', 'n2', 'n3'].map((name) => ({
+        node: name,
+        testCommand: `systole stonith prove ${name}`,
+        ...(name === 'n3' ? {} : { provenAt: Date.UTC(2026, 10, 23, 12), devices: ['ipmi'] }),
+      })),
+      limitations: [],
+    },
   };
   daemon.dependencies = {
     resources: [...Map.groupBy(resources, ({ id, within }) => within ?? id)].map(([id, rows]) => ({

@@ -221,6 +221,14 @@ describe.skipIf(areMissing)(`the console${note}`, { timeout }, () => {
     expect((await files()).at(-1)?.name).toContain('graph-layout');
   });
 
+  test('shows for which nodes fencing is proven, and how to test the others', async () => {
+    const card = (await fixture.signedIn()).getByRole('region', { name: 'What the cluster would survive' });
+    await card.getByText('Fencing: proven for 2 of 3 nodes').click();
+    expect(await card.innerText()).toMatch(
+      /n1: proven on 2\d Nov 2026 by ipmi[^]*n3: never tested\s+systole stonith prove n3/,
+    );
+  });
+
   test('shows which single failures the cluster would survive', async () => {
     loadExample(fixture.daemon, { now: Date.now(), isBroken: true });
     const card = (await fixture.signedIn()).getByRole('region', { name: 'What the cluster would survive' });

@@ -162,7 +162,8 @@ export class FencerRouter {
         const level = isBad ? 'error' : setbacks.length > 0 ? 'warn' : 'info';
         const before = setbacks.length === 0 ? '' : `; failed attempts before: ${setbacks.join('; ')}`;
         const end = isCancelled ? event.reason : event.state;
-        const text = `fencing of ${event.target} (${event.action}) requested by ${event.client} on ${event.originator}: ${end}${before}`;
+        const requester = event.client === 'te' ? 'the cluster' : event.client;
+        const text = `fencing of ${event.target} (${event.action}) requested by ${requester} on ${event.originator}: ${end}${before}`;
         report('stonith', level, isCancelled ? 'fencing.refused' : `fencing.${event.state}`, text, { ...event });
         break;
       }
