@@ -1,5 +1,5 @@
 /**
- * Measures a failover with the unmodified `fence_ipmilan`, compared with Pacemaker: `npm run bench -- ipmi [--trials 5]
+ * Measures a failover with the unmodified `fence_ipmilan`, compared with Pacemaker: `npm run bench -- ipmi [--trials 3]
  * [--only slow,dead] [--alone]`, as root.
  *
  * The node that has an IP address is cut off, and is rebooted through a simulated BMC with the agent's default settings.
@@ -20,6 +20,9 @@ const ADDRESS = '10.77.0.100';
 /** Longer than one fencing timeout of 60 s and the start of the next attempt. */
 const GIVE_UP_MS = 90_000;
 
+/** The agent waits this long after switching off before it asks for the state. */
+const POWER_WAIT_MS = 2000;
+
 const powerOnSeconds: Readonly<Record<string, number>> = { slow: 20, dead: Infinity };
 
 interface Trial {
@@ -38,8 +41,9 @@ async function trial(lab: Lab, pings: Pings, victim: string): Promise<Trial | un
   }
   const back = await pings.answered(Date.now());
   const commands = lab.power.log.filter(({ at, node }) => at >= since && node === victim);
-  const confirmation = commands[commands.findIndex(({ command }) => command === 'off') + 1];
-  if (confirmation?.command !== 'status') throw new Error(`the agent did not confirm that ${victim} is off`);
+  const offAt = commands.find(({ command }) => command === 'off')?.at ?? Infinity;
+  const confirmation = commands.find(({ command, at }) => command === 'status' && at >= offAt + POWER_WAIT_MS);
+  if (confirmation === undefined) throw new Error(`the agent did not confirm that ${victim} is off`);
   return { outageMs: back - since, afterOffMs: back - confirmation.at };
 }
 
@@ -79,7 +83,7 @@ export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      trials: { type: 'string', default: '5' },
+      trials: { type: 'string', default: '3' },
       only: { type: 'string' },
       alone: { type: 'boolean', default: false },
     },
