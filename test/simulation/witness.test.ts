@@ -7,6 +7,26 @@ import { plan } from './plan.ts';
 const web = (id: string, prefers: number) =>
   ({ id, kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 0, prefers }) as const;
 
+test.for(['disk', 'http', undefined] as const)(
+  'a node that has run alone does not leave until its partner could get the vote; witness: %s',
+  (witness) => {
+    const faults = plan(
+      [
+        [2, { kind: 'leave', node: 2, forMs: 3000 }],
+        [4.5, { kind: 'diskSlow', node: 2, flushMs: 300, forMs: 8000 }],
+        [6.2, { kind: 'leave', node: 1, forMs: 20_000 }],
+        [20, { kind: 'replay' }],
+      ],
+      { nodes: 2, quorum: 'arbiter', ...(witness && { witness }), noQuorumPolicy: 'stop', resources: [web('web1', 1)] },
+    );
+    const { violation, transcript } = run(faults, shipped);
+
+    expect(violation).toBeUndefined();
+    expect(transcript.lines(7300, 20_000).some((line) => /n2 .*quorum held: 2 of 3/.test(line))).toBe(true);
+    expect(transcript.lines(7300, 20_000).filter((line) => /n2 .*quorum lost/.test(line))).toEqual([]);
+  },
+);
+
 describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
   const two = { nodes: 2, quorum: 'arbiter', witness, resources: [web('web1', 1), web('web2', 2)] } as const;
   /** The longest that an initial lease, taken when one node was alone, can block another. */

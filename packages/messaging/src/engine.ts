@@ -146,7 +146,7 @@ class MessagingEngine implements Engine {
     );
     this.#gracefulLeave = new GracefulLeave(
       this.#context,
-      this.#peers,
+      { peers: this.#peers, quorum: this.#quorum },
       this.#outbox,
       this.#membership,
       this.#heartbeatSender,
@@ -613,7 +613,6 @@ class MessagingEngine implements Engine {
     if (active && !frozen) {
       next = Math.min(next, order.nextDeadline(), sequencer?.nextDeadline() ?? order.submissions.nextDeadline());
     }
-    if (this.#membership.isLeaving) next = Math.min(next, this.#gracefulLeave.nextDeadline());
-    return next;
+    return Math.min(next, this.#gracefulLeave.nextDeadline());
   }
 }

@@ -155,6 +155,17 @@ export class QuorumTracker {
     return members.map(({ node }) => node).filter((node) => node === this.#context.self || hasStored(node));
   }
 
+  /** Whether a device may not count another voter of this quorate view as a holder yet. */
+  get isAnyVoterStoring(): boolean {
+    const view = this.#view;
+    if (view === undefined || this.memory.base.deviceVotes === 0 || !this.isViewQuorate) return false;
+    const stored = this.storedOn(view);
+    const { self, policy } = this.#context;
+    return view.members.some(
+      ({ node }) => node !== self && !stored.includes(node) && policy.votes(node, this.memory) > 0,
+    );
+  }
+
   /** Whether the view would lose quorum without the device's vote. */
   get reliesOnDevice(): boolean {
     if (this.#view === undefined || !this.#deviceGranted) return false;

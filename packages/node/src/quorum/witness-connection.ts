@@ -54,8 +54,11 @@ export class WitnessConnection<Request extends object, Answer> {
 
   /** Call whenever the engine's status may have changed. Returns undefined if nothing relevant to the witness has. */
   update(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
-    const { view, active, memory, isDeviceNeeded, storedOn, awaitsNote, departed = [] } = status;
+    const { view, active, memory, isDeviceNeeded, awaitsNote, departed = [] } = status;
     const hasLeft = status.mode === 'left';
+    // Members stop confirming a view when it ends, but what they have stored in it must still be noted.
+    const known = this.#view !== undefined && sameView(this.#view.view, view.tag) ? this.#view.storedOn : [];
+    const storedOn = known.some((node) => !status.storedOn.includes(node)) ? known : status.storedOn;
     const members = view.members.map(({ node }) => node);
     // Once a view has acknowledged something alone, the witness must record that for as long as the view lasts.
     if (awaitsNote) this.#alone = viewKey(view.tag);

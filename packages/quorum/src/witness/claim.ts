@@ -67,12 +67,12 @@ export interface WitnessVerdict {
 const TIE_START_MS = 1000;
 /** Safety factor on the wait for another node's lease, in case the holder's clock runs slower than ours. */
 export const CLOCK_MARGIN = 1.2;
-/** A new view waits this long for the vote before it loses quorum, so meanwhile it looks for a release more often. */
+/** A new view waits this long for the vote before it loses quorum, so meanwhile it looks for a release or a new note more often. */
 const NEW_VIEW_MS = 2000;
 const NEW_VIEW_POLL_MS = 250;
 
-/** The delay until the next read while another view holds the vote. */
-export const pollWhileHeldMs = (viewAgeMs: number, intervalMs: number): number =>
+/** The delay until the next read while a view is denied the vote. */
+export const pollWhileDeniedMs = (viewAgeMs: number, intervalMs: number): number =>
   viewAgeMs < NEW_VIEW_MS ? NEW_VIEW_POLL_MS : intervalMs;
 
 /**

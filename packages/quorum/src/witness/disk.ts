@@ -49,7 +49,7 @@ import {
   mustRelease,
   newestWithout,
   notNeeded,
-  pollWhileHeldMs,
+  pollWhileDeniedMs,
   renumbering,
   startAfterMs,
   verdictFor,
@@ -347,9 +347,9 @@ export class DiskWitness {
     const newest = newestWithout(this.#newest, view);
     if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
-    if (startAfter === undefined || !mayKnowNewest(this.#newest, view)) return this.#idle(now);
-    if (this.#liveLease() !== undefined)
-      return this.#wait(now, pollWhileHeldMs(now - this.#viewSince, DISK_INTERVAL_MS));
+    if (startAfter === undefined) return this.#idle(now);
+    if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
+      return this.#wait(now, pollWhileDeniedMs(now - this.#viewSince, DISK_INTERVAL_MS));
     const startAt = this.#viewSince + startAfter;
     return this.#renumbering(view, now) ?? (now < startAt ? this.#wait(now, startAt - now) : this.#promise());
   }

@@ -35,7 +35,7 @@ import {
   mustRelease,
   newestWithout,
   notNeeded,
-  pollWhileHeldMs,
+  pollWhileDeniedMs,
   renumbering,
   startAfterMs,
   verdictFor,
@@ -226,10 +226,11 @@ export class HttpWitness {
   #acquire(etag: string | undefined, now: number): readonly HttpEffect[] {
     const view = this.#claimant;
     const startAfter = view?.isNeeded === true ? startAfterMs(view, this.#options.device) : undefined;
-    if (view === undefined || startAfter === undefined || !mayKnowNewest(this.#newest, view))
+    if (view === undefined || startAfter === undefined)
       return this.#beginCheck(etag, now) ?? this.#wait(now, HTTP_INTERVAL_MS);
-    if (this.#takenMs > 0)
-      return this.#wait(now, Math.min(this.#takenMs, pollWhileHeldMs(now - this.#viewSince, HTTP_INTERVAL_MS)));
+    const pollMs = pollWhileDeniedMs(now - this.#viewSince, HTTP_INTERVAL_MS);
+    if (!mayKnowNewest(this.#newest, view)) return this.#wait(now, pollMs);
+    if (this.#takenMs > 0) return this.#wait(now, Math.min(this.#takenMs, pollMs));
     const tooLow = this.#renumbering(view, now);
     if (tooLow !== undefined) return tooLow;
     const startAt = this.#viewSince + startAfter;
