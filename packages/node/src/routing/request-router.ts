@@ -33,7 +33,7 @@ export class RequestRouter {
   readonly #context: NodeContext;
   readonly #clusterQueries: ClusterQueries;
   /** Changes of the settings that wait for a barrier, by the barrier's request id. */
-  readonly #barriers = new Map<string, SettingsRequest>();
+  readonly #barriers = new Map<string, { readonly input: SettingsRequest; readonly members: string }>();
 
   constructor(parts: RequestRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -130,7 +130,7 @@ export class RequestRouter {
     const mayBeOutvoted = deviceVotes > 0 && voters.some(({ node }) => !members().includes(node));
     if (!mayBeOutvoted || !input.isQuorate || input.isDryRun === true) return enqueue({ for: 'network', input });
     const requestId = `barrier/${input.requestId}`;
-    this.#barriers.set(requestId, input);
+    this.#barriers.set(requestId, { input, members: members().join() });
     const request = { type: 'change', change: { base: crm.cib.version, edits: [] }, user: 'root' } as const;
     enqueue({ for: 'crm', input: { type: 'request', requestId, request } });
   }
@@ -141,8 +141,11 @@ export class RequestRouter {
     if (waiting === undefined) return false;
     this.#barriers.delete(requestId);
     const { isQuorate } = this.#parts.quorumGrace;
-    if (answer.ok) this.#context.enqueue({ for: 'network', input: { ...waiting, isQuorate } });
-    else this.#context.emit({ type: 'answer', requestId: waiting.requestId, answer });
+    const input = { ...waiting.input, isQuorate };
+    if (!answer.ok) this.#context.emit({ type: 'answer', requestId: input.requestId, answer });
+    // After a change of the membership, the note may name a node that would miss the settings.
+    else if (waiting.members !== this.#parts.members().join()) this.#changeSettings(input);
+    else this.#context.enqueue({ for: 'network', input });
     return true;
   }
 
