@@ -5,7 +5,7 @@ import type { ClusterSettings } from './settings.ts';
 
 /**
  * An HTTP server begins to ignore the conditions of writes, too recently for a periodic check to notice. The cluster then
- * splits, and the server is so slow that both sides read the object before either has written it.
+ * splits, and the server stalls, so that both sides read the object before either has written it.
  */
 export function witnessIgnoresConditions(
   seed: number,
@@ -17,7 +17,7 @@ export function witnessIgnoresConditions(
   const forMs = pick([12_000, 20_000], seed, 'unconditionalFor', index);
   return [
     [0, { kind: 'witness', fault: { kind: 'unconditional' }, forMs: forMs + 5000 }],
-    [0, { kind: 'witness', fault: { kind: 'slow' }, forMs: between(1500, 5000, seed, 'unconditionalSlow', index) }],
+    [0, { kind: 'witness', fault: { kind: 'hangs' }, forMs: between(2000, 3000, seed, 'unconditionalStall', index) }],
     [between(0, 500, seed, 'unconditionalSplit', index), { kind: 'partition', side, forMs }],
   ];
 }
