@@ -52,6 +52,8 @@ test.skipIf(reason !== undefined)('the RPM installs into an empty root, and its 
   expect(readdirSync(join(root, 'usr/lib/systemd/system')).toSorted()).toEqual([
     'systole-arbiter.service',
     'systole-console.service',
+    'systole-reboot.service',
+    'systole-reboot.timer',
     'systole-remote.service',
     'systole.slice',
     'systoled.service',

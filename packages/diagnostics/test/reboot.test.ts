@@ -261,6 +261,13 @@ describe('a command that waits for the turn', () => {
     expect(forced.decide(later(0, more)).type).toBe(isForceable ? 'commit' : 'wait');
   });
 
+  test('waits for an overdue procedure only as long as its own timeout', () => {
+    const { cib } = new Rollout().start();
+    const waiter = new TurnWaiter(requestOf('n2', { timeoutMs: 10_000 }), present.now);
+    const decisions = [0, 59_000, 69_000, 71_000].map((ms) => waiter.decide(later(ms, { cib })).type);
+    expect(decisions).toEqual(['wait', 'wait', 'wait', 'giveUp']);
+  });
+
   test('gives up when the reboot before it is cancelled, and never takes over a running one', () => {
     const { cib } = new Rollout().start();
     const waiter = new TurnWaiter(requestOf('n2'), present.now);

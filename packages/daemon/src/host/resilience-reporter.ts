@@ -37,6 +37,9 @@ export class ResilienceReporter {
   async check(): Promise<void> {
     const { node, resilience, setAttributes } = this.#parts;
     if (node.controller.state.dc !== node.self || node.cib.configuration.alerts.length === 0) return;
+    // A rolling reboot lowers resilience on purpose, and sends an alert of its own if it fails.
+    const { procedure } = node.cib.status;
+    if (procedure?.kind === 'reboot' && procedure.failure === undefined) return;
     const { state, summary, fix, losses, standbyProblems = [] } = await resilience.current('background');
     // A service that is already down has an alert of its own.
     const isOutage = state === 'degraded' && losses.every(({ kind, isSurvived }) => kind !== 'node' || isSurvived);

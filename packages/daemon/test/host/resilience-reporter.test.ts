@@ -4,9 +4,14 @@ import type { ClusterNode } from '@systole/node';
 import { expect, test } from 'vitest';
 import { ResilienceReporter } from '../../src/host/resilience-reporter.ts';
 
-const weak = { state: 'degraded', summary: 'Would not survive the loss of n2', fix: 'add a node' } as const;
+const weak = {
+  state: 'degraded',
+  summary: 'Would not survive the loss of n2',
+  fix: 'add a node',
+  losses: [{ kind: 'node', name: 'n2', isSurvived: false, problems: [] }],
+} as const;
 
-function reporterOn(dc: string, alerts: readonly object[] = [{ id: 'mail' }]) {
+function reporterOn(dc: string, alerts: readonly object[] = [{ id: 'mail' }], procedure?: object) {
   const published: (string | null | undefined)[] = [];
   const node = {
     self: 'n1',
@@ -18,7 +23,7 @@ function reporterOn(dc: string, alerts: readonly object[] = [{ id: 'mail' }]) {
       return {
         ...emptyCib,
         configuration: { ...emptyCib.configuration, alerts },
-        status: { ...emptyCib.status, nodes },
+        status: { ...emptyCib.status, nodes, procedure },
       };
     },
   } as unknown as ClusterNode;
@@ -50,4 +55,23 @@ test('a weak point that only one check finds is not published', async () => {
 test('only the DC of a cluster with alerts runs the analysis', async () => {
   expect(await reporterOn('n2')(weak, weak)).toEqual([]);
   expect(await reporterOn('n1', [])(weak, weak)).toEqual([]);
+});
+
+test('a failed standby check is published even if every loss is survived', async () => {
+  const problem = {
+    kind: 'files',
+    resource: 'www',
+    primitives: [],
+    node: 'n2',
+    text: 'a file differs',
+    fix: 'copy it',
+  } as const;
+  const drifted = { state: 'resilient', standbyProblems: [problem] } as const;
+  expect(await reporterOn('n1')(drifted, drifted)).toEqual(['a file differs. Fix: copy it']);
+});
+
+test('a rolling reboot sends no alert, unless it has failed', async () => {
+  const alerts = [{ id: 'mail' }];
+  expect(await reporterOn('n1', alerts, { kind: 'reboot' })(weak, weak)).toEqual([]);
+  expect(await reporterOn('n1', alerts, { kind: 'reboot', failure: 'timed out' })(weak, weak)).toHaveLength(1);
 });

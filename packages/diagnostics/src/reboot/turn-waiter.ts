@@ -45,7 +45,7 @@ export class TurnWaiter {
     if (isReleased && previous.node !== this.#request.node && (phaseOf(previous) ?? 'syncing') !== 'syncing')
       return { type: 'giveUp', code: 'refused', reason: `${describeProcedure(previous)} was cancelled` };
     if (procedure !== undefined && !this.#isResumable(procedure)) return this.#behind(procedure, present.now);
-    const resumed = resumeReboot(this.#request, cib, present.now);
+    const resumed = facts.isIdle ? resumeReboot(this.#request, cib, present.now) : undefined;
     if (resumed !== undefined) return { type: 'commit', cib: resumed };
     const obstacle = obstacleTo(this.#request, facts);
     if (obstacle !== undefined) return this.#wait(obstacle, present.now);
@@ -60,7 +60,7 @@ export class TurnWaiter {
   }
 
   #behind(procedure: Procedure, now: number): WaiterDecision {
-    const { kind, node, holder, command, step, failure } = procedure;
+    const { kind, node, holder, command, step, deadline = 0, failure } = procedure;
     const name = describeProcedure(procedure);
     if (failure !== undefined) {
       const advice = `Resume it on ${holder} with "systole ${command}", or run "systole cluster cancel"`;
@@ -68,8 +68,9 @@ export class TurnWaiter {
     }
     if (kind === 'reboot' && node === this.#request.node)
       return { type: 'giveUp', code: 'refused', reason: `${name} is already in progress` };
-    // A reboot fails by itself when it times out, which is the more useful reason.
-    return this.#wait(`${name} is ${step}`, kind === 'reboot' ? this.#progressAt : now);
+    // The other command may have a longer timeout than this one.
+    this.#progressAt = Math.max(this.#progressAt, Math.min(now, deadline * 1000));
+    return this.#wait(`${name} is ${step}`, now);
   }
 
   #wait(reason: string, now: number): WaiterDecision {
