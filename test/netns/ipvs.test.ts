@@ -65,6 +65,15 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
         0,
         0,
       ]);
+      expect(found.get('refused lines')).toEqual([
+        { code: 0, said: '' },
+        {
+          code: 190,
+          said: 'ocf-exit-reason:ipvsadm refused "-A -t 10.0.0.100:0 -s rr": Zero port specified for non-persistent service (and 1 more); without quorum -t 10.0.0.100:80: the servers that are up have a total weight of 0, and the quorum is 1',
+        },
+        ['-A -t [fd00::100]:80 -s rr', '-a -t [fd00::100]:80 -r [fd00::11]:80 -g -w 1'],
+        0,
+      ]);
       const reportWith = (second: object): unknown => [
         { scheduler: 'rr', servers: [{ weight: 2, activeConnections: 0 }, second] },
       ];

@@ -7,7 +7,10 @@ case $1 in
 	while read -r action flag service rest; do
 		[ -n "$action" ] || continue
 		echo "$action $flag $service $rest" >>commands
+		case $rest in *roundrobin*) echo 'Scheduler not found' >&2 && exit 2 ;; esac
 		set -- $rest
+		# Only NAT can change the port.
+		case $rest in *' -g'*) rest="-r $(echo "$2" | cut -d: -f1):$(echo "$service" | cut -d: -f2) $3 $4 $5" ;; esac
 		case $action in
 		-D) grep -vF " $flag $service " table ;;
 		-E) grep -vF -e "-A $flag $service " table ;;

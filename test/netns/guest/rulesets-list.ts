@@ -78,7 +78,6 @@ export const hostile: readonly { readonly name: string; readonly rules: string }
   { name: 'a scheduler that does not exist', rules: `-A -t 10.0.0.100:80 -s fastest; ${server}` },
   { name: 'a server twice', rules: `-A -t 10.0.0.100:80 -s rr; ${server}; ${server}` },
   { name: 'a service by its name', rules: '-A -t 10.0.0.100:http -s rr' },
-  { name: 'IPv6 written otherwise than the kernel does', rules: '-A -t [fd00:0:0::100]:80 -s rr' },
   { name: 'a command that is not a rule', rules: '-C' },
   { name: 'two commands in a line', rules: '-A -t 10.0.0.100:80 -s rr -C' },
   { name: 'what a shell would run', rules: '-A -t 10.0.0.100:80 -s rr; $(touch /run/owned); `touch /run/owned`' },

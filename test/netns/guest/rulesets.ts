@@ -88,6 +88,19 @@ reloaded.push((await act('ipvs', 'changed', { rules: 'nonsense' }, 'reload-agent
 for (const action of ['monitor', 'stop']) reloaded.push((await act('ipvs', 'changed', after, action)).code);
 found('reload', reloaded);
 
+// Lines that ipvsadm refuses, or even exits at, leave the others in service. The kernel spells the last service differently.
+const partial = {
+  rules:
+    '-A -t 10.0.0.100:0 -s rr; -A -t 10.0.0.100:80 -s fastest; -A -t [fd00:0:0::0100]:80 -s rr; -a -t [fd00::100]:80 -r [fd00::11]:8080 -g',
+};
+const degraded: unknown[] = [];
+for (const action of ['start', 'monitor']) degraded.push(await act('ipvs', 'partial', partial, action));
+degraded.push(
+  (await run(['ipvsadm', '-S', '-n'])).match(/.*fd00.*/gu),
+  (await act('ipvs', 'partial', partial, 'stop')).code,
+);
+found('refused lines', degraded);
+
 // Draining: by parameter, applied by a reload, and visible in the report. The ruleset has no health checks.
 const pool = {
   rules:

@@ -1,7 +1,7 @@
 /** Runs one check of `ocf:systole:check`. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { perform } from '../ipvs/checker/checks.ts';
-import { asUser, runProgram } from '../ipvs/checker/program.ts';
+import { runCommandLine } from '../ipvs/checker/program.ts';
 import { bad, type CheckResult, good } from '../ipvs/checker/result.ts';
 import type { Settings } from './settings.ts';
 
@@ -39,7 +39,7 @@ function checkLink(name: string): CheckResult {
 export async function checkSubject({ subject, timeoutMs }: Settings): Promise<CheckResult> {
   switch (subject.kind) {
     case 'run': {
-      const { code, why } = await runProgram(asUser(subject.user, ['/bin/sh', '-c', subject.commandLine]), timeoutMs);
+      const { code, why } = await runCommandLine(subject.commandLine, subject.user, timeoutMs);
       return code === 0 ? good : bad(why);
     }
     case 'process':

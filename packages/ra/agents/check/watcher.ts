@@ -1,8 +1,11 @@
 /**
  * The background process of `ocf:systole:check`. It takes the agent's parameters from its environment.
  *
- *   watcher.ts STATE PUBLISH…   runs the check, writes each new result to the file STATE, and runs the command PUBLISH
- *   watcher.ts --validate       only validates the parameters
+ *   watcher.ts PUBLISH…     runs the check, writes each new result to the file $SYSTOLE_CHECK_STATE, and runs PUBLISH
+ *   watcher.ts --validate   only validates the parameters
+ *   watcher.ts --once       runs the check once, and prints the result as JSON
+ *
+ * The file's path contains the name of the check. As an argument, it would be found by a check such as `ps | grep NAME`.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,9 +26,16 @@ function settingsOrExit(): Settings {
   }
 }
 
-const [statePath = '', ...publishCommand] = process.argv.slice(2);
+const statePath = process.env['SYSTOLE_CHECK_STATE'] ?? '';
+const publishCommand = process.argv.slice(2);
 const settings = settingsOrExit();
-if (statePath === '--validate') process.exit(0);
+if (publishCommand[0] === '--validate') process.exit(0);
+if (publishCommand[0] === '--once') {
+  writeFileSync(1, JSON.stringify(await checkSubject(settings)));
+  process.exit(0);
+}
+// Likewise, `pgrep node` must not find this process.
+process.title = 'systole-watcher';
 
 process.on('SIGTERM', () => {
   killPrograms();

@@ -36,18 +36,17 @@ read_drain() {
 #   text     all statements. Comments become empty lines, which keeps the line numbers of a file
 #   lines    the statements for ipvsadm
 #   names    the services, such as "-t 10.0.0.100:80", one per line
-#   checked  whether the checker is needed
-#   sorry    whether there is a sorry server
 #   invalid  the first error
 # A comment lasts to the end of the line. With `inline`, for a ruleset on one line, a semicolon also ends it.
 read_rules() {
-	text='' lines='' names='' checked='' sorry='' invalid='' number=0
+	text='' lines='' names='' invalid='' number=0 has_service=''
+	new_text='' new_lines='' new_names='' pending=0
 	set -f
 	while IFS= read -r whole || [ -n "$whole" ]; do
 		number=$((number + 1))
 		# The first line may begin with a UTF-8 byte order mark.
 		[ $number != 1 ] || case $whole in [!\ -~]*) whole=${whole#"$(printf '\357\273\277')"} ;; esac
-		[ -n "$whole" ] || text=$text$newline
+		[ -n "$whole" ] || new_text=$new_text$newline
 		unclosed=''
 		IFS=';'
 		for piece in $whole; do
@@ -58,8 +57,15 @@ read_rules() {
 		done
 		[ -z "$unclosed" ] || invalid=${invalid:-"line $number: a double quote is not closed: ${unclosed%;}"}
 	done
+	flush_statements
 	set +f
 	IFS=$blanks$newline
+}
+
+# Appending to a variable copies it, so a large ruleset is collected in portions.
+flush_statements() {
+	text=$text$new_text lines=$lines$new_lines names=$names$new_names
+	new_text='' new_lines='' new_names='' pending=0
 }
 
 # Sets `statement` to the text before any comment, and `has_comment`. Sets `unclosed` if the text ends inside double quotes.
@@ -90,21 +96,20 @@ add_statement() {
 	set -- $line
 	# Older versions of `ipvsadm -S` begin each line with the program's name.
 	case $1 in ipvsadm | */ipvsadm) shift && line=$* ;; esac
-	text=$text$line$newline
+	[ $((pending += 1)) -lt 100 ] || flush_statements
+	new_text=$new_text$line$newline
 	case $1 in
 	'') return ;;
 	-A | --add-service)
-		lines=$lines$*$newline
+		new_lines=$new_lines$*$newline
 		service_name "$@" || invalid=${invalid:-"line $number: no service is named: $line"}
-		names=$names$name$newline
+		new_names=$new_names$name$newline has_service=yes
 		;;
-	-a | --add-server) lines=$lines$*$newline ;;
-	check | drain | maintenance) checked=yes ;;
-	sorry) sorry=yes ;;
-	quorum | on-down | slow-start | down-at-first | notify | notify-up | notify-down) ;;
+	-a | --add-server) new_lines=$new_lines$*$newline ;;
+	check | drain | maintenance | sorry | quorum | on-down | slow-start | down-at-first | notify | notify-up | notify-down) ;;
 	*) invalid=${invalid:-"line $number: unknown statement: $line"} ;;
 	esac
-	[ -n "$names" ] || invalid=${invalid:-"line $number: a service (-A …) must come first: $line"}
+	[ -n "$has_service" ] || invalid=${invalid:-"line $number: a service (-A …) must come first: $line"}
 }
 
 # Sets `name` to the service in a list of ipvsadm arguments, as the kernel lists it.

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { changes, readHealth } from '../../agents/ipvs/checker/changes.ts';
 import { commands, Pool } from '../../agents/ipvs/checker/pool.ts';
 import { parseRules } from '../../agents/ipvs/checker/rules.ts';
+import { parseTable } from '../../agents/ipvs/checker/table.ts';
 import { RulesError } from '../../agents/ipvs/checker/words.ts';
 
 const service = (directives = '') =>
@@ -60,7 +61,7 @@ describe('a pool of real servers', () => {
     const servers = pool('quorum 2\nsorry 127.0.0.1:8080');
     expect(down(servers, first).at(-1)).toMatchObject({ what: 'down', service: '-t 10.0.0.100:80' });
     expect(servers.wanted(0)).toEqual([
-      { address: '127.0.0.1:8080', weight: 1, line: '-a -t 10.0.0.100:80 -r 127.0.0.1:8080 -g -w 1' },
+      { address: '127.0.0.1:80', weight: 1, line: '-a -t 10.0.0.100:80 -r 127.0.0.1:8080 -g -w 1' },
     ]);
     up(servers, first);
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 1 });
@@ -148,7 +149,7 @@ describe('a pool of real servers', () => {
     servers.drain(second, true);
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 0 });
     expect(servers.drain(first, true)).toMatchObject([{ what: 'down' }]);
-    expect(weights(servers)).toEqual({ '127.0.0.1:8080': 1 });
+    expect(weights(servers)).toEqual({ '127.0.0.1:80': 1 });
     servers.drain(first, false);
     expect(weights(servers)).toEqual({ [first]: 3, [second]: 0 });
   });
@@ -174,7 +175,7 @@ describe('a pool of real servers', () => {
     ]);
     const parsed = service();
     if (parsed === undefined) throw new Error('the ruleset has a service');
-    const next = new Pool(parsed, readHealth(said.join('\n'), parsed.name));
+    const next = new Pool(parsed, readHealth(said)(parsed.name));
     expect(next.describe()).toEqual(said);
     up(next, first);
     expect(weights(next)).toEqual({ [first]: 3 });
@@ -218,8 +219,12 @@ describe('a changed ruleset', () => {
     const rules = parseRules(
       '-A -t 10.0.0.100:80 -s rr\n-a -t 10.0.0.100:80 -r 10.0.0.12:80 -g -w 5\n-a -t 10.0.0.100:80 -r 10.0.0.13:80 -g -w 1\n-A -u 10.0.0.100:53 -s rr',
     );
-    const pools = new Map(rules.services.map((one) => [one.name, new Pool(one)]));
-    expect(changes(kernel, rules, (name) => pools.get(name)?.wanted(0) ?? [])).toEqual([
+    expect(
+      changes(
+        parseTable(kernel),
+        rules.services.map((one) => new Pool(one)),
+      ),
+    ).toEqual([
       '-D -f 7',
       '-E -t 10.0.0.100:80 -s rr',
       '-e -t 10.0.0.100:80 -r 10.0.0.12:80 -g -w 5',

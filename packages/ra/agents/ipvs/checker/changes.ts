@@ -2,34 +2,26 @@
  * Computes the commands that turn the kernel's table into a ruleset. Existing services and servers are edited in place,
  * so their connections continue.
  */
-import { withWeight, type WantedServer } from './pool.ts';
-import { checksOf, kernelAddress, parseRules, type Rules, type VirtualService } from './rules.ts';
+import { type Pool, withWeight } from './pool.ts';
+import { checksOf, type VirtualService } from './rules.ts';
+import type { Table } from './table.ts';
 
-/**
- * `kernel` is the output of `ipvsadm -S -n` for the current services. `wanted` returns the servers of a new service.
- */
-export function changes(
-  kernel: string,
-  rules: Rules,
-  wanted: (service: string) => readonly WantedServer[],
-): readonly string[] {
-  const old = new Map(parseRules(kernel).services.map((service) => [service.name, service]));
-  const kept = new Set(rules.services.map(({ name }) => name));
-  const gone = [...old.keys()].filter((name) => !kept.has(name)).map((name) => `-D ${name}`);
-  const lines = rules.services.flatMap((service) => {
-    const { name, line } = service;
-    const before = old.get(name);
-    const has = new Set(before?.servers.map(({ address }) => address));
-    const servers = wanted(name);
+/** `table` has only the services of this ruleset and of its previous version. */
+export function changes(table: Table, pools: readonly Pool[]): readonly string[] {
+  const kept = new Set(pools.map(({ service }) => service.name));
+  const gone = [...table.keys()].filter((name) => !kept.has(name)).map((name) => `-D ${name}`);
+  const lines = pools.flatMap((pool) => {
+    const { name, line } = pool.service;
+    const before = table.get(name)?.servers;
+    const servers = pool.wanted(0);
+    const wanted = new Set(servers.map(({ address }) => address));
     return [
       before === undefined ? line : edited(line),
       ...servers.map((server) => {
         const added = withWeight(server.line, server.weight);
-        return has.has(kernelAddress(service, server.address)) ? edited(added) : added;
+        return before?.has(server.address) === true ? edited(added) : added;
       }),
-      ...[...has]
-        .filter((address) => servers.every((server) => kernelAddress(service, server.address) !== address))
-        .map((address) => `-d ${name} -r ${address}`),
+      ...[...(before?.keys() ?? [])].filter((one) => !wanted.has(one)).map((one) => `-d ${name} -r ${one}`),
     ];
   });
   return [...gone, ...lines];
@@ -37,20 +29,20 @@ export function changes(
 
 /**
  * The servers that must pass a check before they get traffic, given the kernel's table. When a table is adopted, those are
- * the ones that the previous owner had removed or quiesced. In a reload, they are the new servers of a `down-at-first` service.
+ * the ones that the previous owner had removed or quiesced. Otherwise they are the new servers of a `down-at-first` service.
  */
 export function unprovenServers(
-  loaded: Rules,
+  table: Table,
   service: VirtualService,
   isAdoption: boolean,
 ): ReadonlyMap<string, string> {
-  const before = loaded.services.find(({ name }) => name === service.name);
+  const before = table.get(service.name);
   const isTakenOver = isAdoption && before !== undefined;
   const unproven = service.servers.filter((server) => {
     if (checksOf(service, server).length === 0) return false;
-    const present = before?.servers.find(({ address }) => address === kernelAddress(service, server.address));
-    if (present === undefined) return isTakenOver || service.isDownAtFirst;
-    return isTakenOver && present.weight === 0 && server.weight > 0;
+    const weight = before?.servers.get(server.kernelAddress);
+    if (weight === undefined) return isTakenOver || service.isDownAtFirst;
+    return isTakenOver && weight === 0 && server.weight > 0;
   });
   return new Map(unproven.map(({ address }) => [address, 'not checked yet']));
 }
@@ -59,18 +51,15 @@ const edited = (line: string): string =>
   line.replace(/^(?:-A|--add-service)\b/u, '-E').replace(/^(?:-a|--add-server)\b/u, '-e');
 
 /**
- * Returns a service's failed servers from the health file, whose lines have the form `ADDRESS of SERVICE is down:
- * REASON`.
+ * Returns the failed servers of each service with their reasons. The lines of the health file have the form
+ * `ADDRESS of SERVICE is down: REASON`.
  */
-export function readHealth(text: string, service: string): ReadonlyMap<string, string> {
-  const known = new Map<string, string>();
-  for (const line of text.split('\n')) {
-    const {
-      address = '',
-      name,
-      reason = '',
-    } = /^(?<address>\S+) of (?<name>.+?) is down: (?<reason>.*)$/u.exec(line)?.groups ?? {};
-    if (name === service) known.set(address, reason);
+export function readHealth(lines: readonly string[]): (service: string) => ReadonlyMap<string, string> {
+  const known = new Map<string, Map<string, string>>();
+  for (const line of lines) {
+    const [, address = '', service, reason = ''] = /^(\S+) of (.+?) is down: (.*)$/u.exec(line) ?? [];
+    if (service !== undefined)
+      known.set(service, (known.get(service) ?? new Map<string, string>()).set(address, reason));
   }
-  return known;
+  return (service) => known.get(service) ?? new Map<string, string>();
 }

@@ -27,8 +27,21 @@ const tlsOptions = ['sni', 'verify', 'ca', 'cert', 'key'] as const;
 /** The check types and their specific options. */
 const kinds = {
   tcp: ['send', 'expect', 'tls', ...tlsOptions],
-  http: ['path', 'method', 'host', 'status', 'contains', 'lacks', 'md5', 'user', 'password'],
-  https: ['path', 'method', 'host', 'status', 'contains', 'lacks', 'md5', 'user', 'password', ...tlsOptions],
+  http: ['path', 'method', 'host', 'status', 'contains', 'lacks', 'md5', 'user', 'password', 'client', 'version'],
+  https: [
+    'path',
+    'method',
+    'host',
+    'status',
+    'contains',
+    'lacks',
+    'md5',
+    'user',
+    'password',
+    'client',
+    'version',
+    ...tlsOptions,
+  ],
   smtp: ['helo', 'tls', ...tlsOptions],
   submission: ['helo', 'tls', ...tlsOptions],
   ftp: ['user', 'password'],
@@ -43,10 +56,10 @@ const kinds = {
   pgsql: [],
   redis: ['password'],
   sip: ['user'],
-  dns: ['name', 'type', 'expect'],
+  dns: ['name', 'type', 'expect', 'client'],
   udp: ['send', 'expect'],
   ping: [],
-  script: ['run', 'user', 'weighted', 'arguments'],
+  script: ['run', 'user', 'weighted', 'arguments', 'client'],
   file: ['path'],
 } as const;
 
@@ -100,7 +113,10 @@ function positive(number: number, name: string, line: number): number {
 
 /** Validates options in advance. At run time, an invalid option would look like a failure of the server. */
 function validateOptions(options: Readonly<Record<string, string>>, line: number): void {
-  const { port, status, expect, contains, lacks, tls, verify } = options;
+  const { port, status, expect, contains, lacks, tls, verify, client, version } = options;
+  if (client !== undefined && client !== 'keepalived') throw new RulesError(line, 'client must be keepalived');
+  if (version !== undefined && version !== '1.0' && version !== '1.1')
+    throw new RulesError(line, 'version must be 1.0 or 1.1');
   if (port !== undefined && !(wholeNumber(port, line) <= 65_535))
     throw new RulesError(line, `port ${port} is too high`);
   if (status !== undefined && !/^\d{3}(?:-\d{3})?(?:,\d{3}(?:-\d{3})?)*$/u.test(status)) {

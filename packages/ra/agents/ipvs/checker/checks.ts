@@ -8,7 +8,7 @@ import { converse, unescape } from './conversation.ts';
 import { withDeadline } from './deadline.ts';
 import { checkHttp } from './http.ts';
 import { compilePattern } from './pattern.ts';
-import { asUser, killGraceMs, runProgram, stuckReason } from './program.ts';
+import { killGraceMs, runCommandLine, runProgram, shellLine, stuckReason } from './program.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
 import { splitWords } from './words.ts';
 
@@ -21,7 +21,7 @@ export async function perform(check: Check, address: string, service = ''): Prom
       case 'https':
         return await checkHttp(check, target);
       case 'dns':
-        return await dns(check, target);
+        return await (asksOnlyForStatus(check) ? dnsStatus(check, target) : dns(check, target));
       case 'udp':
         return await udp(check, target);
       case 'sip':
@@ -45,7 +45,7 @@ export async function perform(check: Check, address: string, service = ''): Prom
   }
 }
 
-function targetOf(check: Check, address: string): Target {
+export function targetOf(check: Check, address: string): Target {
   const match = /^\[(.+)\](?::(\d+))?$|^([^:]+)(?::(\d+))?$/u.exec(address);
   const host = match?.[1] ?? match?.[3] ?? address;
   const written = Number(match?.[2] ?? match?.[4] ?? 0);
@@ -84,9 +84,58 @@ async function dns(check: Check, target: Target): Promise<CheckResult> {
   return bad(`the response does not match ${expect}`);
 }
 
+const asksOnlyForStatus = ({ options }: Check): boolean =>
+  options['client'] === 'keepalived' && options['expect'] === undefined;
+
+const recordTypes: Readonly<Record<string, number>> = {
+  A: 1,
+  NS: 2,
+  CNAME: 5,
+  SOA: 6,
+  PTR: 12,
+  MX: 15,
+  TXT: 16,
+  AAAA: 28,
+  SRV: 33,
+  RRSIG: 46,
+  DNSKEY: 48,
+};
+
+/** Passes on any response with the code NOERROR, even one without records, which a resolver would treat as an error. */
+function dnsStatus(check: Check, target: Target): Promise<CheckResult> {
+  const { name = '.', type = 'SOA' } = check.options;
+  const number = recordTypes[type];
+  if (number === undefined) throw new Error(`the record type ${type} is not supported`);
+  const id = Math.floor(Math.random() * 0x1_00_00);
+  const labels = name
+    .split('.')
+    .flatMap((label) => (label === '' ? [] : [Buffer.byteLength(label), ...Buffer.from(label)]));
+  // The header asks for recursion and announces one question, whose class is IN.
+  const query = Buffer.from([id >> 8, id & 0xff, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, number, 0, 1]);
+  return exchange(check, target, query, false, (response) => {
+    if (response.length < 4 || response.readUInt16BE(0) !== id || response.readUInt8(2) < 0x80) return undefined;
+    const code = response.readUInt8(3) & 0xf;
+    return code === 0 ? good : bad(`DNS response code ${code}`);
+  });
+}
+
 /** Without `expect`, a timeout counts as success, and only an ICMP error shows that no server is listening. */
 function udp(check: Check, target: Target): Promise<CheckResult> {
-  const { send = '', expect, from } = check.options;
+  const { send = '', expect } = check.options;
+  return exchange(check, target, Buffer.from(unescape(send), 'latin1'), expect === undefined, (response) =>
+    expect === undefined || compilePattern(expect).test(response.toString('latin1')) ? good : undefined,
+  );
+}
+
+/** Sends one datagram. `judge` returns undefined to wait for another response. */
+function exchange(
+  check: Check,
+  target: Target,
+  request: Buffer,
+  passesAtTimeout: boolean,
+  judge: (response: Buffer) => CheckResult | undefined,
+): Promise<CheckResult> {
+  const { from } = check.options;
   return new Promise((resolve) => {
     const socket = createSocket(isIPv6(target.host) ? 'udp6' : 'udp4');
     const done = (result: CheckResult): void => {
@@ -95,15 +144,16 @@ function udp(check: Check, target: Target): Promise<CheckResult> {
       resolve(result);
     };
     const timer = setTimeout(
-      () => done(expect === undefined ? good : bad(`no answer in ${check.timeoutMs} ms`)),
+      () => done(passesAtTimeout ? good : bad(`no answer in ${check.timeoutMs} ms`)),
       check.timeoutMs,
     );
     socket.once('error', (error) => done(bad(error.message)));
     socket.on('message', (message) => {
-      if (expect === undefined || compilePattern(expect).test(message.toString('latin1'))) done(good);
+      const result = judge(message);
+      if (result !== undefined) done(result);
     });
     const ask = (): void => {
-      socket.connect(target.port, target.host, () => socket.send(Buffer.from(unescape(send), 'latin1')));
+      socket.connect(target.port, target.host, () => socket.send(request));
     };
     if (from === undefined) ask();
     else socket.bind(0, from, ask);
@@ -154,10 +204,10 @@ async function ping(check: Check, target: Target): Promise<CheckResult> {
 async function script(check: Check, target: Target, server: string, service: string): Promise<CheckResult> {
   const { run: program = '', user, weighted, arguments: hasArguments } = check.options;
   const argv = [...splitWords(program), ...(hasArguments === 'no' ? [] : [target.host, String(target.port)])];
-  const { code, why } = await runProgram(asUser(user, argv), check.timeoutMs, {
-    SYSTOLE_SERVER: server,
-    SYSTOLE_SERVICE: service,
-  });
+  const environment = { SYSTOLE_SERVER: server, SYSTOLE_SERVICE: service };
+  const { code, why } = await (user === undefined
+    ? runProgram(argv, check.timeoutMs, environment)
+    : runCommandLine(`exec ${shellLine(argv)}`, user, check.timeoutMs, environment));
   if (code === 0) return good;
   return weighted !== 'no' && code !== undefined && code >= 2 ? { ...good, weight: code - 2 } : bad(why);
 }

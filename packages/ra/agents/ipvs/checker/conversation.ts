@@ -23,8 +23,8 @@ function dialogue({ kind, options }: Check): readonly Step[] {
   switch (kind) {
     case 'smtp':
       return [
-        { expect: /^220[ -]/mu },
-        { send: `HELO ${helo}\r\n`, expect: /^250[ -]/mu },
+        { expect: /^220(?!-)[^]/mu },
+        { send: `HELO ${helo}\r\n`, expect: /^250/mu },
         { send: 'QUIT\r\n', expect: /(?:)/u },
       ];
     case 'submission':
@@ -94,6 +94,9 @@ function dialogue({ kind, options }: Check): readonly Step[] {
   }
 }
 
+/** A complete line, other than the continuation lines of an SMTP or FTP reply. */
+const hasFinalLine = /(?:^|\n)(?!\d{3}-)[^\n]*\n/u;
+
 const alwaysTls = new Set(['imaps', 'pops', 'ldaps']);
 
 function open(check: Check, target: Target, isConnected: () => void): Socket {
@@ -137,7 +140,7 @@ export function converse(check: Check, target: Target): Promise<CheckResult> {
         received = '';
         step += 1;
         advance();
-      } else if (check.kind !== 'tcp' && received.includes('\n')) {
+      } else if (check.kind !== 'tcp' && hasFinalLine.test(received)) {
         done(bad(`unexpected response: ${received.split('\n')[0]?.trim() ?? ''}`));
       }
     });

@@ -1,67 +1,107 @@
-/** HTTP and HTTPS checks of the status code and the response body. */
+/**
+ * HTTP and HTTPS checks of the status code and the response body. With `client=keepalived`, the request and the verdict
+ * are those of keepalived's HTTP_GET: the body is everything until the connection closes, whatever the headers announce.
+ */
 import { createHash } from 'node:crypto';
-import { request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { isIPv6 } from 'node:net';
+import { connect as connectTcp, isIP, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
+import { type Head, joinChunks, readHead } from './http-response.ts';
 import { compilePattern } from './pattern.ts';
 import { bad, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
-/** Any part of the body beyond this size is ignored. */
-const pageBytesMax = 1024 * 1024;
+/** Any part of the response beyond this size is ignored. */
+const responseBytesMax = 16 * 1024 * 1024;
+
+/** All plain connections read into this buffer, which avoids the cost of a stream for each check. */
+const buffer = Buffer.allocUnsafe(65_536);
+
+const isKeepalived = ({ options }: Check): boolean => options['client'] === 'keepalived';
+
+function requestOf(check: Check, { host: address, port }: Target): string {
+  const { path = '/', method = 'GET', host, user, password = '', version } = check.options;
+  const name = address.includes(':') ? `[${address}]` : address;
+  const head = isKeepalived(check)
+    ? `HTTP/${version ?? '1.0'}\r\nUser-Agent: KeepAliveClient\r\nHost: ${host ?? `${name}:${port}`}`
+    : `HTTP/${version ?? '1.1'}\r\nUser-Agent: systole-ipvs\r\nHost: ${host ?? name}`;
+  const close = isKeepalived(check) && version === undefined ? '' : 'Connection: close\r\n';
+  const length = /^(?:POST|PUT|PATCH)$/iu.test(method) ? 'Content-Length: 0\r\n' : '';
+  const login =
+    user === undefined ? '' : `Authorization: Basic ${Buffer.from(`${user}:${password}`).toString('base64')}\r\n`;
+  return `${method.toUpperCase()} ${path} ${head}\r\n${close}${length}${login}\r\n`;
+}
+
+function open(check: Check, { host, port }: Target, receive: (text: string) => void): Socket {
+  const { from: localAddress, host: name } = check.options;
+  const where = localAddress === undefined ? { host, port } : { host, port, localAddress };
+  if (check.kind === 'http') {
+    const callback = (size: number): boolean => {
+      receive(buffer.toString('latin1', 0, size));
+      return true;
+    };
+    return connectTcp({ ...where, onread: { buffer, callback } });
+  }
+  const serverName = (name ?? host).replace(/:\d+$/u, '');
+  const defaults = isKeepalived(check)
+    ? ({ minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const)
+    : isIP(name ?? host) === 0 && isIP(serverName) === 0 && { servername: serverName };
+  return connectTls({ ...where, ...defaults, ...tlsOptions(check) })
+    .setEncoding('latin1')
+    .on('data', receive);
+}
 
 export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
-  const { path = '/', method = 'GET', host, user, password = '', from } = check.options;
-  const send = check.kind === 'https' ? httpsRequest : httpRequest;
   return new Promise((resolve) => {
-    const request = send(
-      {
-        host: target.host,
-        port: target.port,
-        path,
-        method,
-        agent: false,
-        timeout: check.timeoutMs,
-        headers: {
-          host: host ?? (isIPv6(target.host) ? `[${target.host}]` : target.host),
-          'user-agent': 'systole-ipvs',
-        },
-        ...(from === undefined ? {} : { localAddress: from }),
-        ...(user === undefined ? {} : { auth: `${user}:${password}` }),
-        ...(check.kind === 'https' ? tlsOptions(named(check)) : {}),
-      },
-      (response) => {
-        const parts: Buffer[] = [];
-        let size = 0;
-        response.on('data', (part: Buffer) => {
-          size += part.length;
-          if (size <= pageBytesMax) parts.push(part);
-        });
-        response.on('end', () => resolve(judge(check, response.statusCode ?? 0, Buffer.concat(parts))));
-        response.on('error', (error) => resolve(bad(error.message)));
-      },
-    );
-    const overall = setTimeout(() => request.destroy(new Error(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
-    request.on('error', (error) => resolve(bad(error.message)));
-    request.on('close', () => clearTimeout(overall));
-    request.end();
+    let received = '';
+    let head: Head | undefined;
+    const done = (result: CheckResult): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      resolve(result);
+    };
+    const socket = open(check, target, (text) => {
+      if (received.length < responseBytesMax) received += text;
+      head ??= readHead(received);
+      if (head !== undefined && isComplete(check, head, received, text)) done(judge(check, head, received));
+    });
+    const timer = setTimeout(() => done(bad(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
+    // A server that does not read the request resets the connection after its response.
+    const closed = (reason: string): void => done(head === undefined ? bad(reason) : judge(check, head, received));
+    socket.on('error', (error) => closed(error.message));
+    socket.on('end', () => closed('the connection closed before an HTTP response'));
+    socket.write(requestOf(check, target));
   });
 }
 
-/** The `host` option is also the default name for SNI. */
-const named = (check: Check): Check =>
-  check.options['host'] === undefined ? check : { ...check, options: { sni: check.options['host'], ...check.options } };
+const hasNoBody = ({ options }: Check, { status }: Head): boolean =>
+  status === 204 || status === 304 || options['method']?.toUpperCase() === 'HEAD';
 
-function judge(check: Check, code: number, page: Buffer): CheckResult {
+/** Whether the verdict need not wait for the connection to close. `latest` is the end of `received`. */
+function isComplete(check: Check, head: Head, received: string, latest: string): boolean {
+  const { contains, lacks } = check.options;
+  if (isKeepalived(check) && (contains ?? lacks) !== undefined) return false;
+  if (hasNoBody(check, head)) return true;
+  if (head.isChunked) return latest.endsWith('\n') && joinChunks(received.slice(head.end)).isComplete;
+  return head.length !== undefined && received.length - head.end >= head.length;
+}
+
+function judge(check: Check, head: Head, received: string): CheckResult {
   const { status = '200-299', contains, lacks, md5 } = check.options;
-  if (!isInRanges(code, status)) return bad(`status ${code}`);
-  const text = page.toString('utf8');
-  if (contains !== undefined && !compilePattern(contains).test(text)) return bad(`no match for ${contains}`);
-  if (lacks !== undefined && compilePattern(lacks).test(text)) return bad(`a match for ${lacks}`);
-  if (md5 !== undefined && createHash('md5').update(page).digest('hex') !== md5.toLowerCase()) {
-    return bad('the body has a different MD5 digest');
+  if (!isInRanges(head.status, status)) return bad(`status ${head.status}`);
+  let page = received.slice(head.end);
+  if (!isKeepalived(check) && !hasNoBody(check, head)) {
+    const { body, isComplete: isWhole } = head.isChunked
+      ? joinChunks(page)
+      : { body: page.slice(0, head.length), isComplete: page.length >= (head.length ?? 0) };
+    if (!isWhole && received.length < responseBytesMax) return bad('the response is truncated');
+    page = body;
   }
-  return good;
+  const matches = (pattern: string): boolean => compilePattern(pattern).test(Buffer.from(page, 'latin1').toString());
+  if (contains !== undefined && !matches(contains)) return bad(`no match for ${contains}`);
+  if (lacks !== undefined && matches(lacks)) return bad(`a match for ${lacks}`);
+  if (md5 === undefined) return good;
+  const digest = createHash('md5').update(page.slice(0, head.length), 'latin1').digest('hex');
+  return digest === md5.toLowerCase() ? good : bad('the body has a different MD5 digest');
 }
 
 /** Whether `code` is in `200-299,304`. */

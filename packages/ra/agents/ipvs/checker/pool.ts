@@ -2,11 +2,13 @@
  * Tracks the health of a service's real servers, its quorum, and the resulting weights. A state machine without I/O.
  */
 import type { Check } from './check-line.ts';
+import { kernelAddress } from './kernel-names.ts';
 import type { CheckResult } from './result.ts';
-import { checksOf, isNamedIn, kernelAddress, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
+import { checksOf, isNamedIn, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
 import { afterResult, type Streak } from './streak.ts';
 
 interface CheckState {
+  readonly check: Check;
   streak: Streak;
   /** The weight that a script or file check has set. */
   weight: number | undefined;
@@ -34,6 +36,7 @@ export interface PoolEvent {
 
 /** A server that belongs in the kernel's table. */
 export interface WantedServer {
+  /** As the kernel lists it. */
   readonly address: string;
   readonly weight: number;
   /** The ipvsadm command that adds the server. */
@@ -47,17 +50,22 @@ export class Pool {
   readonly service: VirtualService;
   readonly #servers = new Map<string, ServerState>();
   #hasQuorum: boolean;
+  #revision = 0;
 
-  /** `known` continues from an earlier state: it has the servers that are down, with the reason, and all others are up. */
-  constructor(service: VirtualService, known?: ReadonlyMap<string, string>) {
+  /**
+   * `known` continues from an earlier state: it has the servers that are down, with the reason, and all others are up.
+   * `weights` are those in the kernel, which a server keeps until the check that sets its weight has run.
+   */
+  constructor(service: VirtualService, known?: ReadonlyMap<string, string>, weights?: ReadonlyMap<string, number>) {
     this.service = service;
     for (const server of service.servers) {
       const before = known?.get(server.address);
       const isChecked = checksOf(service, server).length > 0;
       const isUp = !isChecked || (known === undefined ? !service.isDownAtFirst : before === undefined);
-      const checks = checksOf(service, server).map(() => ({
+      const checks = checksOf(service, server).map((check) => ({
+        check,
         streak: { isUp, last: undefined, count: 0 },
-        weight: undefined,
+        weight: (setsWeight(check) && weights?.get(server.kernelAddress)) || undefined,
       }));
       const reason = before ?? 'not checked yet';
       const isDrained = isNamedIn(service.drained, server.address);
@@ -70,6 +78,17 @@ export class Pool {
     return this.#hasQuorum;
   }
 
+  /** Increases whenever a result or a drain changes what the kernel should have. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** The kernel's name for the server in one of this pool's commands. */
+  serverOf(command: string): string {
+    const address = /\s(?:-r|--real-server)\s+(\S+)/u.exec(command)?.[1] ?? '';
+    return command.startsWith('-d ') ? address : kernelAddress(this.service.name, address, command);
+  }
+
   isUp(address: string): boolean {
     return this.#servers.get(address)?.isUp ?? false;
   }
@@ -78,10 +97,12 @@ export class Pool {
   report(address: string, index: number, result: CheckResult, now: number): readonly PoolEvent[] {
     const server = this.#servers.get(address);
     const state = server?.checks[index];
-    const check = this.#check(address, index);
-    if (server === undefined || state === undefined || check === undefined) return [];
-    state.streak = afterResult(state.streak, result.ok, check);
+    if (server === undefined || state === undefined) return [];
+    const { streak: before, weight } = state;
+    state.streak = afterResult(before, result.ok, state.check);
     if (result.ok) state.weight = result.weight;
+    if (state.streak.isUp === before.isUp && state.weight === weight) return [];
+    this.#revision += 1;
 
     const events: PoolEvent[] = [];
     const isUp = server.checks.every(({ streak }) => streak.isUp);
@@ -92,6 +113,24 @@ export class Pool {
       events.push({ what: isUp ? 'up' : 'down', service: this.service.name, server: address, reason: result.reason });
     }
     return [...events, ...this.#judgeQuorum()];
+  }
+
+  /** Records a result as if it had been the same for a long time. */
+  settle(address: string, index: number, result: CheckResult): void {
+    const state = this.#servers.get(address)?.checks[index];
+    if (state === undefined) return;
+    state.streak = { ...state.streak, last: result.ok, count: Number.POSITIVE_INFINITY };
+    this.report(address, index, result, Number.NEGATIVE_INFINITY);
+    const server = this.#servers.get(address);
+    if (server !== undefined && !result.ok) server.reason = result.reason;
+  }
+
+  /** The servers that are down, by their names in the kernel's table. */
+  failures(): readonly { readonly server: string; readonly reason: string }[] {
+    return this.service.servers.flatMap(({ address, kernelAddress: listed }) => {
+      const state = this.#servers.get(address);
+      return state?.isUp === false ? [{ server: `${this.service.name} -r ${listed}`, reason: state.reason }] : [];
+    });
   }
 
   /** Whether the last result contradicts the current state, so that the retry interval applies. */
@@ -105,6 +144,7 @@ export class Pool {
     const server = this.#servers.get(address);
     if (server === undefined || server.isDrained === isDrained) return [];
     server.isDrained = isDrained;
+    this.#revision += 1;
     return this.#judgeQuorum();
   }
 
@@ -113,7 +153,9 @@ export class Pool {
     const { name, servers } = this.service;
     const lines = servers.flatMap(({ address }) => {
       const state = this.#servers.get(address);
-      return state === undefined || state.isUp ? [] : [`${address} of ${name} is down: ${state.reason}`];
+      return state === undefined || state.isUp
+        ? []
+        : [`${address} of ${name} is down: ${state.reason.replaceAll('\n', ' ')}`];
     });
     return this.#hasQuorum ? lines : [`without quorum ${name}: ${this.#describeWeight()}`, ...lines];
   }
@@ -138,31 +180,20 @@ export class Pool {
     }, 0);
   }
 
-  #check(address: string, index: number): Check | undefined {
-    const server = this.service.servers.find((one) => one.address === address);
-    return server === undefined ? undefined : checksOf(this.service, server)[index];
-  }
-
   /** The servers that the kernel should have now. */
   wanted(now: number): readonly WantedServer[] {
     const { service } = this;
     if (!this.#hasQuorum && service.sorry !== undefined) {
       // The sorry server may also be one of the real servers.
-      const sorry = kernelAddress(service, service.sorry.address);
-      const same = service.servers.find(({ address }) => kernelAddress(service, address) === sorry);
-      const kept = service.onDown === 'quiesce' ? service.servers.filter((server) => server !== same) : [];
-      return [
-        { address: same?.address ?? service.sorry.address, weight: 1, line: sorryLine(service, service.sorry) },
-        ...kept.map(({ address, line }) => ({ address, weight: 0, line })),
-      ];
+      const line = sorryLine(service, service.sorry);
+      const address = this.serverOf(line);
+      const kept = service.onDown === 'quiesce' ? service.servers.filter((one) => one.kernelAddress !== address) : [];
+      return [{ address, weight: 1, line }, ...kept.map((server) => wantedAs(server, 0))];
     }
     return service.servers.flatMap((server): readonly WantedServer[] => {
       const state = this.#servers.get(server.address);
-      if (state?.isUp !== true) {
-        return service.onDown === 'quiesce' ? [{ address: server.address, weight: 0, line: server.line }] : [];
-      }
-      if (state.isDrained) return [{ address: server.address, weight: 0, line: server.line }];
-      return [{ address: server.address, weight: this.#weight(server, state, now), line: server.line }];
+      if (state?.isUp !== true) return service.onDown === 'quiesce' ? [wantedAs(server, 0)] : [];
+      return [wantedAs(server, state.isDrained ? 0 : this.#weight(server, state, now))];
     });
   }
 
@@ -174,6 +205,15 @@ export class Pool {
     return Math.max(1, Math.floor((full * step) / slowStartSteps));
   }
 }
+
+export const wantedAs = ({ kernelAddress: address, line }: RealServer, weight: number): WantedServer => ({
+  address,
+  weight,
+  line,
+});
+
+const setsWeight = ({ kind, options }: Check): boolean =>
+  kind === 'file' || (kind === 'script' && options['weighted'] !== 'no');
 
 /** The lowest weight that a check has set, or else the configured one. */
 function weightOf(server: RealServer, { checks }: ServerState): number {
@@ -195,15 +235,16 @@ export function commands(
   wanted: readonly WantedServer[],
 ): readonly string[] {
   const lines: string[] = [];
+  const unwanted = new Map(present.map((server) => [server.address, server]));
   for (const server of wanted) {
-    const old = present.find((one) => one.address === server.address);
+    const old = unwanted.get(server.address);
+    unwanted.delete(server.address);
+    if (old?.line === server.line && old.weight === server.weight) continue;
     const line = withWeight(server.line, server.weight);
     if (old === undefined) lines.push(line);
     else if (withWeight(old.line, old.weight) !== line) lines.push(line.replace(/^(?:-a|--add-server)\b/u, '-e'));
   }
-  for (const server of present) {
-    if (wanted.every((one) => one.address !== server.address)) lines.push(`-d ${service} -r ${server.address}`);
-  }
+  for (const address of unwanted.keys()) lines.push(`-d ${service} -r ${address}`);
   return lines;
 }
 

@@ -33,8 +33,23 @@ function killGroup(pid: number): void {
   }
 }
 
-export const asUser = (user: string | undefined, argv: readonly string[]): readonly string[] =>
-  user === undefined ? argv : ['runuser', '-u', user, '--', ...argv];
+export const shellLine = (argv: readonly string[]): string =>
+  argv.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
+
+/**
+ * Runs a shell command line. It is passed in the environment, because a check such as `pgrep -f NAME` would find it in
+ * the arguments of the shell or of runuser, and always pass.
+ */
+export function runCommandLine(
+  commandLine: string,
+  user: string | undefined,
+  timeoutMs: number,
+  environment: NodeJS.ProcessEnv = {},
+): Promise<Exit> {
+  const shell = ['/bin/sh', '-c', 'eval "$_0"'];
+  const argv = user === undefined ? shell : ['runuser', '-u', user, '--', ...shell];
+  return runProgram(argv, timeoutMs, { ...environment, _0: commandLine });
+}
 
 export const stuckReason = (timeoutMs: number): string =>
   `no answer in ${timeoutMs} ms; the check is stuck (check storage)`;

@@ -1,6 +1,6 @@
 /** The agent's `report` action: every real server of the ruleset with its health, weight and connections. */
 import { readHealth } from './changes.ts';
-import { checksOf, isNamedIn, kernelAddress, type Rules } from './rules.ts';
+import { checksOf, isNamedIn, type Rules } from './rules.ts';
 
 interface Counters {
   readonly weight: number;
@@ -47,10 +47,11 @@ export function report(
   filesIn: (directory: string) => readonly string[],
 ): readonly object[] {
   const kernel = readTable(table);
+  const downIn = readHealth(health.split('\n'));
   return services.map((service) => {
     const { name, maintenance, drained } = service;
     const loaded = kernel.get(name.replace(/^\S+/u, (flag) => protocols[flag] ?? flag).replace(/ -6$/u, ' IPv6'));
-    const down = readHealth(health, name);
+    const down = downIn(name);
     const files = maintenance === undefined ? [] : filesIn(maintenance);
     const servers = service.servers.map((server) => {
       const { address } = server;
@@ -62,7 +63,7 @@ export function report(
         ...(reason === undefined ? {} : { reason }),
         ...(drainedBy === undefined ? {} : { drainedBy }),
         configuredWeight: server.weight,
-        ...(loaded?.servers.get(kernelAddress(service, address)) ?? absent),
+        ...(loaded?.servers.get(server.kernelAddress) ?? absent),
       };
     });
     return { name, scheduler: loaded?.scheduler ?? '', servers };

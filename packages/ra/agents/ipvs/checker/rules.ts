@@ -10,6 +10,7 @@
  *   check tcp port=8443
  */
 import { type Check, parseCheck } from './check-line.ts';
+import { canonicalEndpoint, kernelAddress } from './kernel-names.ts';
 import { milliseconds, RulesError, splitStatements, splitWords, wholeNumber } from './words.ts';
 
 export interface Rules {
@@ -64,6 +65,8 @@ export interface SorryServer {
 export interface RealServer {
   /** `10.0.0.11:80`. */
   readonly address: string;
+  /** The address under which the kernel lists the server. */
+  readonly kernelAddress: string;
   readonly line: string;
   readonly weight: number;
   readonly checks: readonly Check[];
@@ -91,6 +94,7 @@ type ServiceBuilding = Omit<Building<VirtualService>, 'servers'> & { servers: Bu
 export function parseRules(text: string): Rules {
   const services: ServiceBuilding[] = [];
   const byName = new Map<string, ServiceBuilding>();
+  const servers = new Set<string>();
   let latest: { checks: Check[]; address?: string } | undefined;
   let current: ServiceBuilding | undefined;
   const drained: string[] = [];
@@ -111,10 +115,11 @@ export function parseRules(text: string): Rules {
       const name = serviceName(rest, number);
       const service = byName.get(name);
       if (service === undefined) throw new RulesError(number, `the service ${name} has no -A line above its server`);
-      const server = newServer(rest, line, number);
-      if (service.servers.some(({ address }) => address === server.address)) {
-        throw new RulesError(number, `${name} already has the server ${server.address}`);
+      const server = newServer(name, rest, line, number);
+      if (servers.has(`${name} ${server.kernelAddress}`)) {
+        throw new RulesError(number, `${name} already has the server ${server.kernelAddress}`);
       }
+      servers.add(`${name} ${server.kernelAddress}`);
       service.servers.push(server);
       current = service;
       latest = server;
@@ -138,10 +143,6 @@ export function parseRules(text: string): Rules {
 /** Whether `names` has the address of a server, with or without its port. */
 export const isNamedIn = (names: readonly string[], address: string): boolean =>
   names.includes(address) || names.includes(address.replace(/:\d+$/u, '').replaceAll(/[[\]]/gu, ''));
-
-/** In the kernel, a server that is written without a port has its service's port, or 0 under a firewall mark. */
-export const kernelAddress = ({ name }: VirtualService, address: string): string =>
-  /^(?:\[.+\]|[^:]+):\d+$/u.test(address) ? address : `${address}:${/:(\d+)$/u.exec(name)?.[1] ?? 0}`;
 
 /** A server's own checks, or else its service's. */
 export const checksOf = (service: VirtualService, server: RealServer): readonly Check[] =>
@@ -176,10 +177,11 @@ function newService(name: string, line: string): ServiceBuilding {
   };
 }
 
-function newServer(words: readonly string[], line: string, number: number): Building<RealServer> {
+function newServer(service: string, words: readonly string[], line: string, number: number): Building<RealServer> {
   const address = after(words, '-r', '--real-server');
   if (address === undefined) throw new RulesError(number, 'a real server needs -r ADDRESS');
-  return { address, line, weight: wholeNumber(after(words, '-w', '--weight') ?? '1', number), checks: [] };
+  const weight = wholeNumber(after(words, '-w', '--weight') ?? '1', number);
+  return { address, kernelAddress: kernelAddress(service, address, line), line, weight, checks: [] };
 }
 
 function applyDirective(service: ServiceBuilding, word: string, rest: readonly string[], number: number): void {
@@ -225,7 +227,7 @@ function serviceName(words: readonly string[], number: number): string {
   if (index < 0 || value === undefined)
     throw new RulesError(number, 'the service is missing: use -t, -u, --sctp-service or -f');
   const flag = serviceFlags.get(words[index] ?? '');
-  return `${flag} ${value}${flag === '-f' && words.includes('-6') ? ' -6' : ''}`;
+  return `${flag} ${canonicalEndpoint(value)}${flag === '-f' && words.includes('-6') ? ' -6' : ''}`;
 }
 
 function after(words: readonly string[], ...flags: readonly string[]): string | undefined {

@@ -1,0 +1,101 @@
+/** Keeps the kernel's table in line with the pools. All changes that are pending are applied in one batch. */
+import { applyCommands, describeRefusal, readTable, type Refusal, Restorer } from './ipvsadm.ts';
+import { commands, type Pool, type WantedServer } from './pool.ts';
+import type { StateFiles } from './state-files.ts';
+import { partOf, tableLines } from './table.ts';
+
+/** The interval at which refused commands are tried again. */
+const retryMs = 10_000;
+
+export const now = (): number => Math.floor(performance.now());
+
+export const log = (lines: readonly string[]): void => {
+  const time = new Date().toISOString();
+  if (lines.length > 0) process.stderr.write(lines.map((line) => `${time} ${line}\n`).join(''));
+};
+
+export class TableWriter {
+  /** The servers in the kernel. A pool whose service the kernel has refused is absent. */
+  readonly #present: Map<Pool, readonly WantedServer[]>;
+  readonly #names: ReadonlySet<string>;
+  readonly #files: StateFiles;
+  readonly #restorer: Restorer;
+  readonly #ownsTable: boolean;
+  readonly #pending = new Set<Pool>();
+  readonly #refusals = new Map<Pool, readonly Refusal[]>();
+  /** The problems that the agent has found and that the checker does not retry. */
+  readonly #loadProblems: readonly string[];
+  #isApplying = false;
+  #generation = 0;
+
+  /** With `program`, the commands are piped to it instead of ipvsadm, and the kernel's table is not read. */
+  constructor(present: Map<Pool, readonly WantedServer[]>, files: StateFiles, program?: readonly string[]) {
+    this.#present = present;
+    this.#names = new Set(files.read('names'));
+    this.#files = files;
+    this.#restorer = new Restorer(program);
+    this.#ownsTable = program === undefined;
+    this.#loadProblems = files
+      .read('refused')
+      .filter((line) => !/^ipvsadm refused "(?:-[ad]|--add-server) /u.test(line));
+    this.#restorer.prepare();
+    this.update(present.keys());
+    setInterval(() => this.update(this.#refusals.keys()), retryMs);
+  }
+
+  /** Sends the commands immediately, unless a batch is in progress. */
+  update(pools: Iterable<Pool>): void {
+    for (const pool of pools) if (this.#present.has(pool)) this.#pending.add(pool);
+    if (!this.#isApplying) void this.#applyPending();
+  }
+
+  async #applyPending(): Promise<void> {
+    this.#isApplying = true;
+    while (this.#pending.size > 0) {
+      // A further batch is more urgent than the record for the monitor.
+      let hasChanged = false;
+      while (await this.#applyBatch()) hasChanged = true;
+      this.#restorer.prepare();
+      if (hasChanged && this.#ownsTable) await this.#saveTable();
+    }
+    this.#isApplying = false;
+  }
+
+  /** @returns false if there was nothing to do. */
+  async #applyBatch(): Promise<boolean> {
+    const batch = [...this.#pending].flatMap((pool) => {
+      const wanted = pool.wanted(now());
+      const lines = commands(pool.service.name, this.#present.get(pool) ?? [], wanted);
+      return lines.length > 0 || this.#refusals.has(pool) ? [{ pool, wanted, lines }] : [];
+    });
+    this.#pending.clear();
+    if (batch.length === 0) return false;
+    if (this.#ownsTable) this.#files.write('generation', ['changing']);
+    const all = batch.flatMap(({ lines }) => lines);
+    const refusals = new Map((await applyCommands(all, this.#restorer.run)).map((one) => [one.command, one]));
+    for (const { pool, wanted, lines } of batch) {
+      const refused = lines.flatMap((line) => refusals.get(line) ?? []);
+      const unchanged = new Set(refused.map(({ command }) => pool.serverOf(command)));
+      this.#present.set(pool, [
+        ...wanted.filter(({ address }) => !unchanged.has(address)),
+        ...(this.#present.get(pool) ?? []).filter(({ address }) => unchanged.has(address)),
+      ]);
+      if (!this.#refusals.has(pool)) log(refused.map(describeRefusal));
+      if (refused.length > 0) this.#refusals.set(pool, refused);
+      else this.#refusals.delete(pool);
+    }
+    return true;
+  }
+
+  async #saveTable(): Promise<void> {
+    this.#files.write('refused', [...this.#loadProblems, ...[...this.#refusals.values()].flat().map(describeRefusal)]);
+    try {
+      this.#files.write('kernel', tableLines(partOf(await readTable(), this.#names)));
+      this.#generation += 1;
+      this.#files.write('generation', [String(this.#generation)]);
+    } catch (error) {
+      // The generation stays at "changing", so the monitor does not compare the kernel with an outdated record.
+      log([`cannot record the table: ${(error as Error).message}`]);
+    }
+  }
+}
