@@ -269,6 +269,31 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
       expect(addresses()).toEqual(['10.77.7.1/24', 'fd77::1/64']);
     });
 
+    test('a route or rule that is refused or malformed degrades the resource, and does not keep it from stopping', () => {
+      const sloppy = {
+        ...many,
+        routes: `203.0.113.0/24 via 198.51.100.1; no such route; ${many.routes}`,
+        rules: `from 10.77.7.1 tabel 7; ${many.rules}`,
+      };
+      expect(act('vip', 'start', sloppy).code).toBe(0);
+      expect([addresses().toSorted(), routing()]).toEqual([all, routed]);
+      expect(act('vip', 'monitor', sloppy)).toEqual({
+        code: 190,
+        said: expect.stringContaining('could not add the route "203.0.113.0/24 via 198.51.100.1"') as string,
+      });
+      expect(['reload-agent', 'monitor'].map((action) => act('vip', action, many).code)).toEqual([0, 0]);
+      expect(['start', 'stop'].map((action) => act('vip', action, sloppy).code)).toEqual([0, 0]);
+      expect([addresses(), routing()]).toEqual([['fd77::1/64'], '']);
+    });
+
+    test("a stop also removes keepalived's copy of a route, but not the host's own", () => {
+      run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
+      for (const protocol of ['static', '18'])
+        run(here, 'ip', 'route', 'prepend', 'default', 'via', '10.77.7.2', 'proto', protocol);
+      expect(['start', 'stop'].map((action) => act('vip', action, many).code)).toEqual([0, 0]);
+      expect(routing()).toBe('default via 10.77.7.2 dev eth0 proto static');
+    });
+
     test('the monitor restores what was deleted, but only if the daemon tracks the resource', () => {
       expect(act('vip', 'start', many).code).toBe(0);
       run(here, 'ip', '-4', 'address', 'flush', 'dev', 'eth0');

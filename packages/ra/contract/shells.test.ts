@@ -70,6 +70,44 @@ for (const shell of shells)
       expect(read('table')).toBe('');
     });
 
+    test('ipvs keeps an adopted table if a line is refused or its start fails', async () => {
+      const table = `${service}\n-A -t 192.0.2.100:81 -s wlc\n${server(21)}`;
+      writeFileSync(path('table'), `${table}\n`);
+      const rules = `-A -t 192.0.2.100:81 -s roundrobin; ${service}; ${server(21)}`;
+      expect((await act('ipvs', 'start', { rules: `${rules}; quorum many` })).code).toBe(6);
+      await succeeds('ipvs', 'stop');
+      expect(read('table')).toBe(table);
+      await succeeds('ipvs', 'start', { rules: rules.replace(server(21), server(21, 7)) });
+      expect(read('table')).toBe(table.replace('-w 1', '-w 7'));
+      expect(await act('ipvs', 'monitor', { rules })).toMatchObject({
+        code: 190,
+        stderr: expect.stringContaining(
+          'ipvsadm refused "-E -t 192.0.2.100:81 -s roundrobin": Scheduler not found',
+        ) as string,
+      });
+      await succeeds('ipvs', 'stop');
+    });
+
+    test('ipvs removes a dead host from all services in one batch, under the port that the kernel uses', async () => {
+      const ports = [80, 81, 82];
+      const rules = ports.map(
+        (port) =>
+          `-A -t 192.0.2.100:${port}; check file path=${path('host')} every=50ms down=1; -a -t 192.0.2.100:${port} -r 192.0.2.21:8080 -g`,
+      );
+      await succeeds('ipvs', 'start', { rules: rules.join('; ') });
+      await until('the checker has started', () => existsSync(path('ipvs-x/health')), 30_000);
+      writeFileSync(path('host'), 'down');
+      await until('the change is recorded', () => read('ipvs-x/generation') === '1', 30_000);
+      expect(read('commands').split('\n').slice(-3)).toEqual(
+        ports.map((port) => `-d -t 192.0.2.100:${port} -r 192.0.2.21:${port}`),
+      );
+      expect(await act('ipvs', 'monitor', {})).toMatchObject({
+        code: 190,
+        stderr: expect.stringContaining('(and 2 more)') as string,
+      });
+      await succeeds('ipvs', 'stop');
+    });
+
     test('ipvs reads a rule file with comments, quotes, CRLF and a byte order mark', async () => {
       const lines = [
         '\uFEFF# the shop; see "the wiki',
@@ -102,6 +140,34 @@ for (const shell of shells)
       const second = pidIn('check-x/pid');
       await succeeds('check', 'stop');
       expect(isRunning(second)).toBe(false);
+    });
+
+    test('check does not find its own command line or name in the process list', async () => {
+      const name = `absent-${process.pid}-${shell.name.length}`;
+      const parameters = {
+        attribute: name,
+        run: `case $(cat /proc/[0-9]*/cmdline) in *${name}/state* | *'in *${name}'*) exit 0 ;; esac; exit 1`,
+      };
+      await succeeds('check', 'start', parameters);
+      expect(read(`check-${name}/state`)).toMatch(/^0 failed/u);
+      await succeeds('check', 'stop', parameters);
+    });
+
+    test('notify with allow-duplicates waits for no program, and reports every state with the effective priority', async () => {
+      mkdirSync(path('check-fast'));
+      writeFileSync(path('check-fast/state'), '1\n');
+      const parameters = {
+        any: `echo >>${path('states')}`,
+        backup: 'sleep 600',
+        weights: 'fast=1:15 fast=0:-50',
+        CRM_meta_allow_duplicates: 'true',
+        CRM_meta_timeout: '600000',
+      };
+      for (const action of ['start', 'promote', 'demote', 'promote']) await succeeds('notify', action, parameters);
+      await succeeds('notify', 'stop', parameters);
+      expect(read('states').split('\n')).toEqual(
+        ['BACKUP', 'MASTER', 'BACKUP', 'MASTER', 'STOP'].map((state) => `INSTANCE x ${state} 115`),
+      );
     });
 
     test('notify follows its conditions, and a hung program neither fails nor blocks a role change', async () => {

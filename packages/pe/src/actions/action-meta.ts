@@ -2,6 +2,7 @@
  * Builds the meta attributes of an action from those of its operation and resource, the action's own extras and, for
  * actions on a guest node, the physical host. Agents receive them as `OCF_RESKEY_CRM_meta_…`.
  */
+import { metaAttribute } from '@systole/cib';
 import { replicaMeta } from '@systole/cib';
 import { mergeSets } from '@systole/cib';
 import { findOperation } from '../config/operations.ts';
@@ -121,6 +122,9 @@ function addResourceMeta(at: Subject, of: Subject, add: Add): void {
   if (instance.kind !== 'primitive') return;
   const number = at.of.meta.get('clone') ?? (at.of.number === undefined ? undefined : String(at.of.number));
   if (number !== undefined) add('clone', number);
+  // This agent does not make other nodes wait for its programs if the resource allows duplicates.
+  if (instance.agent.provider === 'systole' && instance.agent.type === 'notify')
+    add('allow-duplicates', String(metaAttribute(instance.meta, 'allow-duplicates')));
   const remoteNode = instance.meta.get('remote-node');
   if (remoteNode !== undefined) add('remote-node', remoteNode);
   if (at === of && at.launcher !== undefined) add('container', at.launcher.id);

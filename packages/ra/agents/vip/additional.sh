@@ -123,18 +123,33 @@ rule_command() {
 	case $* in *:*:*) ip -6 rule "$@" ;; *) ip -4 rule "$@" ;; esac
 }
 
-# Adds the routes and rules of `items` that are missing. `prepend` never replaces one of the host's own routes.
+# keepalived marks its routes with this protocol, and the kernel keeps two IPv4 routes that differ only in that.
+# shellcheck disable=SC2086 # the arguments are separate words
+delete_adopted_route() {
+	case " $1" in *' proto'*) ;; *) ip route delete proto 18 $1 2>/dev/null ;; esac
+}
+
+# Adds the routes and rules of `items` that are missing. `prepend` never replaces one of the host's own routes. One that the
+# kernel refuses is recorded for the monitor, because the addresses are useful without it.
 # shellcheck disable=SC2086 # the arguments are separate words
 add_routes_and_rules() {
+	refusals=''
 	while read -r kind arguments; do
 		case $kind in
-		route) message=$(ip route prepend $arguments 2>&1) ;;
+		route)
+			message=$(ip route prepend $arguments 2>&1) &&
+				if [ "$action" = monitor ]; then delete_adopted_route "$arguments" || :; fi
+			;;
 		rule)
 			# The kernel accepts the same rule twice unless it has a priority.
 			if existing=$(rule_command show $arguments 2>/dev/null); then
 				[ -z "$existing" ] || continue
+			elif [ "$action" = monitor ]; then
+				# `ip` cannot look for this rule, so the result of the start still applies.
+				refusals=$refusals$(grep -Fs "the rule \"$arguments\"" "$refused_file" && echo .)
+				refusals=${refusals%.}
+				continue
 			else
-				[ "$action" != monitor ] || continue
 				rule_command del $arguments 2>/dev/null
 			fi
 			message=$(rule_command add $arguments 2>&1)
@@ -142,22 +157,27 @@ add_routes_and_rules() {
 		*) continue ;;
 		esac && continue
 		case $message in *'File exists'*) continue ;; esac
-		reason "could not add the $kind \"$arguments\": ${message%%"$newline"*}"
-		return $OCF_ERR_GENERIC
+		refusals="${refusals}could not add the $kind \"$arguments\": ${message%%"$newline"*}$newline"
 	done <<-END
 		$items
 	END
+	[ -n "$refusals" ] || [ -s "$refused_file" ] || return 0
+	printf '%s' "$refusals" >"$refused_file" || printf '%s' "$refusals" >&2
 	return 0
 }
 
 # Removes the items of a list in reverse order, because deleting the first address of a subnet promotes all the others.
+# Routes are not part of the batch, which would end at one that `ip` cannot parse.
 # shellcheck disable=SC2086 # the arguments are separate words
 remove_items() {
 	batch='' devices=' '
 	while read -r kind arguments; do
 		case $kind in
 		rule) rule_command del $arguments 2>/dev/null ;;
-		route) batch="route delete $arguments$newline$batch" ;;
+		route)
+			# Without a protocol, the command deletes the first match, which is ours if both are present.
+			ip route delete $arguments 2>/dev/null && delete_adopted_route "$arguments"
+			;;
 		address)
 			prefix=${arguments#* } device=${prefix#* } device=${device%% *}
 			[ -d "/sys/class/net/$device" ] || continue
@@ -210,7 +230,9 @@ stop_items() {
 	parse_items 2>/dev/null || items=
 	[ "$items" = "$applied" ] || items=$applied$items
 	remove_items "$items" || return $?
-	[ ! -s "$applied_file" ] || : >"$applied_file"
+	for file in "$applied_file" "$refused_file"; do
+		[ ! -s "$file" ] || : >"$file"
+	done
 }
 
 # Sets `missing` and `found` for the configured addresses.
