@@ -2,7 +2,7 @@
 
 /** Attributes that the cluster defines, and the value that resets an option. */
 const reservedWord =
-  /^#(?:health|(?:uname|id|kind|is_dc|role|cluster-name|site-name|ra-version|feature-set|node-unfenced|digests-all|digests-secure|default)(?![\w-]))/i;
+  /^#(?:health|(?:uname|id|kind|is_dc|active-elsewhere|role|cluster-name|site-name|ra-version|feature-set|node-unfenced|digests-all|digests-secure|default)(?![\w-]))/i;
 
 export const isReservedWord = (text: string): boolean => reservedWord.test(text);
 

@@ -32,3 +32,4 @@ export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
 export { formatLacking } from './placement/placement.ts';
 export { contributionText } from './decision/explain-placement.ts';
+export { activeElsewhereAttribute } from './constraints/location.ts';

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { readConstraints } from '../src/constraints/read-constraints.ts';
+import { assign } from '../src/placement/assign.ts';
 import { clusterStateOf, dummy, meta, placed } from './support/cluster.ts';
 
 const address = (inner = ''): string =>
@@ -60,5 +62,36 @@ describe('allow-duplicates', () => {
       g: [true, 'stop_start', false],
       d: [true, 'stop_start', false],
     });
+  });
+});
+
+describe('after a split brain', () => {
+  /** The resource prefers node a by 50, and has been running on a and b since these times. */
+  function survivor(
+    values: Readonly<Record<string, string | number>>,
+    ...started: readonly number[]
+  ): string | undefined {
+    const times = [...started];
+    const state = clusterStateOf(
+      {
+        nodes: ['a', 'b'],
+        resources: dummy('ip', meta('ip', values)),
+        constraints: '<rsc_location id="l" rsc="ip" node="a" score="50"/>',
+        running: ['ip@a', 'ip@b'],
+      },
+      (xml) => xml.replaceAll('call-id=', () => `last-rc-change="${times.shift()}" call-id=`),
+    );
+    return assign(state, readConstraints(state), {}).places[0]?.node?.name;
+  }
+  const sticky = { 'allow-duplicates': 'true', 'resource-stickiness': 100 };
+
+  test('stickiness keeps the copy that has been running longer', () => {
+    expect([survivor(sticky, 2000, 1000), survivor(sticky, 1000, 2000)]).toEqual(['b', 'a']);
+  });
+
+  test('the preference decides without stickiness, for copies of the same age, and without allow-duplicates', () => {
+    expect(survivor({ 'allow-duplicates': 'true' }, 2000, 1000)).toBe('a');
+    expect(survivor(sticky, 1000, 1000)).toBe('a');
+    expect(survivor({ 'resource-stickiness': 100 }, 2000, 1000)).toBe('a');
   });
 });

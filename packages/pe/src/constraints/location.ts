@@ -118,6 +118,16 @@ function onNamedNode(
   ];
 }
 
+/** In a location rule, true on the nodes that would take the resource from another node on which it is running. */
+export const activeElsewhereAttribute = '#active-elsewhere';
+
+const mentionsActivity = (rule: Rule): boolean =>
+  rule.expressions.some((one) =>
+    one.type === 'rule'
+      ? mentionsActivity(one.rule)
+      : one.type === 'attribute' && one.attribute === activeElsewhereAttribute,
+  );
+
 function byRule(
   constraint: Location,
   target: Target,
@@ -136,12 +146,17 @@ function byRule(
     submatches === undefined ? whole : (submatches[Number(digit)] ?? ''),
   );
   const scores: NodeScore[] = [];
+  const asksForActivity = mentionsActivity(rule);
   let at = clusterState.nodes[0];
   // Reuse one context for all nodes, because there are rules × nodes evaluations.
   const context: RuleContext = {
     ...clusterState.ruleContext,
     get nodeAttributes() {
-      return at?.attributes ?? nothing;
+      if (at === undefined) return nothing;
+      if (!asksForActivity) return at.attributes;
+      const { activeNodes } = resource;
+      const isElsewhere = !activeNodes.includes(at) && activeNodes.some((node) => node.isOnline && !node.isUnclean);
+      return new Map(at.attributes).set(activeElsewhereAttribute, String(isElsewhere));
     },
     get parameters() {
       return at === undefined ? nothing : references.parameters(resource, at);

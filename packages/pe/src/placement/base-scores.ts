@@ -23,6 +23,7 @@ import {
   type Slot,
   slotOf,
 } from './placement-state.ts';
+import { seniorCopy } from './senior-copy.ts';
 import { resourceToBan, failCountAtThreshold } from './migration-threshold.ts';
 import { applyLinkProblems } from './link-problems.ts';
 import { locationRole } from './location-scores.ts';
@@ -201,9 +202,12 @@ function applyStickiness(state: PlacementState, slot: Slot): void {
     for (const child of slot.children) applyStickiness(state, child);
     return;
   }
-  const { stickiness, activeNodes } = slot.instance;
-  const node = activeNodes[0];
-  if (!slot.isManaged || stickiness < 1 || node === undefined || activeNodes.length > 1) return;
+  const { activeNodes } = slot.instance;
+  const isDuplicated = activeNodes.length > 1;
+  const node = isDuplicated ? seniorCopy(state.clusterState.cib.configuration, slot.instance) : activeNodes[0];
+  // Even without stickiness, the senior copy wins a tie.
+  const stickiness = isDuplicated ? Math.max(1, slot.instance.stickiness) : slot.instance.stickiness;
+  if (!slot.isManaged || stickiness < 1 || node === undefined) return;
   if (!state.clusterState.options.isSymmetric && slot.scores[node.index] === ABSENT) return;
   addScoreDeep(state, slot, node.index, stickiness, { type: 'stickiness' });
 }
