@@ -1,7 +1,11 @@
 /** `systole import`: reads the files, and prints the configuration and the report. It needs no daemon. */
 import { isUtf8 } from 'node:buffer';
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { emptyCib } from '@systole/cib';
+import { lint } from '@systole/diagnostics/lint/lint';
 import { printable, SystoleError } from '@systole/kernel';
+import { Session } from '@systole/language/session';
+import { host } from '../editing/editing-session.ts';
 import { importKeepalived } from '../import/keepalived/import-keepalived.ts';
 import type { Files } from '../import/keepalived/preprocess.ts';
 import { importLdirectord, type Names } from '../import/ldirectord/import-ldirectord.ts';
@@ -77,7 +81,18 @@ const localNames: Names = {
 const rowsOf = (file: string): readonly (readonly string[])[] =>
   (existsSync(file) ? read(file) : '').split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
 
+/** @throws SystoleError if the cluster would refuse the configuration, for example because a value is too large. */
+function requireLoadable(context: Context, text: string): void {
+  const session = new Session(emptyCib.configuration, host(context));
+  session.load(text, 'the imported configuration', 'update');
+  const errors = lint(session.draft.finish(), Date.now()).filter(({ level }) => level === 'error');
+  if (errors.length === 0) return;
+  const lines = errors.map(({ text: problem, advice }) => `\n  ${problem}; ${advice}`);
+  throw new SystoleError('invalid', `the result of the import could not be loaded:${lines.join('')}`);
+}
+
 function print(context: Context, result: ImportResult): void {
+  requireLoadable(context, result.configuration);
   context.answerExactly(result, result.configuration);
   if (!context.isJson) for (const line of formatFindings(result.findings)) context.remark(printable(line));
 }

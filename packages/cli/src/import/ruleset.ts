@@ -1,6 +1,7 @@
 /** Writes the lines of an `ocf:systole:ipvs` ruleset, for both importers. */
 import { isIPv4, isIPv6 } from 'node:net';
-import type { Parameters } from './output.ts';
+import { valueLengthMax } from '@systole/cib';
+import type { NodeParameters, Output, Parameters } from './output.ts';
 import { malformed, type Place, type Report } from './report.ts';
 
 /** Without a port, or with port 0, returns only the address. */
@@ -8,6 +9,10 @@ export function endpoint(address: string, port: number | undefined): string {
   const host = isIPv6(address) ? `[${address}]` : address;
   return port === undefined || port === 0 ? host : `${host}:${port}`;
 }
+
+/** The address of a real server. ipvsadm does not accept an IPv6 address without a port. */
+export const serverEndpoint = (address: string, port: number | undefined): string =>
+  isIPv6(address) ? `[${address}]:${port ?? 0}` : endpoint(address, port);
 
 /** The most addresses in a range. A larger one is almost certainly a typing mistake. */
 const rangeMax = 4096;
@@ -26,6 +31,20 @@ export function addressRange(first: string, last: string, place: Place): readonl
     );
   }
   return Array.from({ length: to - from + 1 }, (_, index) => `${prefix}${(from + index).toString(radix)}`);
+}
+
+/** Lists the addresses of a prefix, or none if `first` is not its first address. */
+export function prefixRange(first: string, length: number, place: Place): readonly string[] {
+  const count = 2 ** ((isIPv4(first) ? 32 : 128) - length);
+  if (!(count >= 1 && count <= rangeMax))
+    throw malformed(place, `invalid prefix length ${length}; a prefix can have up to ${rangeMax} addresses`);
+  const parts = isIPv4(first) ? first.split('.').map(Number) : [Number.parseInt(first.replace(/^.*:/, '0'), 16)];
+  const start = parts.reduce((sum, part) => sum * 256 + part);
+  const spell = (number: number): string =>
+    isIPv4(first)
+      ? [24, 16, 8, 0].map((shift) => (number >>> shift) & 0xff).join('.')
+      : first.replace(/[^:]*$/, number.toString(16));
+  return start % count === 0 ? Array.from({ length: count }, (_, index) => spell(start + index)) : [];
 }
 
 /** Escapes the characters of a regular expression that have a meaning in a ruleset. */
@@ -118,7 +137,35 @@ export function serviceLines(
   ];
 }
 
-export const rulesetText = (lines: readonly string[]): string => lines.map((line) => `\n        ${line}`).join('');
+/** Divides the services among as few values of the parameter `rules` as its size limit allows. */
+function rulesetTexts(services: readonly (readonly string[])[]): readonly string[] {
+  const texts = [''];
+  for (const lines of services) {
+    const text = lines.map((line) => `\n        ${line}`).join('');
+    const last = texts.pop() ?? '';
+    texts.push(...(last === '' || last.length + text.length <= valueLengthMax ? [last + text] : [last, text]));
+  }
+  return texts;
+}
+
+/** Writes the clones of `ocf:systole:ipvs` for each node's services. @returns their ids. */
+export function writeDirectors(
+  byNode: ReadonlyMap<
+    string,
+    { readonly services: readonly (readonly string[])[]; readonly timeouts?: string | undefined }
+  >,
+  output: Output,
+): readonly string[] {
+  const parts = [...byNode].flatMap(([node, { services, timeouts }]) =>
+    rulesetTexts(services).map((rules, index) => ({ node, index, parameters: { timeouts, rules } })),
+  );
+  const resources = [...Map.groupBy(parts, ({ index }) => index).values()].map(
+    (part): NodeParameters => new Map(part.map(({ node, parameters }) => [node, parameters])),
+  );
+  if (resources.length > 0)
+    output.section('Virtual servers. Every director has the rules and checks the real servers.');
+  return resources.map((parameters) => output.cloned(output.id('ipvs'), 'ipvs', parameters));
+}
 
 export const notes = {
   ipvsadm: 'install ipvsadm on every director',

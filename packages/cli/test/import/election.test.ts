@@ -87,6 +87,17 @@ test('preempt_delay postpones preemption, but not the takeover from a failed nod
   expect(place(['a link-eth0-for-30s=0'], undefined, ['a', 'b!'])).toBe('a');
 });
 
+test('preempt_delay never lets the lower priority take the address, at a cold start or from its holder', () => {
+  const place = cluster({ a: instance('priority 110\npreempt_delay 30'), b: instance('priority 100') });
+  expect([place(['a link-eth0-for-30s=0'], 'a'), place(['a link-eth0-for-30s=0'])]).toEqual(['a', 'a']);
+  const both = cluster({
+    a: withScript('priority 110\npreempt_delay 30', '-20'),
+    b: withScript('priority 100\npreempt_delay 30', '-20'),
+  });
+  const settled = ['a link-eth0-for-30s=0', 'b link-eth0-for-30s=1', 'b ok=1'];
+  expect([both([...settled, 'a ok=1'], 'a'), both([...settled, 'a ok=0'], 'a')]).toEqual(['a', 'b']);
+});
+
 test('a node without a file never gets the address', () => {
   expect(cluster({ a: instance(), b: instance() })([], undefined, ['a!', 'b!', 'c'])).toBeUndefined();
 });

@@ -31,7 +31,7 @@ describe('syntax', () => {
     [instance() + instance(), 'a.conf:7: vrrp_instance web is defined twice'],
     ['vrrp_instance web {\n}', 'a.conf:1: vrrp_instance web has no virtual_router_id'],
     ['virtual_server group none {\n}', 'a.conf:1: virtual_server_group none is not defined'],
-    ['virtual_server 10.0.0.1 80 {\nlb_algo rr;\n}', 'a.conf:2: lb_algo has an invalid value'],
+    ['virtual_server 10.0.0.1 80 {\nlb_algo rr;\n}', 'a.conf:1: there is nothing to import: virtual_server is ignored'],
     ['\n\0\0', 'a.conf:2: control character'],
     ['', 'a.conf:1: no vrrp_instance or virtual_server'],
   ])('a malformed file is an error that names the line: %#', ([text = '', message]) => {
@@ -132,14 +132,65 @@ describe('instances', () => {
   });
 });
 
+describe('scripts and processes', () => {
+  const tracking = (definition: string, others = {}): ReturnType<typeof imported> =>
+    imported(
+      {
+        a: `${definition}\n${instance(`${definition.startsWith('vrrp_script') ? 'track_script' : 'track_process'} { ok }\nnotify /bin/log`)}`,
+      },
+      others,
+    );
+
+  test.for([
+    '/usr/bin/pgrep -x keepalived',
+    'pidof keepalived',
+    'killall -0 keepalived',
+    'systemctl is-active --quiet keepalived',
+  ])('a check of keepalived itself always passes: %s', (command) =>
+    expect(tracking(`vrrp_script ok {\nscript "${command}"\n}`).configuration).toContain('run=true'),
+  );
+
+  test.for([
+    ['ps -ef | grep -q [k]eepalived || pidof keepalived', true],
+    ['kill -0 $(cat /run/keepalived.pid)', true],
+    ['pgrep haproxy >>/etc/keepalived/check.log', false],
+  ] as const)('a script that looks for keepalived is reported: %s', ([content, isReported]) => {
+    const report = reportOf(tracking('vrrp_script ok {\nscript /bin/ok\n}', { '/bin/ok': content }));
+    expect(report.includes('lost: /bin/ok tests whether keepalived is running')).toBe(isReported);
+  });
+
+  test('param_match initial matches a prefix, and partial whole words', () => {
+    const pattern = (match: string): string | undefined =>
+      /\^web -c(.*?)'/.exec(
+        tracking(`vrrp_track_process ok {\nprocess web -c\nparam_match ${match}\n}`).configuration,
+      )?.[1];
+    expect([pattern('initial'), pattern('partial')]).toEqual(['', '( |$)']);
+  });
+
+  test('the general notify script gets the effective priority', () => {
+    expect(tracking('vrrp_script ok {\nscript /bin/ok\nweight -20\n}').configuration).toMatch(/weights="?ok=0:-20/);
+  });
+});
+
 describe('virtual servers', () => {
+  test('that exceed the size of one parameter are divided among resources', () => {
+    const server = (host: number): string =>
+      `real_server 10.2.0.${host} 80 {\nMISC_CHECK {\nmisc_path "/bin/ok ${host}"\n}\n}\n`;
+    const servers = Array.from({ length: 20 }, (_, host) => server(host + 1)).join('');
+    const file = Array.from({ length: 50 }, (_, index) => `virtual_server 10.1.0.${index} 80 {\n${servers}}\n`).join(
+      '',
+    );
+    const { configuration } = imported({ a: file });
+    expect([/ocf:systole:ipvs/g, / -a -u /g].map((pattern) => configuration.match(pattern)?.length)).toEqual([3, 1000]);
+  });
+
   test("get keepalived's defaults, and groups are expanded", () => {
     const file =
-      'virtual_server_group g {\n10.0.0.1-2 80\n}\nvirtual_server group g {\nreal_server 10.1.0.1 {\nTCP_CHECK {\n}\n}\n}';
+      'virtual_server_group g {\n10.0.0.1-2 80\n}\nvirtual_server group g {\nprotocol TCP\nreal_server 10.1.0.1 {\nTCP_CHECK {\n}\n}\n}';
     expect(rulesOf(imported({ a: file }))).toEqual(
       ['10.0.0.1:80', '10.0.0.2:80'].flatMap((service) => [
         `-A -t ${service} -s wlc`,
-        'check tcp every=60s timeout=5s down=2 retry=1s',
+        'check tcp every=60s timeout=5s down=2 retry=1s warmup=60s',
         `-a -t ${service} -r 10.1.0.1:80 -m -w 1`,
       ]),
     );
@@ -147,7 +198,7 @@ describe('virtual servers', () => {
 
   test('pass their settings down to the checks', () => {
     const file = `virtual_server fd00::1 443 {
-      lb_algo sh\nsh-port\nlb_kind DR\npersistence_timeout\ndelay_loop 0.5\nretry 2\nvirtualhost example.org\ninhibit_on_failure\nalpha\nquorum 2
+      protocol TCP\nlb_algo sh\nsh-port\nlb_kind DR\npersistence_timeout\ndelay_loop 0.5\nretry 2\nvirtualhost example.org\ninhibit_on_failure\nalpha\nquorum 2
       sorry_server ::1
       quorum_down "/bin/route 'no quorum'"
       real_server fd00::2 443 { weight 3\nSSL_GET { url { path /a\nstatus_code 200 301-302\nregex "a;\\-b" } } }
@@ -161,10 +212,10 @@ describe('virtual servers', () => {
       'sorry [::1]:443 -g',
       'notify-down /bin/route "no quorum"',
       '-a -t [fd00::1]:443 -r [fd00::2]:443 -g -w 3',
-      String.raw`check https path=/a status=200,301-302 contains=a\x3b\x2db host=example.org every=500ms timeout=5s down=3 retry=3s`,
+      String.raw`check https path=/a status=200,301-302 contains=a\x3b\x2db host=example.org client=keepalived every=500ms timeout=5s down=3 retry=3s warmup=500ms`,
       '-a -t [fd00::1]:443 -r [fd00::3]:443 -g -w 1',
       'notify-up runuser -u adm -- /bin/back',
-      'check script run="/bin/ok http://x/?y" arguments=no weighted=no every=500ms timeout=500ms down=3 retry=1s',
+      'check script run="/bin/ok http://x/?y" arguments=no weighted=no client=keepalived every=500ms timeout=500ms down=3 retry=1s warmup=500ms',
     ]);
   });
 });

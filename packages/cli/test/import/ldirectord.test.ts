@@ -14,7 +14,6 @@ test('ranges, names and global settings are expanded', () => {
     'checktimeout = 4\r\nvirtual=10.0.0.1:www\n\treal=10.1.0.1->10.1.0.2:www gate 5\n\treal=10.1.0.3:81 masq "b", "x y" "l:1" "u:9"\n\tfallback=spare\n\trequest="a#1" # page\n\treceive="ok"';
   expect(rulesOf(imported(text))).toEqual([
     '-A -t 10.0.0.1:80 -s wrr',
-    'on-down quiesce',
     'sorry 10.1.0.9:80 -g',
     ...[1, 2].flatMap((host) => [
       `-a -t 10.0.0.1:80 -r 10.1.0.${host}:80 -g -w 5`,

@@ -1,4 +1,4 @@
-/** Translates the addresses, routes and rules of VRRP instances into the parameters of `ocf:systole:vip`. */
+/** Translates the addresses of VRRP instances into the parameters of `ocf:systole:vip`. */
 import { isIPv6 } from 'node:net';
 import type { Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
@@ -66,27 +66,6 @@ function reportOptions(source: Directive): void {
       report.add(option === 'scope' ? 'different' : 'lost', source, `the address option "${setting}" is not supported`);
     }
   }
-}
-
-/** The arguments of `ip route add` or `ip rule add`, or none if the agent would reject them. */
-export function readRouting(source: Directive, kind: 'route' | 'rule'): readonly string[] {
-  let text = source.words.filter((word) => word !== 'no_track').join(' ');
-  if (kind === 'route') {
-    // keepalived accepts "src ADDRESS [to] PREFIX", "gw" for "via", and "via A or B" for two next hops.
-    text = text
-      .replace(/^src (\S+) (?:to )?(.*)$/, '$2 src $1')
-      .replace(/^to /, '')
-      .replace(/\bgw /, 'via ')
-      .replace(/^default6\b/, '::/0')
-      .replace(/ via (\S+) or (\S+)(.*)$/, '$3 nexthop via $1 nexthop via $2');
-  }
-  if (/^\w[\w .:/@-]*$|^::[\w .:/@-]*$/.test(text) && !/\b(?:track_group|inet6?)\b/.test(text)) return [text];
-  source.report.add(
-    'lost',
-    source,
-    `this ${kind} cannot be translated; add it to the parameter ${kind}s, written as for "ip ${kind} add"`,
-  );
-  return [];
 }
 
 const joined = (items: readonly string[], separator: string): string | undefined =>

@@ -2,6 +2,7 @@
  * Expresses a VRRP election as location scores. A node scores a base plus ten times its effective priority, so the
  * node that keepalived would elect has the highest score.
  */
+import { activeElsewhereAttribute } from '@systole/pe';
 import { quote } from '@systole/language/quote';
 import { duration, onNode } from '../output.ts';
 import type { Instance } from './instances.ts';
@@ -12,7 +13,7 @@ import type { Tracker } from './trackers.ts';
 const baseScore = 10_000;
 /** Leaves room for a stickiness of 1, which decides a tie in favor of the current node. */
 const pointsPerPriority = 10;
-/** Awarded once `preempt_delay` has passed. It exceeds any difference in priority. */
+/** Withheld from a node that would take the address from another before its `preempt_delay` has passed. It exceeds any difference in priority. */
 const settledScore = 20_000;
 /** The stickiness for `nopreempt`. It exceeds all other scores, but still yields to `resource move`. */
 const noPreemptStickiness = 100_000;
@@ -166,10 +167,10 @@ export function electionRules(
   isAlone: boolean,
   attributeOf: AttributeOf,
 ): readonly string[] {
-  const score = (priority: number): number => baseScore + pointsPerPriority * priority;
+  const scoreOf = (priority: number): number => baseScore + pointsPerPriority * priority;
   const rules = candidates.flatMap(({ node, lead }) => [
-    `rule ${score(lead.priority)}: ${onNode(node)}`,
-    ...(isAlone ? [`rule ${score(assumedPriority(lead))}: #uname ne ${quote(node)}`] : []),
+    `rule ${scoreOf(lead.priority)}: ${onNode(node)}`,
+    ...(isAlone ? [`rule ${scoreOf(assumedPriority(lead))}: #uname ne ${quote(node)}`] : []),
   ]);
   const hasDelay = candidates.some(({ lead }) => lead.preemptDelay > 0);
   const conditional = candidates.flatMap((candidate) => {
@@ -181,7 +182,12 @@ export function electionRules(
     if (!hasDelay) return own;
     const settled =
       lead.preemptDelay === 0 ? [] : delayedChecks(candidate).map((check) => `${attributeOf(node, check)} eq 1`);
-    return [...own, { node, score: String(settledScore), tests: settled }];
+    const score = String(settledScore);
+    return [
+      ...own,
+      { node, score, tests: [`${activeElsewhereAttribute} ne true`] },
+      { node, score, tests: [`${activeElsewhereAttribute} eq true`, ...settled] },
+    ];
   });
   for (const same of Map.groupBy(conditional, (rule) => `${rule.score} ${rule.tests.join(' ')}`).values()) {
     const isCommon = same.length === candidates.length;

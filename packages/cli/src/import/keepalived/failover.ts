@@ -132,10 +132,14 @@ function writeNotify(
       const conditions = required
         .filter(({ parameters }) => parameters['link'] === undefined)
         .map((check) => attributeOf(node, check));
+      const weights = trackers.flatMap(({ effect, when, ...check }) =>
+        effect === 'fault' ? [] : [`${attributeOf(node, check)}=${when === 'passing' ? 1 : 0}:${effect}`],
+      );
       const parameters = {
         ...owner.notify,
         type,
         priority: String(priority),
+        weights: (type === 'INSTANCE' && weights.join(' ')) || undefined,
         conditions: conditions.join(' ') || undefined,
         link: links.join(' ') || undefined,
       };

@@ -1,6 +1,7 @@
 /** Translates the keepalived configurations of all nodes into one Systole configuration. It does no I/O of its own. */
-import { type NodeParameters, Output, type Parameters } from '../output.ts';
+import { Output } from '../output.ts';
 import { type ImportResult, malformed, Report } from '../report.ts';
+import { writeDirectors } from '../ruleset.ts';
 import { type FailoverResource, writeFailover } from './failover.ts';
 import { type Instance, readInstances } from './instances.ts';
 import { writeMail } from './mail.ts';
@@ -10,7 +11,7 @@ import { inspectScripts } from './script-files.ts';
 import { Directive, parse } from './syntax.ts';
 import type { Definitions } from './trackers.ts';
 import { reportUnused } from './unused.ts';
-import { ipvsParameters, syncParameters } from './virtual-servers.ts';
+import { readVirtualServers, syncParameters } from './virtual-servers.ts';
 
 export interface KeepalivedNode {
   readonly node: string;
@@ -41,7 +42,10 @@ export function importKeepalived(inputs: readonly KeepalivedNode[]): KeepalivedI
   const output = new Output(isAlone ? [] : names);
 
   const resources = writeFailover(failoverUnits(instances, names), isAlone, output);
-  writeLoadBalancer(nodes, resources, output);
+  const directors = writeLoadBalancer(nodes, resources, output);
+  const unusable = report.findings.find(({ text }) => text.startsWith('virtual_server is ignored'));
+  if (resources.length + directors.length === 0 && unusable !== undefined)
+    throw malformed(unusable, `there is nothing to import: ${unusable.text}`);
   writeMail(nodes, output);
   const peers = reportCluster(instances, names);
   for (const { root, files } of nodes) {
@@ -65,18 +69,21 @@ function parseNode({ node, path, files }: KeepalivedNode, report: Report): Parse
   return { node, files, root, globals, instances: readInstances(node, { root, globals }) };
 }
 
-function writeLoadBalancer(nodes: readonly ParsedNode[], resources: readonly FailoverResource[], output: Output): void {
-  const byNode = (read: (node: ParsedNode) => Parameters | undefined): NodeParameters =>
+/** @returns the ids of the clones that have the virtual servers. */
+function writeLoadBalancer(
+  nodes: readonly ParsedNode[],
+  resources: readonly FailoverResource[],
+  output: Output,
+): readonly string[] {
+  const byNode = <T>(read: (node: ParsedNode) => T | undefined): ReadonlyMap<string, T> =>
     new Map(
       nodes.flatMap((node) => {
         const parameters = read(node);
         return parameters === undefined ? [] : [[node.node, parameters] as const];
       }),
     );
-  const rules = byNode(ipvsParameters);
-  if (rules.size > 0) {
-    output.section('Virtual servers. Every director has the rules and checks the real servers.');
-    const clone = output.cloned(output.id('ipvs'), 'ipvs', rules);
+  const directors = writeDirectors(byNode(readVirtualServers), output);
+  for (const clone of directors) {
     for (const { id } of resources) {
       output.statement(`order ${output.id(`ipvs-before-${id}`)} Optional: ${clone} ${id} symmetrical=false`);
     }
@@ -88,6 +95,7 @@ function writeLoadBalancer(nodes: readonly ParsedNode[], resources: readonly Fai
     output.section('Connection synchronization');
     output.cloned(output.id('ipvs-sync'), 'ipvs-sync', sync);
   }
+  return directors;
 }
 
 /** Reports how to form the cluster and what it guarantees. @returns the unicast addresses of the nodes. */

@@ -2,7 +2,8 @@
 import { isIPv6 } from 'node:net';
 import type { Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
-import { type Address, readAddress, readRouting } from './addresses.ts';
+import { type Address, readAddress } from './addresses.ts';
+import { readRoute, readRule } from './routing.ts';
 import { commandWords, scriptUser, shellLine, userAfter } from './scripts.ts';
 import type { Directive } from './syntax.ts';
 import { type Definitions, linkTracker, readTrackers, type Tracker } from './trackers.ts';
@@ -67,7 +68,7 @@ export function readInstances(node: string, definitions: Definitions): readonly 
 const readGroup = (source: Directive, definitions: Definitions): SyncGroup => ({
   source,
   name: source.value,
-  members: source.entries('group').flatMap(({ words }) => words),
+  members: (source.first('group')?.all() ?? []).flatMap(({ words }) => words),
   trackers: readTrackers(source, definitions),
   keepsWeights: source.all('sync_group_tracking_weight', 'global_tracking').length > 0,
   notify: readNotify(source, definitions.globals),
@@ -87,9 +88,10 @@ function readInstance(
   const state = readState(source);
   const priority = source.integer('priority', 1, ownerPriority) ?? (state === 'MASTER' ? ownerPriority : 100);
   const group = groups.find(({ members }) => members.includes(name));
-  const addresses = [...source.entries('virtual_ipaddress'), ...source.entries('virtual_ipaddress_excluded')].map(
-    (entry) => readAddress(entry, nic),
-  );
+  const addresses = [
+    ...ofOneFamily(source.entries('virtual_ipaddress').map((entry) => readAddress(entry, nic))),
+    ...source.entries('virtual_ipaddress_excluded').map((entry) => readAddress(entry, nic)),
+  ];
   const routing = { route: source.entries('virtual_routes'), rule: source.entries('virtual_rules') };
   const listed = [...readTrackers(source, definitions), ...(group?.trackers ?? [])];
   const untracked = source.get('dont_track_primary');
@@ -116,8 +118,8 @@ function readInstance(
     state,
     ...readPreemption(source, state === 'MASTER' || priority === ownerPriority),
     addresses,
-    routes: routing.route.flatMap((entry) => readRouting(entry, 'route')),
-    rules: routing.rule.flatMap((entry) => readRouting(entry, 'rule')),
+    routes: routing.route.flatMap((entry) => readRoute(entry)),
+    rules: routing.rule.flatMap((entry) => readRule(entry, definitions.root)),
     announcements: { arp_count: setting('garp_master_repeat'), arp_refresh: setting('garp_master_refresh') },
     trackers: [
       ...[...new Set(links)].map((link) => linkTracker(source, link)),
@@ -128,6 +130,13 @@ function readInstance(
     unicast: [...(own === undefined ? [] : [own.toAddress(own.value)]), ...peers],
   };
 }
+
+const ofOneFamily = (addresses: readonly Address[]): readonly Address[] =>
+  addresses.filter(
+    ({ ip, source }) =>
+      isIPv6(ip) === isIPv6(addresses[0]?.ip ?? '') ||
+      source.ignore('IPv4 and IPv6 cannot be mixed in virtual_ipaddress; use virtual_ipaddress_excluded'),
+  );
 
 function readState(source: Directive): string | undefined {
   const state = source.get('state');
@@ -190,7 +199,7 @@ const notifyParameters = {
 /** The parameters of `ocf:systole:notify`, or undefined if the block has no notify scripts. */
 function readNotify(block: Directive, globals: Directive): Parameters | undefined {
   const scripts = Object.entries(notifyParameters).flatMap(([keyword, parameter]) => {
-    const script = block.get(keyword);
+    const script = block.first(keyword);
     return script === undefined ? [] : [{ script, parameter, user: scriptUser(script, userAfter(script), globals) }];
   });
   const [first] = scripts;

@@ -8,6 +8,14 @@ const scriptKeywords = /^(?:script|misc_path|notify(?:_\w+)?|quorum_(?:up|down))
 const stopsKeepalived =
   /^[^#\n]{0,200}(?:\b(?:p?kill(?:all)?|stop)\b.{0,80}\bkeepalived\b|\bkeepalived(?:\.service)? stop\b)/m;
 
+/** A command that does nothing but test whether keepalived is running. */
+export const asksForKeepalived =
+  /^(?:\S*\/)?(?:(?:pgrep|pidof|(?:killall|pkill)(?=.* -0 )|systemctl(?: -\S+)* (?:is-active|status))(?: -\S+)* (?:\S*\/)?keepalived(?:\.service)?(?: -\S+)*|service keepalived status)\s*$/;
+
+/** A script that tests it among other things. */
+const looksForKeepalived =
+  /^[^#\n]{0,200}(?:\b(?:pgrep|pidof|ps|is-active|status|p?kill(?:all)? -0)\b.{0,80}(?<![\w.-])keepalived(?![\w/-]|\.(?:conf|log))|\bkeepalived(?:\.pid\b| status\b))/m;
+
 /** Enough for any script; the rest of a larger file is not searched. */
 const charactersMax = 65_536;
 
@@ -30,7 +38,16 @@ export function inspectScripts(block: Directive, files: Files): void {
         `${program} does not exist on this machine; keepalived ignores a missing script, but Systole treats it as a failed check`,
       );
     }
-    if (stopsKeepalived.test(`${command}\n${exists ? contentOf(program, directive, files) : ''}`)) {
+    if (asksForKeepalived.test(command) && keyword === 'script') continue;
+    const text = `${command}\n${exists ? contentOf(program, directive, files) : ''}`;
+    if ((keyword === 'script' || keyword === 'misc_path') && looksForKeepalived.test(text)) {
+      report.add(
+        'lost',
+        directive,
+        `${program} tests whether keepalived is running, so it may fail on all nodes after the takeover; remove that test`,
+      );
+    }
+    if (stopsKeepalived.test(text)) {
       report.add(
         'lost',
         directive,

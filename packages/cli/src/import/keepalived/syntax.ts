@@ -2,7 +2,7 @@
  * Parses keepalived's lines into a tree of directives. Each directive records whether the import has read it, so that
  * `unused.ts` can report all others and nothing is dropped silently.
  */
-import { isIP } from 'node:net';
+import { isIP, SocketAddress } from 'node:net';
 import { malformed, type Place, type Report } from '../report.ts';
 import type { Line } from './preprocess.ts';
 
@@ -59,6 +59,31 @@ export class Directive implements Place {
     return last;
   }
 
+  /** For the settings, such as notify scripts, of which keepalived uses the first. */
+  first(keyword: string): Directive | undefined {
+    const [first, ...later] = this.all(keyword);
+    for (const one of later) one.ignore(`line ${first?.line} has already set it`);
+    return first;
+  }
+
+  /** The last value that keepalived accepts. `read` returns undefined for an invalid one, which it ignores. */
+  accepted<T>(keywords: readonly string[], read: (directive: Directive) => T | undefined): T | undefined {
+    const valid = this.all(...keywords).flatMap((directive) => {
+      const value = read(directive);
+      return value === undefined ? [] : [{ directive, value }];
+    });
+    const last = valid.at(-1);
+    for (const { directive } of valid.slice(0, -1))
+      this.report.add('known', directive, `${directive.keyword} is overridden by line ${last?.directive.line}`);
+    return last?.value;
+  }
+
+  /** Reports that keepalived ignores the directive, and that the import does the same. */
+  ignore(reason: string): undefined {
+    this.report.add('known', this, `${this.keyword} is ignored, as in keepalived: ${reason}`);
+    return undefined;
+  }
+
   /** A switch, which is on unless its argument turns it off. */
   flag(keyword: string): boolean | undefined {
     const found = this.get(keyword);
@@ -66,16 +91,17 @@ export class Directive implements Place {
   }
 
   /** A numeric setting. As in keepalived, a value outside the range is ignored. */
-  number(keyword: string, min: number, max: number): number | undefined {
-    const found = this.get(keyword);
-    if (found === undefined) return undefined;
-    const value = found.toNumber(found.value);
-    if (value >= min && value <= max) return value;
-    this.report.add('different', found, `${keyword} ${value} is not between ${min} and ${max}, so the default applies`);
-    return undefined;
+  number(keyword: string | readonly string[], min: number, max: number): number | undefined {
+    return this.accepted([keyword].flat(), (found) => {
+      const value = found.toNumber(found.value);
+      if (value >= min && value <= max) return value;
+      const text = `${found.keyword} ${value} is not between ${min} and ${max}, so it is ignored, as in keepalived`;
+      this.report.add('different', found, text);
+      return undefined;
+    });
   }
 
-  integer(keyword: string, min: number, max: number): number | undefined {
+  integer(keyword: string | readonly string[], min: number, max: number): number | undefined {
     const value = this.number(keyword, min, max);
     return value === undefined ? undefined : Math.trunc(value);
   }
@@ -92,7 +118,7 @@ export class Directive implements Place {
 
   toAddress(text: string): string {
     if (isIP(text) === 0) throw malformed(this, `"${text}" is not an IP address`);
-    return text.toLowerCase();
+    return isIP(text) === 6 ? new SocketAddress({ address: text, family: 'ipv6' }).address : text;
   }
 
   /** The word after an option such as `dev`. */

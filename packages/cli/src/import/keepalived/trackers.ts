@@ -2,6 +2,7 @@
 import { duration, type Parameters } from '../output.ts';
 import { malformed } from '../report.ts';
 import { endpoint } from '../ruleset.ts';
+import { asksForKeepalived } from './script-files.ts';
 import { onlyCommand, scriptUser, shellLine, shellWord } from './scripts.ts';
 import type { Directive } from './syntax.ts';
 
@@ -33,11 +34,17 @@ export const linkTracker = (source: Directive, link: string): Tracker => ({
 
 /** The trackers of an instance or sync group. */
 export function readTrackers(block: Directive, definitions: Definitions): readonly Tracker[] {
-  const defined = (list: string, keywords: readonly string[], read: Reader): readonly Tracker[] =>
-    block.entries(list).flatMap((entry) => {
-      const definition = definitions.root.children.find(
-        ({ keyword, args }) => keywords.includes(keyword) && args[0] === entry.keyword,
+  const { children } = definitions.root;
+  const distinct = (list: string): readonly Directive[] =>
+    block
+      .entries(list)
+      .filter(
+        (entry, index, all) =>
+          all.findIndex(({ keyword }) => keyword === entry.keyword) === index || entry.ignore('it is listed twice'),
       );
+  const defined = (list: string, keywords: readonly string[], read: Reader): readonly Tracker[] =>
+    distinct(list).flatMap((entry) => {
+      const definition = children.find(({ keyword, args }) => keywords.includes(keyword) && args[0] === entry.keyword);
       if (definition === undefined) {
         entry.report.add(
           'different',
@@ -46,13 +53,18 @@ export function readTrackers(block: Directive, definitions: Definitions): readon
         );
         return [];
       }
+      if (children.indexOf(definition) > children.indexOf(block)) {
+        entry.ignore(`its ${definition.keyword} is defined below this block, so it has never been tracked`);
+        return [];
+      }
       definition.isUsed = true;
       return [read(entry, definition, definitions.globals)];
     });
   return [
-    ...block
-      .entries('track_interface')
-      .map((entry) => ({ ...linkTracker(entry, entry.keyword), ...effectOf(weightOf(entry, undefined, 0)) })),
+    ...distinct('track_interface').map((entry) => ({
+      ...linkTracker(entry, entry.keyword),
+      ...effectOf(weightOf(entry, undefined, 0)),
+    })),
     ...defined('track_script', ['vrrp_script'], script),
     ...defined('track_process', ['vrrp_track_process'], processTracker),
     ...defined('track_file', ['track_file', 'vrrp_track_file'], file),
@@ -68,7 +80,7 @@ interface Weight {
 
 /** The weight in a tracking list overrides that of the definition. */
 function weightOf(entry: Directive, definition: Directive | undefined, fallback: number): Weight {
-  const inherited = definition?.get('weight');
+  const inherited = definition?.keyword === 'vrrp_script' ? definition.get('weight') : definition?.first('weight');
   const own = entry.after('weight');
   const source = own === undefined ? inherited : entry;
   const weight = source === undefined ? fallback : Math.trunc(source.toNumber(own ?? source.value));
@@ -92,7 +104,7 @@ function effectOf({ weight, isReversed }: Weight): Pick<Tracker, 'when' | 'effec
 }
 
 function required(definition: Directive, keyword: string): Directive {
-  const found = definition.get(keyword);
+  const found = keyword === 'script' ? definition.get(keyword) : definition.first(keyword);
   if (found === undefined)
     throw malformed(definition, `${definition.keyword} ${definition.value} has no "${keyword}" line`);
   return found;
@@ -105,15 +117,26 @@ const script: Reader = (entry, definition, globals) => {
     ...scriptSubject(command, definition, globals),
     every: duration(interval),
     timeout: duration(definition.number('timeout', 0, secondsMax) || interval),
-    down: String(definition.integer('fall', 1, secondsMax) ?? 1),
-    up: String(definition.integer('rise', 1, secondsMax) ?? 1),
+    down: String(definition.integer('fall', 0, secondsMax) || 1),
+    up: String(definition.integer('rise', 0, secondsMax) || 1),
     'down-at-first': definition.flag('init_fail') === true ? 'true' : undefined,
   };
   return { source: entry, name: entry.keyword, parameters, ...effectOf(weightOf(entry, definition, 0)) };
 };
 
+/** A check of keepalived itself passes whenever keepalived runs it, and would fail everywhere after a takeover. */
+function alwaysPassing(command: Directive): Parameters {
+  command.report.add(
+    'different',
+    command,
+    'this checks whether keepalived is running, so it is imported as a check that always passes',
+  );
+  return { run: 'true' };
+}
+
 function scriptSubject(command: Directive, definition: Directive, globals: Directive): Parameters {
   const [, host, port] = /^<\s*\/dev\/tcp\/([^/\s]+)\/(\d+)$/.exec(command.value) ?? [];
+  if (asksForKeepalived.test(command.value)) return alwaysPassing(command);
   if (host === undefined) {
     return {
       run: shellLine(onlyCommand(command)),
@@ -147,6 +170,7 @@ const processTracker: Reader = (entry, definition) => {
 
 /** A plain name is checked directly. Command lines and process counts need `pgrep`. */
 function processSubject(command: Directive, definition: Directive): Parameters {
+  if (/(?:^|\/)keepalived$/.test(command.value)) return alwaysPassing(command);
   const most = definition.integer('quorum_max', 0, secondsMax);
   const least = definition.integer('quorum', 1, secondsMax) ?? (most === 0 ? 0 : 1);
   const match = definition.get('param_match')?.args[0];
@@ -156,9 +180,9 @@ function processSubject(command: Directive, definition: Directive): Parameters {
     .join(' ')
     .replaceAll(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`);
   const end =
-    match === 'partial'
+    match === 'initial' && command.args.length > 1
       ? ''
-      : match === 'initial' || (match === undefined && command.args.length === 1)
+      : match === 'partial' || match === 'initial' || (match === undefined && command.args.length === 1)
         ? '( |$)'
         : '$';
   const count = isFull ? `pgrep -cf ${shellWord(`^${literal}${end}`)}` : `pgrep -cx ${shellWord(literal)}`;

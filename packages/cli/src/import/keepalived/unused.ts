@@ -38,10 +38,11 @@ const explanations: readonly (readonly [keywords: string, head: Head, text: stri
   ['password', 'lost', 'is not supported; store the TLS key without a passphrase'],
   ['bind_if|bind_port|fwmark', 'lost', 'is not supported in a check; use bindto and a routing rule for that address'],
   [
-    'regex_(options|stack|m(in|ax)_offset)|(min|max)_reply_length|fast_recovery|http_protocol|tls_compliant|sorry_server_inhibit',
+    'regex_(options|stack|m(in|ax)_offset)|(min|max)_reply_length|fast_recovery|tls_compliant|sorry_server_inhibit',
     'different',
     'is not supported, and is ignored',
   ],
+  ['nb_get_retry', 'known', 'is ignored outside HTTP_GET and SSL_GET, as in keepalived; the setting here is retry'],
   ['ha_suspend', 'different', 'is not supported: every director checks the real servers all the time'],
   [
     'lvs_sync_daemon_interface',

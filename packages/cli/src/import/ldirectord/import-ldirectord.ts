@@ -3,7 +3,16 @@ import { isIP, isIPv6 } from 'node:net';
 import type { Head } from '@systole/takeover/finding';
 import { Output } from '../output.ts';
 import { type ImportResult, malformed, Report } from '../report.ts';
-import { addressRange, endpoint, notes, notifyLine, type RealServer, rulesetText, serviceLines } from '../ruleset.ts';
+import {
+  addressRange,
+  endpoint,
+  notes,
+  notifyLine,
+  type RealServer,
+  serverEndpoint,
+  serviceLines,
+  writeDirectors,
+} from '../ruleset.ts';
 import { checkLines } from './checks.ts';
 import { parse, type Setting, type Virtual } from './syntax.ts';
 
@@ -20,15 +29,14 @@ export function importLdirectord(file: string, text: string, names: Names): Impo
   const report = new Report();
   const { globals, virtuals } = parse(file, text);
   const seen = new Set<string>();
-  const lines = virtuals.flatMap((virtual) => translate(virtual, seen, names, report));
+  const services = virtuals.map((virtual) => translate(virtual, seen, names, report));
   for (const section of [globals, ...virtuals.map((one) => one.section)]) {
     for (const setting of section.unused) reportUnused(setting, report);
   }
   report.add('known', virtuals[0]?.header ?? { file, line: 1 }, notes.ipvsadm);
 
   const output = new Output([]);
-  output.section('Virtual servers. Every director has the rules and checks the real servers.');
-  output.cloned(output.id('ipvs'), 'ipvs', new Map([['', { rules: rulesetText(lines) }]]));
+  writeDirectors(new Map([['', { services }]]), output);
   report.add(
     'different',
     { file, line: 1 },
@@ -95,7 +103,7 @@ function translate(virtual: Virtual, seen: Set<string>, names: Names, report: Re
     // Only NAT can change the port.
     const port = method === '-m' || isMark ? written : virtualPort;
     for (const host of hosts) {
-      const address = endpoint(host, port);
+      const address = serverEndpoint(host, port);
       if (servers.has(address)) throw malformed(real, `the real server ${address} is listed twice`);
       const checks = checkLines(
         virtual,
@@ -124,7 +132,14 @@ function translate(virtual: Virtual, seen: Set<string>, names: Names, report: Re
     ...(persistence > 0 ? [`-p ${persistence}`] : []),
     ...(netmask === undefined ? [] : [`-M ${netmask.value}`]),
   ];
-  const quiesces = section.choice('quiescent', ['yes', 'no']) !== 'no';
+  const quiescent = section.choice('quiescent', ['yes', 'no']);
+  const quiesces = quiescent === 'yes';
+  if (quiescent === undefined)
+    report.add(
+      'known',
+      header,
+      'a failed server is removed, as in ldirectord, whose manual wrongly gives quiescent=yes as the default',
+    );
   if (quiesces && persistence > 0) report.add('known', header, notes.persistence);
   const maintenance = section.get('maintenancedir');
   if (maintenance !== undefined) {
@@ -175,7 +190,7 @@ function sorryLine(fallback: Setting, virtualPort: number, names: Names, report:
     hosts: [host = ''],
     port = virtualPort,
   } = readEndpoint(where, fallback, names, report);
-  return `sorry ${endpoint(host, port)} ${methods[method]}`;
+  return `sorry ${serverEndpoint(host, port)} ${methods[method]}`;
 }
 
 /** The first row whose pattern matches the name applies. The text follows the name. */
