@@ -81,7 +81,8 @@ async function runSteps({ options, holders }: Case, manager: 'keepalived' | 'Sys
     await pair.startKeepalived(node);
     await pair.heldBy(address, 'n1');
   }
-  if (manager === 'Systole') await pair.lab.systole('n1', 'takeover', 'keepalived', await pair.startCluster());
+  if (manager === 'Systole')
+    await pair.lab.systole('n1', 'takeover', 'keepalived', '--watch=0', await pair.startCluster());
   using probe = new DatagramProbe(pair.lab.client, address);
   for (const [index, [name, step]] of Object.entries(steps).entries()) {
     const expected = holders[index] ?? '';

@@ -1,5 +1,6 @@
 /** Open IPVS connections survive a takeover from keepalived and the rollback. The director has its own kernel. */
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { Farm, Traffic, virtualAddress, Wiring } from '../lab/director-pair.ts';
@@ -21,11 +22,12 @@ vrrp_instance web {
   }
 }
 virtual_server ${virtualAddress} 80 {
-  lb_algo wlc
+  lb_algo roundrobin
   lb_kind DR
   protocol TCP
-  real_server 10.77.0.21 80 {
+  real_server 10.77.0.21 8080 {
     TCP_CHECK {
+      connect_port 80
     }
   }
 }
@@ -68,6 +70,12 @@ describe.skipIf((notHere ?? missing ?? optIn) !== undefined)('takeover of a keep
     await allAlive();
     const table = await director.run('ipvsadm', '-S', '-n');
     const hasChecker = async (): Promise<boolean> => (await director.run('ps', '-eo', 'args')).includes('checker/main');
+
+    const wrong = await lab.file('wrong.crm', (await readFile(imported, 'utf8')).replace('-s wlc', '-s roundrobin'));
+    expect((await lab.trySystole('shell', ['takeover', 'keepalived', wrong])).stderr).toContain(
+      `lb1: keepalived has added the IPVS service -t ${virtualAddress}:80, but ipvsadm refused`,
+    );
+    expect(await director.run('ipvsadm', '-S', '-n')).toBe(table);
 
     await lab.systole('shell', 'takeover', 'keepalived', imported);
     await lab.until('the table is adopted', hasChecker, 60_000, 500);

@@ -22,17 +22,18 @@ export type PacemakerAct =
   | { readonly type: 'forget' };
 
 /**
- * - `inspect` changes nothing.
+ * - `inspect` changes nothing. `survey` also reports the kernel's state, and the result of the last rehearsal.
+ * - `rehearse` begins to find out what configured resources would do without keepalived. It runs their health checks.
  * - `stop` saves how keepalived runs, prevents it from starting again, and kills it so that it cannot clean up.
  * - `retain` copies keepalived's addresses that this machine has to the loopback interface; `release` removes the copies.
  * - `start` starts keepalived as it ran before, and `forget` deletes the saved state.
  */
-const keepalivedSteps = ['inspect', 'stop', 'retain', 'release', 'start', 'forget'] as const;
+const keepalivedSteps = ['inspect', 'survey', 'rehearse', 'stop', 'retain', 'release', 'start', 'forget'] as const;
 
 export interface KeepalivedAct {
   readonly type: 'keepalived';
   readonly step: (typeof keepalivedSteps)[number];
-  /** For `stop`: the ids of the resources that replace keepalived. */
+  /** For `stop`: the ids of the resources that replace keepalived. For `rehearse`: those of primitives. */
   readonly resources?: readonly string[];
 }
 
@@ -45,12 +46,50 @@ export interface VrrpInstance {
   readonly addresses: readonly { readonly ip: string; readonly nic: string }[];
 }
 
+/** keepalived's verdict on a tracked script, process or file. */
+export interface VrrpCheck {
+  readonly name: string;
+  readonly isPassing: boolean;
+}
+
+export interface NetworkState {
+  /** All addresses of the machine. */
+  readonly addresses: readonly { readonly ip: string; readonly prefix: number; readonly nic: string }[];
+  /** The routes and rules that keepalived has added. */
+  readonly routes: readonly string[];
+  readonly rules: readonly string[];
+  /** The lines of `ipvsadm -S -n`. */
+  readonly table: readonly string[];
+}
+
+/** What a primitive would install in the kernel, or the result of its check. */
+export interface RehearsedResource extends Partial<Omit<NetworkState, 'addresses'>> {
+  readonly id: string;
+  /** Why it could not be rehearsed. */
+  readonly problem?: string;
+  readonly verdict?: { readonly ok: boolean; readonly reason: string };
+  /** The real servers whose checks fail, in the form `-t 10.0.0.100:80 -r 10.0.0.21:80`. */
+  readonly failures?: readonly { readonly server: string; readonly reason: string }[];
+  /** A message for each IPVS rule that the kernel refuses. */
+  readonly refused?: readonly string[];
+}
+
 export interface KeepalivedFacts {
   /** Absent unless keepalived is running. */
-  readonly running?: { readonly instances: readonly VrrpInstance[]; readonly isUnit: boolean };
+  readonly running?: {
+    readonly instances: readonly VrrpInstance[];
+    readonly isUnit: boolean;
+    readonly checks?: readonly VrrpCheck[];
+    readonly hasVirtualServers?: boolean;
+  };
+  /** Only after `survey`. */
+  readonly kernel?: NetworkState;
+  /** Only after `survey`, once the rehearsal has finished. */
+  readonly rehearsed?: readonly RehearsedResource[];
   /** The state when the takeover stopped keepalived. */
   readonly saved?: {
     readonly instances: readonly VrrpInstance[];
+    readonly checks?: readonly VrrpCheck[];
     readonly resources: readonly string[];
     /** The addresses that a rollback in progress has copied to the loopback interface. */
     readonly retained: readonly string[];

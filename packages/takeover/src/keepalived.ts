@@ -45,15 +45,24 @@ export const heldAddresses = (instances: readonly VrrpInstance[]): readonly stri
   instances.filter(({ state }) => state === 'MASTER').flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
 
 /** An IPv6 address has many spellings. */
-const canonical = (ip: string): string => URL.parse(`http://[${ip}]`)?.hostname ?? ip;
+export const canonical = (ip: string): string => URL.parse(`http://[${ip}]`)?.hostname.slice(1, -1) ?? ip;
 
-/** Maps each address that the resources manage to its interface, which is empty if the agent chooses it. */
-function managedAddresses(resources: readonly NodeResource[]): ReadonlyMap<string, string> {
-  const managed = new Map<string, string>();
+interface ManagedAddress {
+  /** Empty if the agent chooses it. */
+  readonly nic: string;
+  readonly prefix: number;
+}
+
+/** The addresses that the resources manage. */
+export function managedAddresses(resources: readonly NodeResource[]): ReadonlyMap<string, ManagedAddress> {
+  const managed = new Map<string, ManagedAddress>();
   for (const { parameters } of resources.filter(({ isAddress }) => isAddress)) {
-    const entries = `${parameters.get('ip') ?? ''} ${parameters.get('additional_ips') ?? ''}`;
-    for (const [, ip = '', nic] of entries.matchAll(/([^\s/@]+)(?:\/\d+)?(?:@([^\s:]+)\S*)?/gu))
-      managed.set(canonical(ip), nic ?? parameters.get('nic') ?? '');
+    const first = [parameters.get('ip'), parameters.get('cidr_netmask')].filter(Boolean).join('/');
+    const entries = `${first} ${parameters.get('additional_ips') ?? ''}`;
+    for (const [, ip = '', prefix, nic] of entries.matchAll(/([^\s/@]+)(?:\/(\d+))?(?:@([^\s:]+)\S*)?/gu)) {
+      const length = Number(prefix ?? (ip.includes(':') ? 128 : 32));
+      managed.set(canonical(ip), { nic: nic ?? parameters.get('nic') ?? '', prefix: length });
+    }
   }
   return managed;
 }
@@ -65,7 +74,7 @@ export function coverageProblems(cib: Cib, nodes: KeepalivedNodes, now: number):
     const managed = managedAddresses(resourcesOn(cib, node, now));
     return instancesOf(facts).flatMap(({ name, state, addresses }) =>
       addresses.flatMap(({ ip, nic }) => {
-        const configured = managed.get(canonical(ip));
+        const configured = managed.get(canonical(ip))?.nic;
         const subject = `${node}: ${ip} (vrrp_instance ${name})`;
         if (configured === undefined)
           return [`${subject} is not in the configuration; import keepalived's current files again, or add it`];

@@ -1,6 +1,7 @@
-import type { KeepalivedFacts } from '@systole/api';
+import type { KeepalivedFacts, RehearsedResource } from '@systole/api';
 import { type Cib, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
+import { differencesOn, losses } from '../src/keepalived-differences.ts';
 import { adoptedRoles, coverageProblems, hasHolds, resourcesOn, withHolds } from '../src/keepalived.ts';
 
 const primitive = (id: string, type: string, parameters: Readonly<Record<string, string>>): string => {
@@ -52,5 +53,67 @@ describe('a takeover from keepalived', () => {
       { type: 'INSTANCE', name: 'web', state: 'MASTER', addresses: [] },
     ] as const;
     expect(adoptedRoles(resourcesOn(cib, 'n1', 0), instances)).toEqual({ 'adopt-roles': 'MASTER' });
+  });
+});
+
+describe('the rehearsal', () => {
+  const service = '-A -t 10.0.0.100:80 -s rr';
+  const server = (host: number, weight = 1): string => `-a -t 10.0.0.100:80 -r 10.0.0.${host}:80 -g -w ${weight}`;
+  const facts = (
+    table: readonly string[],
+    rehearsed: readonly RehearsedResource[],
+    hasVirtualServers = true,
+  ): KeepalivedFacts => ({
+    running: {
+      instances: [],
+      isUnit: true,
+      hasVirtualServers,
+      checks: [
+        { name: '1 ok', isPassing: true },
+        { name: 'bad', isPassing: false },
+      ],
+    },
+    kernel: { addresses: [], routes: [], rules: [], table },
+    rehearsed,
+  });
+  const texts = (...args: Parameters<typeof facts>): readonly string[] =>
+    differencesOn('n1', [], facts(...args)).map(({ text }) => text);
+
+  test('names each difference in the IPVS table, and its cause', () => {
+    const failures = [{ server: '-t 10.0.0.100:80 -r 10.0.0.22:80', reason: 'status 400' }];
+    const refused = ['ipvsadm refused "-A -f 7 -s roundrobin": Scheduler not found'];
+    const table = [service, server(21, 5), server(23)];
+    expect(
+      texts(
+        [service, server(21), server(22), '-A -f 7 -s wlc', '-a -f 7 -r 10.0.0.21:0 -g -w 1'],
+        [{ id: 'ipvs', table, failures, refused }],
+      ),
+    ).toEqual([
+      'n1: the real server 10.0.0.21:80 of -t 10.0.0.100:80 has "-g -w 1", but Systole would set "-g -w 5"',
+      "n1: keepalived uses the real server 10.0.0.22:80 of -t 10.0.0.100:80, but Systole's check fails: status 400",
+      `n1: keepalived has added the IPVS service -f 7, but ${refused[0]}`,
+      'n1: Systole would add the real server 10.0.0.23:80 of -t 10.0.0.100:80, but keepalived has not',
+    ]);
+  });
+
+  test("ignores another program's services if keepalived has none", () => {
+    expect([texts([service], [], false), texts([service], [])].map(({ length }) => length)).toEqual([0, 1]);
+  });
+
+  test('compares verdicts, and expects a check that keepalived does not run to pass', () => {
+    const checks = (ok: boolean): readonly RehearsedResource[] =>
+      ['check-1-ok', 'bad', 'missing'].map((id) => ({ id, verdict: { ok, reason: 'exit code 1' } }));
+    expect([...texts([], checks(true)), ...texts([], checks(false))]).toEqual([
+      'n1: the check bad fails for keepalived, but passes for Systole',
+      'n1: the check check-1-ok passes for keepalived, but fails without it: exit code 1',
+      'n1: the check missing is not run by keepalived, but fails without it: exit code 1',
+    ]);
+  });
+
+  test('a real server is lost if it had traffic before, and is removed or has weight 0', () => {
+    const table = [service, server(21), server(22), server(23), server(24, 0)];
+    const before = new Map([['n1', facts(table, [{ id: 'ipvs', table }])]]);
+    const after = new Map([['n1', facts([service, server(21, 2), server(22, 0)], [])]]);
+    expect(losses(before, after).map(({ subject }) => subject.slice(-5))).toEqual(['22:80', '23:80']);
   });
 });

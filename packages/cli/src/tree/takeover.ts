@@ -1,5 +1,6 @@
 /** The `takeover` level. */
 import { type Level, optional, one } from '../interpreter/command-tree.ts';
+import { keepalivedOptions } from '../options/takeover.ts';
 
 const switchCommands = () => import('../commands/takeover/switch.ts');
 
@@ -61,12 +62,14 @@ export const takeover: Level = {
       needsCluster: true,
       summary: 'replace keepalived on all nodes without dropping its addresses',
       details:
-        'FILE is the output of systole import keepalived. The command loads it, starts its health checks, stops ' +
-        'keepalived without letting it remove anything, and adopts the addresses and IPVS rules. It refuses if FILE ' +
-        'lacks an address that keepalived manages, and asks for confirmation if an address would move or stop.\n\n' +
+        'FILE is the output of systole import keepalived. The command loads it and rehearses: it compares the addresses, ' +
+        "routes, rules, IPVS table and check results that Systole would have with keepalived's, and refuses if they differ, " +
+        'unless --force is given. It then stops keepalived without letting it remove anything, and adopts the addresses and ' +
+        'IPVS rules. If an address or a real server is lost shortly afterwards, it rolls back to keepalived.\n\n' +
         'If the command is interrupted, run it again to resume. With --dry-run, it only checks FILE and lists the steps.\n\n' +
         'Example: systole takeover keepalived pair.crm',
       arguments: [one('FILE', 'file')],
+      options: keepalivedOptions,
       run: async (context, args) => (await import('../commands/takeover/keepalived.ts')).takeOver(context, args),
     },
     {

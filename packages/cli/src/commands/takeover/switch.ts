@@ -22,7 +22,7 @@ import { readXml } from '../configure/cib-import.ts';
 import { alone } from './alone.ts';
 import { findingsHere } from './check.ts';
 import { withCorosyncGrace } from './grace.ts';
-import { backToKeepalived, forgetKeepalived, hasReplacedKeepalived } from './keepalived.ts';
+import { backToKeepalived, forgetKeepalived, hasReplacedKeepalived } from './keepalived-back.ts';
 import { LivePort } from './live-port.ts';
 
 const IDLE_MS = 300_000;

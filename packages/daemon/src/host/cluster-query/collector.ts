@@ -71,8 +71,10 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':
       return await pack({ remote: await parts.probeRemote(question) });
-    case 'takeover':
-      return await pack({ takeover: await parts.takeover.carryOut(ordersFor(parts.node.self, question.orders)) });
+    case 'takeover': {
+      const site = { cib: parts.node.cib, node: parts.node.self, places: parts.profile.places };
+      return await pack({ takeover: await parts.takeover.carryOut(ordersFor(site.node, question.orders), site) });
+    }
     case 'input':
       return await packInput(parts.inputs, question.transition);
     case 'files': {

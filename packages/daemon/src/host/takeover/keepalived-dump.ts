@@ -1,6 +1,6 @@
 /** Parses the state that keepalived writes to `keepalived.data` on SIGUSR1. */
 import { isIP } from 'node:net';
-import type { VrrpInstance } from '@systole/api';
+import type { VrrpCheck, VrrpInstance } from '@systole/api';
 
 export function parseKeepalivedDump(text: string): readonly VrrpInstance[] {
   return text.split(/^(?= ?\S)/mu).flatMap((block): readonly VrrpInstance[] => {
@@ -10,6 +10,15 @@ export function parseKeepalivedDump(text: string): readonly VrrpInstance[] {
     if (name === undefined) return [];
     const state = /^ +State = (\w+)/mu.exec(block)?.[1] ?? 'UNKNOWN';
     return [{ type: 'INSTANCE', name, state, addresses: addressesIn(block) }];
+  });
+}
+
+export function parseKeepalivedChecks(text: string): readonly VrrpCheck[] {
+  return text.split(/^(?= ?\S)/mu).flatMap((block) => {
+    const name = /^ (?:VRRP Script|VRRP Track process|Track file) = (.*)/u.exec(block)?.[1];
+    return name === undefined
+      ? []
+      : [{ name, isPassing: /^ +(?:Status = (?:GOOD|0)|Have quorum = true)$/mu.test(block) }];
   });
 }
 

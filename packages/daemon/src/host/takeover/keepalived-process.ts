@@ -2,8 +2,8 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { VrrpInstance } from '@systole/api';
-import { parseKeepalivedDump } from './keepalived-dump.ts';
+import type { VrrpCheck, VrrpInstance } from '@systole/api';
+import { parseKeepalivedChecks, parseKeepalivedDump } from './keepalived-dump.ts';
 
 const timeoutMs = 3000;
 
@@ -46,6 +46,17 @@ function listProcesses(): ReadonlyMap<number, number> {
 }
 
 export const isKeepalivedRunning = (): boolean => listProcesses().size > 0;
+
+/** The processes that a search for "keepalived" finds now, but not after a takeover: its own, and the command that replaces it. */
+export function processesAboutKeepalived(): readonly number[] {
+  const commands = readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => Number.isInteger(pid))
+    .filter((pid) =>
+      /takeover[^\w-]+keepalived/u.test(unlessGone(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? ''),
+    );
+  return [...listProcesses().keys(), ...commands];
+}
 
 /** @throws Error if keepalived runs in a way that a takeover cannot handle. */
 export function findKeepalived(): KeepalivedProcess | undefined {
@@ -92,8 +103,14 @@ const isWritingDump = (pid: number): boolean =>
     /\/keepalived[^/]*\.data/u.test(unlessGone(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? ''),
   );
 
+export interface KeepalivedState {
+  readonly instances: readonly VrrpInstance[];
+  readonly checks: readonly VrrpCheck[];
+  readonly hasVirtualServers: boolean;
+}
+
 /** Asks keepalived for its state. The configuration file would not do: it may have changed since it was loaded. */
-export async function queryInstances(keepalived: KeepalivedProcess): Promise<readonly VrrpInstance[]> {
+export async function queryState(keepalived: KeepalivedProcess): Promise<KeepalivedState> {
   const { pid, children } = keepalived;
   // The path leads through the process's root, because its unit may have a private /tmp.
   const directory = join(`/proc/${pid}/root`, invocationOf(keepalived).environment['TMPDIR'] ?? '/tmp');
@@ -110,8 +127,15 @@ export async function queryInstances(keepalived: KeepalivedProcess): Promise<rea
       // Repeated, because a keepalived that is still starting does not react.
       if (!isWritten(vrrp) && handlesDumpSignal(pid)) process.kill(pid, 'SIGUSR1');
       await sleep(50);
-      if (isWritten(vrrp) && !children.some(isWritingDump)) return parseKeepalivedDump(readFileSync(vrrp, 'utf8'));
-      if (children.length === 1 && isWritten(checker)) return []; // it has only virtual servers
+      if (isWritten(vrrp) && !children.some(isWritingDump)) {
+        const text = readFileSync(vrrp, 'utf8');
+        return {
+          instances: parseKeepalivedDump(text),
+          checks: parseKeepalivedChecks(text),
+          hasVirtualServers: isWritten(checker),
+        };
+      }
+      if (children.length === 1 && isWritten(checker)) return { instances: [], checks: [], hasVirtualServers: true };
     }
     throw new Error(`pid ${pid} did not write its state to keepalived.data within ${timeoutMs / 1000} s of SIGUSR1`);
   } finally {

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import type { KeepalivedAct, KeepalivedFacts } from '@systole/api';
+import type { KeepalivedAct, KeepalivedFacts, RehearsedResource } from '@systole/api';
 import {
   findKeepalived,
   type Invocation,
@@ -13,9 +13,11 @@ import {
   isKeepalivedRunning,
   type KeepalivedProcess,
   killKeepalived,
-  queryInstances,
+  queryState,
   waitForStartup,
 } from './keepalived-process.ts';
+import { rehearse, type Site } from './keepalived-rehearsal.ts';
+import { networkState } from './network-state.ts';
 import { addDropIn, enabledOf, programMs, runFile, systemctl, systemctlOutput } from './systemctl.ts';
 
 const unit = 'keepalived.service';
@@ -44,6 +46,8 @@ export class Keepalived {
   readonly #file: string;
   readonly #configuration: string;
   readonly #guard: string;
+  /** The latest rehearsal. It runs in the background, because checks can take longer than a step may. */
+  #rehearsal: { result?: readonly RehearsedResource[] } = {};
 
   /** `state`: the daemon's state directory. `configuration`: its configuration file. `units`: systemd's directory. */
   constructor(state: string, configuration: string, units: string) {
@@ -64,17 +68,27 @@ export class Keepalived {
   savedFacts(): KeepalivedFacts | undefined {
     const saved = this.#saved;
     if (saved === undefined) return undefined;
-    const { instances, resources, retained } = saved;
-    return { saved: { instances, resources, retained } };
+    const { instances, checks, resources, retained } = saved;
+    return { saved: { instances, ...(checks && { checks }), resources, retained } };
   }
 
-  async inspect(): Promise<KeepalivedFacts> {
+  async inspect(isSurvey: boolean): Promise<KeepalivedFacts> {
     const found = findKeepalived();
-    if (found === undefined) return { ...this.savedFacts() };
-    return { ...this.savedFacts(), running: { instances: await queryInstances(found), isUnit: await isUnit(found) } };
+    const { result } = this.#rehearsal;
+    return {
+      ...this.savedFacts(),
+      ...(found && { running: { ...(await queryState(found)), isUnit: await isUnit(found) } }),
+      ...(isSurvey && { kernel: await networkState(), ...(result && { rehearsed: result }) }),
+    };
   }
 
-  async perform({ step, resources = [] }: KeepalivedAct): Promise<void> {
+  async perform({ step, resources = [] }: KeepalivedAct, site?: Site): Promise<void> {
+    if (step === 'rehearse' && site !== undefined) {
+      const rehearsal: { result?: readonly RehearsedResource[] } = {};
+      this.#rehearsal = rehearsal;
+      void rehearse(resources, site).then((result) => (rehearsal.result = result));
+      return;
+    }
     if (step === 'stop') return await this.#stop(resources);
     const saved = this.#saved;
     if (saved === undefined) return;
@@ -92,8 +106,10 @@ export class Keepalived {
     if (found === undefined && !isEnabled) return;
     const hasUnit = found === undefined || (await isUnit(found));
     const earlier = this.#saved;
+    const { instances = [], checks = [] } = found === undefined ? (earlier ?? {}) : await queryState(found);
     await this.#save({
-      instances: found === undefined ? (earlier?.instances ?? []) : await queryInstances(found),
+      instances,
+      checks,
       resources,
       retained: earlier?.retained ?? [],
       wasEnabled: isEnabled || earlier?.wasEnabled === true,

@@ -19,6 +19,7 @@ import {
 import { bootId } from '@systole/linux/system/boot';
 import type { CommandRedirect } from './command-redirect.ts';
 import { Keepalived } from './keepalived.ts';
+import type { Site } from './keepalived-rehearsal.ts';
 import { addDropIn, enabledOf, programMs, runFile, systemctl, systemctlOutput } from './systemctl.ts';
 import { WatchedEntry } from './watched-entry.ts';
 
@@ -156,7 +157,7 @@ export class Takeover {
   }
 
   /** Runs the steps in order until one fails, and returns the machine's resulting state. */
-  async carryOut(acts: readonly TakeoverAct[]): Promise<TakeoverFacts> {
+  async carryOut(acts: readonly TakeoverAct[], site?: Site): Promise<TakeoverFacts> {
     let problem: string | undefined;
     const isOpen = existsSync(this.#directory);
     if (acts.some(({ type }) => type !== 'keepalived') && !isOpen)
@@ -164,14 +165,15 @@ export class Takeover {
     for (const act of acts) {
       if (problem !== undefined) break;
       try {
-        await this.#do(act);
+        await this.#do(act, site);
       } catch (error) {
         problem = `${act.type}: ${messageOf(error)}`;
       }
     }
     let keepalived = this.#keepalived.savedFacts();
     try {
-      if (acts.some(({ type }) => type === 'keepalived')) keepalived = await this.#keepalived.inspect();
+      const steps = acts.flatMap((act) => (act.type === 'keepalived' ? [act.step] : []));
+      if (steps.length > 0) keepalived = await this.#keepalived.inspect(steps.includes('survey'));
     } catch (error) {
       problem ??= `keepalived: ${messageOf(error)}`;
     }
@@ -182,10 +184,10 @@ export class Takeover {
     };
   }
 
-  async #do(act: TakeoverAct): Promise<void> {
+  async #do(act: TakeoverAct, site: Site | undefined): Promise<void> {
     switch (act.type) {
       case 'keepalived':
-        return await this.#keepalived.perform(act);
+        return await this.#keepalived.perform(act, site);
       case 'save':
         return await this.#save(act);
       case 'unit':

@@ -1,0 +1,76 @@
+/** The safeguards of a takeover from keepalived: the rehearsal before the switch, and the watch after it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SystoleError } from '@systole/kernel';
+import type { KeepalivedNodes } from '@systole/takeover/keepalived';
+import { type Difference, differencesOn, losses, rehearsedOn } from '@systole/takeover/keepalived-differences';
+import { liveCib } from '../../shell/change.ts';
+import type { Context } from '../../shell/context.ts';
+import { perform } from './keepalived-steps.ts';
+
+const POLL_MS = 250;
+/** Longer than the daemons allow for a rehearsal. */
+const REHEARSAL_MS = 180_000;
+/** An address that is being moved may be absent for a moment. */
+const LOSS_MS = 1000;
+
+export interface Rehearsal {
+  /** Includes the state of each kernel. */
+  readonly nodes: KeepalivedNodes;
+  readonly differences: readonly Difference[];
+}
+
+/** Rehearses the top-level resources `roots` on the nodes that run keepalived, or did until the takeover. */
+export async function rehearse(
+  context: Context,
+  before: KeepalivedNodes,
+  roots: readonly string[],
+): Promise<Rehearsal> {
+  const live = await liveCib(context);
+  const resources = new Map(
+    [...before]
+      .filter(([, { running, saved }]) => (running ?? saved) !== undefined)
+      .map(([node, facts]) => [node, rehearsedOn(live, roots, node, facts, Date.now())]),
+  );
+  const targets = [...resources.keys()];
+  await perform(context, 'rehearse', targets, (node) => resources.get(node)?.map(({ id }) => id) ?? []);
+  for (const end = performance.now() + REHEARSAL_MS; performance.now() < end; await sleep(POLL_MS)) {
+    const nodes = await perform(context, 'survey', [...before.keys()]);
+    if (targets.some((node) => nodes.get(node)?.rehearsed === undefined)) continue;
+    return {
+      nodes,
+      differences: [...resources].flatMap(([node, own]) => differencesOn(node, own, nodes.get(node) ?? {})),
+    };
+  }
+  throw new SystoleError(
+    'timedOut',
+    `the rehearsal did not finish within ${REHEARSAL_MS / 1000} s; repeat the command`,
+  );
+}
+
+/** Returns as soon as something has stayed lost that `isExpected` does not excuse, or else nothing after `durationMs`. */
+export async function watchForLosses(
+  context: Context,
+  before: KeepalivedNodes,
+  durationMs: number,
+  isExpected: (loss: Difference) => boolean,
+): Promise<readonly Difference[]> {
+  let since = new Map<string, number>();
+  for (const end = performance.now() + durationMs; performance.now() < end || since.size > 0; await sleep(POLL_MS)) {
+    const lost = losses(before, await perform(context, 'survey', [...before.keys()])).filter((one) => !isExpected(one));
+    const [now, known] = [performance.now(), since];
+    since = new Map(lost.map(({ subject }) => [subject, known.get(subject) ?? now]));
+    if (since.values().some((first) => now - first >= LOSS_MS)) return lost;
+  }
+  return [];
+}
+
+/** The most differences that a message lists. */
+const listedMax = 20;
+
+export const listDifferences = (differences: readonly Difference[]): string =>
+  [
+    ...differences.slice(0, listedMax).map(({ text }) => text),
+    ...(differences.length > listedMax ? [`and ${differences.length - listedMax} more`] : []),
+  ]
+    .map((line) => `\n  ${line}`)
+    .join('');
