@@ -6,7 +6,7 @@
 import type { LogLine } from './cluster.ts';
 import { sleep, until } from './command.ts';
 import { byKeepalived } from './directors-by-keepalived.ts';
-import { bySystole, members } from './directors-by-systole.ts';
+import { bySystole, membersOf } from './directors-by-systole.ts';
 import { Farm, farmOf, type Manager, type Method, Traffic, virtualAddress, Wiring } from './director-pair.ts';
 import { Machine } from './namespaces.ts';
 import { longestOutage } from './outage.ts';
@@ -33,6 +33,8 @@ interface DeadServer {
 export interface TrialOptions {
   readonly method: Method;
   readonly manager: 'systole' | 'keepalived';
+  /** Systole runs without fencing, as keepalived does. Only for direct routing. */
+  readonly isUnfenced?: boolean;
   /** keepalived's `advert_int`, in seconds. */
   readonly advertiseEvery?: string;
   readonly trials?: number;
@@ -72,7 +74,7 @@ export async function directorTrial(options: TrialOptions): Promise<TrialResult>
   const farm = new Farm(method, (name) => plain.get(name) ?? pair.lab.machine(name));
   try {
     for (const name of farmOf(method)) {
-      if (manager === 'keepalived' || !members[method].includes(name)) {
+      if (manager === 'keepalived' || !membersOf(method, options).includes(name)) {
         plain.set(name, await bootPlain(pair, wiring, method, name));
       }
       await farm.start(name);

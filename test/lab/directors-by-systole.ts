@@ -1,4 +1,6 @@
 /** Manages the lab's directors with Systole, using `examples/lvs-pair` unchanged. */
+import { join } from 'node:path';
+import { root } from '../support/repository.ts';
 import { Lab, type LogLine } from './cluster.ts';
 import { type Manager, type Method, type Wiring } from './director-pair.ts';
 import { example } from './example.ts';
@@ -7,25 +9,28 @@ import { example } from './example.ts';
  * With direct routing and tunnels the real servers are members too, so that an agent can configure the address on them.
  * A quorum-only node makes the number of votes odd.
  */
-export const members: Readonly<Record<Method, readonly string[]>> = {
+const members: Readonly<Record<Method, readonly string[]>> = {
   dr: ['lb1', 'lb2', 'web1', 'web2', 'web3'],
   tun: ['lb1', 'lb2', 'web1', 'web2', 'vote'],
   nat: ['lb1', 'lb2', 'vote'],
 };
 
+/** Without fencing, the real servers are not members. The third node only runs the shell. */
+export const membersOf = (method: Method, { isUnfenced }: SystoleOptions): readonly string[] =>
+  members[isUnfenced === true ? 'nat' : method];
+
 export interface SystoleOptions {
+  /** Uses `unfenced.crm`, which is for direct routing. */
+  readonly isUnfenced?: boolean;
   readonly timing?: object;
   /** The directory of the programs. Defaults to the checkout. */
   readonly programs?: string;
   readonly onLog?: (line: LogLine) => void;
 }
 
-export async function bySystole(
-  method: Method,
-  wiring: Wiring,
-  { timing, programs, onLog }: SystoleOptions = {},
-): Promise<Manager> {
-  const nodes = members[method];
+export async function bySystole(method: Method, wiring: Wiring, options: SystoleOptions = {}): Promise<Manager> {
+  const { timing, programs, onLog } = options;
+  const nodes = membersOf(method, options);
   const words: string[] = [];
   // Node.js takes seconds to start on the directors' kernel, so the shell runs on another node.
   const asked = nodes.at(-1) ?? '';
@@ -41,9 +46,15 @@ export async function bySystole(
   try {
     await Promise.all(nodes.map((node) => lab.startDaemon(node)));
     await lab.settled([asked, ...nodes], 120_000);
-    const configuration = (await example(`lvs-pair/${method}.crm`)).replaceAll('POWER', lab.power.socketPath);
-    await lab.systole(asked, 'configure', 'load', 'update', await lab.file('pair.crm', configuration));
     if (asked === 'vote') await lab.systole(asked, 'node', 'standby', asked);
+    const file =
+      options.isUnfenced === true
+        ? join(root, 'examples', 'lvs-pair', 'unfenced.crm')
+        : await lab.file(
+            'pair.crm',
+            (await example(`lvs-pair/${method}.crm`)).replaceAll('POWER', lab.power.socketPath),
+          );
+    await lab.systole(asked, 'configure', 'load', 'update', file);
   } catch (error) {
     await lab.close();
     throw new Error(`the cluster did not start; daemon output:\n${words.join('\n')}`, { cause: error });
