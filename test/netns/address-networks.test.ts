@@ -30,7 +30,7 @@ const managers: readonly Manager[] = [
       ['networkctl reload', false],
       [`echo DNS=10.8.0.53 >>${networkdFile} && networkctl reload`, true],
       ['networkctl reconfigure eth1', true],
-      ['systemctl restart systemd-networkd', true],
+      ['systemctl restart systemd-networkd', false],
       [
         `echo KeepConfiguration=static >>${networkdFile} && printf '[Network]\\nManageForeignRoutes=no\\nManageForeignRoutingPolicyRules=no\\n' >/etc/systemd/networkd.conf && systemctl restart systemd-networkd`,
         false,

@@ -1,5 +1,5 @@
 /** The `takeover` level. */
-import { type Level, optional, one } from '../interpreter/command-tree.ts';
+import { type Level, many, optional } from '../interpreter/command-tree.ts';
 import { keepalivedOptions } from '../options/takeover.ts';
 
 const switchCommands = () => import('../commands/takeover/switch.ts');
@@ -68,7 +68,7 @@ export const takeover: Level = {
         'IPVS rules. If an address or a real server is lost shortly afterwards, it rolls back to keepalived.\n\n' +
         'If the command is interrupted, run it again to resume. With --dry-run, it only checks FILE and lists the steps.\n\n' +
         'Example: systole takeover keepalived pair.crm',
-      arguments: [one('FILE', 'file')],
+      arguments: [many('FILE', 'file')],
       options: keepalivedOptions,
       run: async (context, args) => (await import('../commands/takeover/keepalived.ts')).takeOver(context, args),
     },

@@ -19,6 +19,19 @@ export interface Rehearsal {
   readonly differences: readonly Difference[];
 }
 
+/** A node that is starting many checks may miss a query, so a survey is tried this often. */
+const SURVEY_ATTEMPTS = 3;
+
+async function survey(context: Context, nodes: KeepalivedNodes): Promise<KeepalivedNodes> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await perform(context, 'survey', [...nodes.keys()]);
+    } catch (error) {
+      if (attempt === SURVEY_ATTEMPTS) throw error;
+    }
+  }
+}
+
 /** Rehearses the top-level resources `roots` on the nodes that run keepalived, or did until the takeover. */
 export async function rehearse(
   context: Context,
@@ -34,7 +47,7 @@ export async function rehearse(
   const targets = [...resources.keys()];
   await perform(context, 'rehearse', targets, (node) => resources.get(node)?.map(({ id }) => id) ?? []);
   for (const end = performance.now() + REHEARSAL_MS; performance.now() < end; await sleep(POLL_MS)) {
-    const nodes = await perform(context, 'survey', [...before.keys()]);
+    const nodes = await survey(context, before);
     if (targets.some((node) => nodes.get(node)?.rehearsed === undefined)) continue;
     return {
       nodes,
@@ -56,7 +69,7 @@ export async function watchForLosses(
 ): Promise<readonly Difference[]> {
   let since = new Map<string, number>();
   for (const end = performance.now() + durationMs; performance.now() < end || since.size > 0; await sleep(POLL_MS)) {
-    const lost = losses(before, await perform(context, 'survey', [...before.keys()])).filter((one) => !isExpected(one));
+    const lost = losses(before, await survey(context, before)).filter((one) => !isExpected(one));
     const [now, known] = [performance.now(), since];
     since = new Map(lost.map(({ subject }) => [subject, known.get(subject) ?? now]));
     if (since.values().some((first) => now - first >= LOSS_MS)) return lost;

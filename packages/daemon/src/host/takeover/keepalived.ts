@@ -47,7 +47,7 @@ export class Keepalived {
   readonly #configuration: string;
   readonly #guard: string;
   /** The latest rehearsal. It runs in the background, because checks can take longer than a step may. */
-  #rehearsal: { result?: readonly RehearsedResource[] } = {};
+  #rehearsal: { result?: readonly RehearsedResource[] } | undefined;
 
   /** `state`: the daemon's state directory. `configuration`: its configuration file. `units`: systemd's directory. */
   constructor(state: string, configuration: string, units: string) {
@@ -72,9 +72,11 @@ export class Keepalived {
     return { saved: { instances, ...(checks && { checks }), resources, retained } };
   }
 
-  async inspect(isSurvey: boolean): Promise<KeepalivedFacts> {
+  async inspect(step: KeepalivedAct['step']): Promise<KeepalivedFacts> {
+    const [isSurvey, result] = [step === 'survey', this.#rehearsal?.result];
+    // The caller is only waiting for the rehearsal, which may keep a small machine too busy for more.
+    if (step === 'rehearse' || (isSurvey && this.#rehearsal !== undefined && result === undefined)) return {};
     const found = findKeepalived();
-    const { result } = this.#rehearsal;
     return {
       ...this.savedFacts(),
       ...(found && { running: { ...(await queryState(found)), isUnit: await isUnit(found) } }),

@@ -48,33 +48,34 @@ export const describeRule = (rule: Entry, family: string): string => `IPv${famil
 
 export const families = (): readonly string[] => (existsSync('/proc/net/if_inet6') ? ['-4', '-6'] : ['-4']);
 
-export async function networkState(): Promise<NetworkState> {
-  const [routes, rules] = [[] as string[], [] as string[]];
-  for (const family of families()) {
-    const ownRoutes = await listOf(family, 'route', 'show', 'table', 'all', 'proto', keepalivedProtocol);
-    routes.push(...ownRoutes.map((route) => describeRoute(route, family)));
-    // A kernel without policy routing has no rules to list.
-    const allRules = await listOf(family, 'rule').catch((error: Error) => {
-      if (/not supported/iu.test(error.message)) return [];
-      throw error;
-    });
-    const ownRules = allRules.filter(({ protocol }) => protocol === 'keepalived' || protocol === keepalivedProtocol);
-    rules.push(...ownRules.map((rule) => describeRule(rule, family)));
-  }
-  const addresses = (await listOf<Interface>('address')).flatMap(({ ifname, addr_info: list }) =>
-    list.map(({ local, prefixlen }) => ({ ip: local, prefix: prefixlen, nic: ifname })),
-  );
-  return { addresses, routes, rules, table: await ipvsTable() };
-}
+/**
+ * One shell runs all commands, because each process that the daemon starts itself is expensive. A kernel without policy routing
+ * has no rules to list. If the configuration needs a missing ipvsadm, the rehearsal of its agent reports that.
+ */
+const listEverything = `set -e
+list() { output=$(ip -json "$@"); echo "$output"; }
+list address
+for family; do
+  list $family route show table all proto ${keepalivedProtocol}
+  echo "$(ip -json $family rule 2>/dev/null)"
+done
+if [ -e /proc/net/ip_vs ] && command -v ipvsadm >/dev/null; then ipvsadm -S -n; fi`;
 
-async function ipvsTable(): Promise<readonly string[]> {
-  if (!existsSync('/proc/net/ip_vs')) return [];
-  try {
-    const { stdout } = await runFile('ipvsadm', ['-S', '-n'], { timeout: programMs, maxBuffer: outputBytesMax });
-    return stdout.split('\n').filter(Boolean);
-  } catch (error) {
-    // If the configuration needs ipvsadm, the rehearsal of its agent reports that it is missing.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+export async function networkState(): Promise<NetworkState> {
+  const options = { timeout: programMs, maxBuffer: outputBytesMax };
+  const [first, ...lines] = (await runFile('sh', ['-c', listEverything, 'sh', ...families()], options)).stdout.split(
+    '\n',
+  );
+  return {
+    addresses: parseList<Interface>(first).flatMap(({ ifname, addr_info: list }) =>
+      list.map(({ local, prefixlen }) => ({ ip: local, prefix: prefixlen, nic: ifname })),
+    ),
+    routes: families().flatMap((family, index) => parseList(lines[2 * index]).map((one) => describeRoute(one, family))),
+    rules: families().flatMap((family, index) =>
+      parseList(lines[2 * index + 1])
+        .filter(({ protocol }) => protocol === 'keepalived' || protocol === keepalivedProtocol)
+        .map((one) => describeRule(one, family)),
+    ),
+    table: lines.slice(2 * families().length).filter(Boolean),
+  };
 }

@@ -172,8 +172,8 @@ export class Takeover {
     }
     let keepalived = this.#keepalived.savedFacts();
     try {
-      const steps = acts.flatMap((act) => (act.type === 'keepalived' ? [act.step] : []));
-      if (steps.length > 0) keepalived = await this.#keepalived.inspect(steps.includes('survey'));
+      const last = acts.findLast((act) => act.type === 'keepalived');
+      if (last !== undefined) keepalived = await this.#keepalived.inspect(last.step);
     } catch (error) {
       problem ??= `keepalived: ${messageOf(error)}`;
     }
