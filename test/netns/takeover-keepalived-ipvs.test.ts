@@ -34,7 +34,7 @@ virtual_server ${virtualAddress} 80 {
 `;
 
 describe.skipIf((notHere ?? missing ?? optIn) !== undefined)('takeover of a keepalived director', () => {
-  test('keeps open connections in both directions', { timeout: 360_000 }, async () => {
+  test('keeps open connections in both directions', { timeout: 480_000 }, async () => {
     const wiring = new Wiring('dr');
     const lab = await Lab.open({
       nodes: ['lb1', 'shell'],

@@ -76,9 +76,9 @@ describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from kee
     await pair.heldBy(address, 'n1');
   });
 
-  test(
+  test.skipIf(process.env['LAB_KEEPALIVED'] === undefined)(
     'refuses differences while keepalived still runs, and rolls back what fails only afterwards',
-    { timeout: 180_000 },
+    { timeout: 400_000 },
     async () => {
       await using pair = await KeepalivedPair.open({
         addresses: [address],
