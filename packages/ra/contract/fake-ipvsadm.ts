@@ -8,6 +8,7 @@ case $1 in
 		[ -n "$action" ] || continue
 		echo "$action $flag $service $rest" >>commands
 		case $rest in *roundrobin*) echo 'Scheduler not found' >&2 && exit 2 ;; esac
+		case $service in nowhere*) echo 'illegal virtual server address' >&2 && exit 2 ;; esac
 		set -- $rest
 		# Only NAT can change the port.
 		case $rest in *' -g'*) rest="-r $(echo "$2" | cut -d: -f1):$(echo "$service" | cut -d: -f2) $3 $4 $5" ;; esac

@@ -88,6 +88,13 @@ for (const shell of shells)
       await succeeds('ipvs', 'stop');
     });
 
+    test('ipvs stops a ruleset that has a service which ipvsadm cannot parse', async () => {
+      await succeeds('ipvs', 'start', { rules: `-A -t nowhere:80; ${service}; ${server(21)}` });
+      expect(read('table')).toBe(`${service}\n${server(21)}`);
+      await succeeds('ipvs', 'stop');
+      expect(read('table')).toBe('');
+    });
+
     test('ipvs removes a dead host from all services in one batch, under the port that the kernel uses', async () => {
       const ports = [80, 81, 82];
       const rules = ports.map(
