@@ -47,6 +47,7 @@ function powerFinding(all: readonly PowerOn[], { quorate }: StatusReport): reado
     const text = `${target} is still powered off after fencing: waiting for ${device} to power it on`;
     return [{ ...rest, code: 'fencing.poweringOn', level: 'note', text, cures: [] }];
   }
+  const remedy = switchOn(target);
   return [
     {
       ...rest,
@@ -54,8 +55,8 @@ function powerFinding(all: readonly PowerOn[], { quorate }: StatusReport): reado
       level: 'warning',
       text: `${target} stays powered off after fencing`,
       cause: `${device} could not power it on (${reason})`,
-      advice: 'check the hardware and the power supply of the machine, then power it on',
-      cures: quorate ? [switchOn(target)] : [],
+      advice: `check the hardware and the power supply of the machine, then ${quorate ? `run: ${remedy.command}` : 'power it on'}`,
+      cures: quorate ? [remedy] : [],
     },
   ];
 }
