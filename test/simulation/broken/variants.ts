@@ -148,8 +148,8 @@ export const variants: readonly Variant[] = [
     find: 'if (!sharesRecords) return false;',
     replace: 'if (sharesRecords) return false;',
     with: powerFaults,
-    seeds: 30,
-    took: 1,
+    seeds: 60,
+    took: 10,
   },
   {
     name: 'power: no other node takes over a power-on',
@@ -157,8 +157,8 @@ export const variants: readonly Variant[] = [
     find: 'if (this.#isOrphan(entry)) this.#considerTakeover(entry);',
     replace: 'if (false) this.#considerTakeover(entry);',
     with: powerFaults,
-    seeds: 30,
-    took: 1,
+    seeds: 80,
+    took: 16,
   },
   {
     name: 'power: a distrusted device is still used',
@@ -166,8 +166,8 @@ export const variants: readonly Variant[] = [
     find: ', ...this.#distrusted()]',
     replace: ']',
     with: powerFaults,
-    seeds: 30,
-    took: 1,
+    seeds: 40,
+    took: 5,
   },
   {
     name: 'power: a device is proven by a node that has not rebooted',
@@ -175,8 +175,8 @@ export const variants: readonly Variant[] = [
     find: "return { ...unproven, state: 'distrusted' };",
     replace: "return { ...unproven, state: 'proven' };",
     with: powerFaults,
-    seeds: 30,
-    took: 1,
+    seeds: 40,
+    took: 3,
   },
   {
     name: 'member changes: the quorum device is not told of a change of the settings',
