@@ -116,7 +116,7 @@ test('a failed stop on another node is fenced during the wait', () => {
 test('an operator can fence the node during the wait', () => {
   const faults = [
     [0, pause(1, 9000)],
-    [2, { kind: 'operator', command: { type: 'fence', node: 1, action: 'reboot' } }],
+    [2, { kind: 'operator', command: { type: 'fence', node: 1, action: 'reboot', via: 2 } }],
   ] as const;
   expect(simulate(faults).first(/agent start of web/)).toBeLessThan(4);
 });

@@ -126,7 +126,8 @@ export class Operator {
     if (isCarelessCommand(command)) return this.careless?.command(command);
     if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
       return this.members.command(command);
-    const chosen = this.#someNode('operator', events.now);
+    const via = command.type === 'fence' ? command.via : undefined;
+    const chosen = this.#parts.daemons.all.find(([id]) => id === via) ?? this.#someNode('operator', events.now);
     const cib = chosen?.[1].cib;
     if (chosen === undefined || cib === undefined) return;
     const [machine] = chosen;

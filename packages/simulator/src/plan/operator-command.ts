@@ -24,7 +24,8 @@ export type OperatorCommand =
   | { readonly type: 'refresh'; readonly resource: string; readonly node?: number }
   /** Removes a node from the configuration, whether or not it is running. It adds itself again when it joins. */
   | { readonly type: 'removeNode'; readonly node: number }
-  | { readonly type: 'fence'; readonly node: number; readonly action: 'off' | 'reboot' }
+  /** `via` is the machine on which the command is run. By default it is a random one, which may be paused. */
+  | { readonly type: 'fence'; readonly node: number; readonly action: 'off' | 'reboot'; readonly via?: number }
   /**
    * Submits a statement with the seed's mistake number `index` (`mistakes.ts`), and undoes it later if it is accepted.
    */

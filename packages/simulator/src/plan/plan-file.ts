@@ -63,7 +63,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   start: Type.Object({ resource: id }),
   maintenance: Type.Object({ node: Type.Optional(node), isOn: Type.Boolean() }),
   removeNode: Type.Object({ node }),
-  fence: Type.Object({ node, action: oneOf('off', 'reboot') }),
+  fence: Type.Object({ node, action: oneOf('off', 'reboot'), via: Type.Optional(node) }),
   mistake: Type.Object({ index: whole }),
   rotateKey: Type.Object({}),
   addLink: Type.Object({ link: whole }),
