@@ -7,7 +7,7 @@ import { needsIn } from '@systole/diagnostics/decision/dependencies';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
 import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { type Configuration, isFenceHost, type ReplicaState, temporaryConstraint } from '@systole/cib';
+import { clusterOption, type Configuration, isFenceHost, type ReplicaState, temporaryConstraint } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';
@@ -15,7 +15,7 @@ import type { StatusSources } from './status-sources.ts';
 
 type ConfigurationFacts = Pick<
   FindingFacts,
-  'authorOf' | 'needs' | 'devicesFor' | 'leftovers' | 'violations' | 'cibSize'
+  'authorOf' | 'needs' | 'devicesFor' | 'keepsFencedOff' | 'leftovers' | 'violations' | 'cibSize'
 >;
 
 /** Caches the facts from the configuration until it changes or a date rule changes its meaning. */
@@ -38,6 +38,7 @@ export class ConfigurationReader {
         authorOf: remembered(authorsIn(state)),
         needs: needsIn(state.cib.configuration),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
+        keepsFencedOff: clusterOption(state.cib.configuration, 'fencing-action') !== 'reboot',
         leftovers: leftoversIn(state.cib.configuration),
       };
     }

@@ -27,6 +27,8 @@ export interface FindingFacts {
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */
   readonly devicesFor: (node: string) => readonly string[];
+  /** `fencing-action` keeps fenced nodes off, so a remedy must not reboot them. */
+  readonly keepsFencedOff?: boolean;
   readonly fencing?: Pick<FencingAssessment, 'unusable' | 'powerOns'>;
   /** Constraints left behind by `resource move` and `resource ban`. */
   readonly leftovers: readonly Leftover[];

@@ -32,6 +32,7 @@ function newestOf({ fencing }: StatusReport): readonly FencingRow[] {
 export function absenceFindings(node: NodeRow, report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const { name, state, unclean = false, keptOutMs, release } = node;
   const about = { node: name };
+  const action = facts.keepsFencedOff === true ? 'off' : 'reboot';
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
   const since = facts.departures.get(name)?.at;
   if (node.graceLeftMs !== undefined && pending === undefined) {
@@ -46,7 +47,7 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
           : 'it may only be paused; no-quorum-policy applies when the grace period expires',
         ...(since === undefined ? {} : { since }),
         about,
-        cures: report.quorate ? [fenceNow(name)] : [],
+        cures: report.quorate ? [fenceNow(name, action)] : [],
       },
     ];
   }
@@ -65,7 +66,7 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
         about,
         ...uncleanRemedies(node, report, {
           isPending: pending !== undefined,
-          hasDevice: facts.devicesFor(name).length > 0,
+          fence: facts.devicesFor(name).length > 0 ? [fenceAgain(name, action)] : [],
         }),
       },
     ];
@@ -99,7 +100,7 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
 function uncleanRemedies(
   node: NodeRow,
   report: StatusReport,
-  { isPending, hasDevice }: { readonly isPending: boolean; readonly hasDevice: boolean },
+  { isPending, fence }: { readonly isPending: boolean; readonly fence: StatusFinding['cures'] },
 ): Pick<StatusFinding, 'advice' | 'cures'> {
   const { name } = node;
   if (!report.quorate && !isPending) return { cures: [] };
@@ -109,9 +110,9 @@ function uncleanRemedies(
       advice: `start its daemon before you end maintenance mode; on ${name}, run: systole cluster start`,
       cures: [],
     };
-  const retry = hasDevice && !isPending ? [fenceAgain(name)] : [];
+  const retry = isPending ? [] : fence;
   const hasFailed = newestOf(report).some((row) => row.target === name && row.state !== 'ok');
-  if (isKnownAlive(node) || !(hasFailed || (!hasDevice && !isPending))) return { cures: retry };
+  if (isKnownAlive(node) || !(hasFailed || (fence.length === 0 && !isPending))) return { cures: retry };
   return {
     advice: `if ${name} cannot be fenced, power it off manually before you confirm it; otherwise its resources will run twice`,
     cures: [...retry, certainlyOff(name)],

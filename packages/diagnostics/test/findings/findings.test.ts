@@ -217,3 +217,9 @@ describe('the status', () => {
     );
   });
 });
+
+test('the remedy for an unclean node does not reboot it if fencing-action is off', () => {
+  const facts = { ...noFacts, devicesFor: () => ['power'], keepsFencedOff: true };
+  const [finding] = troubles(report(unclean), now, facts);
+  expect(finding?.cures[0]?.command).toBe('systole node fence n2 off');
+});

@@ -68,8 +68,10 @@ export const cleanUp = (resource: string, node?: string): Remedy =>
   });
 
 export const testDevice = (device: string): Remedy => remedy(`Test ${device}`, { act: 'testDevice', device });
-export const fenceAgain = (node: string): Remedy => remedy('Retry fencing', { act: 'fence', node, action: 'reboot' });
-export const fenceNow = (node: string): Remedy => remedy('Fence now', { act: 'fence', node, action: 'reboot' });
+export const fenceAgain = (node: string, action: 'off' | 'reboot'): Remedy =>
+  remedy('Retry fencing', { act: 'fence', node, action });
+export const fenceNow = (node: string, action: 'off' | 'reboot'): Remedy =>
+  remedy('Fence now', { act: 'fence', node, action });
 export const switchOn = (node: string): Remedy => remedy('Power on', { act: 'fence', node, action: 'on' });
 export const certainlyOff = (node: string): Remedy =>
   remedy(`Confirm that ${node} is powered off…`, { act: 'confirmDown', node });
