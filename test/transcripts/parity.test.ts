@@ -181,6 +181,20 @@ test('the restart of one instance leaves the others running, and an earlier ban 
   expect(stateOf(cluster)).toEqual({ ...before, actions: ['start copy on n2', 'stop copy on n2'] });
 });
 
+test('the restart of an unpromoted instance leaves the promoted one alone', async () => {
+  const cluster = await started(
+    by(
+      'configure primitive db ocf:test:any',
+      'configure clone dbs db meta promotable=true notify=true',
+      'configure node n1 attributes master-db=10',
+    ),
+  );
+  const before = stateOf(cluster);
+  expect(await cluster.tool('crm_resource --restart -r dbs -N n2')).toBeUndefined();
+  expect(cluster.actions.filter((action) => !action.startsWith('notify'))).toEqual(['stop db on n2', 'start db on n2']);
+  expect(stateOf(cluster).configuration).toBe(before.configuration);
+});
+
 test('a restart continues after its client has stopped waiting', async () => {
   const cluster = await started();
   const before = stateOf(cluster);

@@ -78,7 +78,9 @@ export function notRestarted(
   const running = ({ nodes }: Status) =>
     nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
       history.flatMap(({ id, operations }) => {
-        const once = ids.includes(resourceIdOf(id)) ? operations.filter(({ intervalMs }) => intervalMs === 0) : [];
+        const once = ids.includes(resourceIdOf(id))
+          ? operations.filter(({ intervalMs, operation }) => intervalMs === 0 && operation !== 'notify')
+          : [];
         const last = once.toSorted((a, b) => a.callId - b.callId).at(-1);
         // A probe returns 8 for the promoted role.
         const isRunning = last !== undefined && last.operation !== 'stop' && [0, 8].includes(last.exitCode);
