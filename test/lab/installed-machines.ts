@@ -20,7 +20,7 @@ const modprobe = `#!/bin/sh
 
 const prepare = `
 # The machines have no runlevel links, without which systemctl cannot disable a unit that also has an init script.
-rm -f /etc/init.d/nginx
+rm -f /etc/init.d/nginx /etc/init.d/postgresql /etc/init.d/haproxy
 rm -rf /etc/systole /var/lib/systole /usr/sbin/modprobe
 printf %s "$2" >/usr/sbin/modprobe
 chmod +x /usr/sbin/modprobe

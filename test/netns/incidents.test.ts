@@ -155,7 +155,10 @@ describe.skipIf(notHere !== undefined || process.env['LAB_INCIDENTS'] !== '1')(
       await recovers('for node in n3 n2 n1; do systole node online $node; done');
 
       await sh('n1', 'for node in n1 n2 n3; do systole --force resource ban web $node; done');
-      await shows('banned-everywhere', /^down \| address and www are not running .*systole resource clear web/u);
+      await shows(
+        'banned-everywhere',
+        /^down \| address and www are not running .*banned.*systole resource clear web/u,
+      );
       await recovers('systole resource clear web');
 
       await sh('n1', 'systole maintenance on');

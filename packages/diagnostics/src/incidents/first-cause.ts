@@ -9,8 +9,6 @@ const fromSystemd = /\bsystemd\[1\]: (?!.*\bkilled\b)|^(?:Job for |See "systemct
 /** The journal's prefix, a program's own timestamp, or a log level before the message. */
 const prefix =
   /^(?:\w{3} +\d+ \d\d:\d\d:\d\d )?(?:\S+\[\d+\]: )?(?:\d{4}[-/]\d\d[-/]\d\d[ T][\d:.,]+\S* )?(?:ERROR: )?/u;
-/** The last journal lines of a unit may include those of an earlier attempt. */
-const unitStarts = /\bsystemd\[1\]: Start(?:ing|ed) /u;
 /** nginx's process and thread IDs. */
 const processId = /(?<=\]) \d+#\d+:/u;
 
@@ -29,13 +27,21 @@ export function firstCause(reason: string | undefined, output: readonly string[]
     exitReason === undefined || onlyTheResult.test(exitReason)
       ? undefined
       : exitReason.replace(/^the agent exited with code \d+: /u, '');
-  const printed = output
-    .slice(output.findLastIndex((line) => unitStarts.test(line)) + 1)
+  const printed = lastAttempt(output)
     .filter((line) => !fromSystemd.test(line))
     .map((line) => line.trim().replace(prefix, '').replace(processId, ''))
     .find((line) => looksLikeError.test(line));
   const cause = printed === undefined || stated?.includes(printed) === true ? stated : withStated(printed, stated);
   return cause === undefined || cause.length <= lengthMax ? cause : `${cause.slice(0, lengthMax).toWellFormed()}…`;
+}
+
+/** The last journal lines of a unit may include those of an earlier attempt. */
+function lastAttempt(output: readonly string[]): readonly string[] {
+  const end = output.findLastIndex((line) => line.includes('systemd[1]: Failed to start '));
+  const earlier = output.slice(0, end === -1 ? undefined : end);
+  return output.slice(
+    earlier.findLastIndex((line) => /systemd\[1\]: (?:Start(?:ing|ed)|Failed to start) /u.test(line)) + 1,
+  );
 }
 
 /** An agent's exit reason is kept beside its output, unless it only repeats systemd's result. */

@@ -1,8 +1,8 @@
 /** Incidents for services that should be running and have not failed, but that the cluster has not started. */
 import type { Incident, Remedy, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { endStandby, start } from '@systole/language/edits/remedies';
-import { are, instruction, inWords, remedyStep, they } from './phrases.ts';
+import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
+import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
 import { isAllInStandby, isDown, namesOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
@@ -59,6 +59,14 @@ const isHint = ({ code }: StatusFinding): boolean => code === 'configuration.mes
 function obstacleOf(service: Service, findings: readonly StatusFinding[], situation: Situation): Obstacle | undefined {
   const { report, services } = situation;
   const finding = findings.find(({ about }) => about.resource === service.name);
+  const bans = situation.facts.leftovers.filter(
+    ({ isBan, resource }) => isBan && [service.name, service.top].includes(resource),
+  );
+  const [ban] = bans;
+  if (ban !== undefined) {
+    const nodes = inWords(distinct(bans.map(({ node }) => node)).toSorted());
+    return { reason: `${ban.resource} is banned from ${nodes}`, remedy: removeConstraint('ban', ban.resource) };
+  }
   if (finding?.cause !== undefined) return { reason: finding.cause, remedy: finding.cures[0] };
   const { flags = [], ticket } = service.rows[0] ?? {};
   if (flags.includes('unmanaged')) return { reason: `${service.name} is unmanaged`, remedy: finding?.cures[0] };

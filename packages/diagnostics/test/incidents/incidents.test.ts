@@ -142,9 +142,18 @@ test.for([
     ['ERROR: Ipmitool not found or not accessible', "ERROR: Please use '-h' for usage"],
     'Ipmitool not found or not accessible',
   ],
-  ['error', ['Dec 01 15:07:20 systemd[1]: Failed to start x.', 'Dec 01 15:07:20 x[41]: cannot bind'], 'cannot bind'],
+  [
+    'error',
+    ['Dec 01 15:07:20 systemd[1]: x.service: Failed with result', 'Dec 01 15:07:20 x[41]: cannot bind'],
+    'cannot bind',
+  ],
   ['error (no socket)', ['connecting', 'FATAL: access denied'], 'no socket: FATAL: access denied'],
   ['timed out', ['still waiting'], undefined],
+  [
+    'error',
+    ['x[1]: old error', 'systemd[1]: Failed to start x.', 'x[2]: new error', 'systemd[1]: Failed to start x.'],
+    'new error',
+  ],
 ] as const)('the first cause of "%s" with the output %j', ([reason, output, expected]) =>
   expect(firstCause(reason, output)).toBe(expected),
 );
