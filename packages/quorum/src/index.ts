@@ -30,7 +30,7 @@ export {
 export { settingsChangeProblem } from './base/settings-change.ts';
 export { sameView, viewKey } from './base/view-name.ts';
 export { decide, enoughVotes } from './decision/decide.ts';
-export { plannedVotesProblem } from './decision/planned-votes.ts';
+export { awaitedAfterJoin, plannedVotesProblem } from './decision/planned-votes.ts';
 export { type Policy, type QuorumDecision, quorumPolicy } from './decision/policy.ts';
 export { decodeTicketMessage, encodeTicketMessage, type TicketMessage } from './tickets/messages.ts';
 export {

@@ -75,11 +75,16 @@ function* restartProblem(run: Run): Steps<string | undefined> {
   const seen = yield* run.until('the cluster to become idle', ({ isIdle, now }) => isIdle || now > end);
   const { status } = seen;
   const twice = secondCopyProblem(seen);
-  if (twice !== undefined || !hasOtherMembers(status) || !servicesIn(status).some(({ managed }) => managed))
-    return twice;
+  if (twice !== undefined || !hasOtherMembers(status)) return twice;
   const loss = yield* call('assess', status.node);
   const problem = typeof loss === 'string' ? undefined : loss.problems.find(({ kind }) => kind === 'quorum');
-  return problem && `while ${status.node} restarts, ${problem.text}; ${problem.fix}`;
+  if (problem === undefined) return undefined;
+  const text = `while ${status.node} restarts, ${problem.text}`;
+  const resets = ['fence', 'suicide'].includes(clusterOption(seen.cib.configuration, 'no-quorum-policy'));
+  if (resets || servicesIn(status).some(({ managed }) => managed)) return `${text}; ${problem.fix}`;
+  // Nothing would be stopped. This is how the manual restarts a node in maintenance mode.
+  yield* call('remark', `warning: ${text}`);
+  return undefined;
 }
 
 /** Takes the turn if there is quorum. Returns why it cannot be had, if another procedure does not release it. */
@@ -102,7 +107,7 @@ function* waitForTurn(run: Run): Steps<string | undefined> {
     if (!status.quorate && holder.kind !== 'restart') return undefined;
     if (holder.failure !== undefined || wall > (holder.deadline ?? Infinity) * 1000 || now > end)
       return turnIsTaken(holder).message;
-    if (waitedFor !== holder.runId) yield* call('remark', `waiting for ${describeProcedure(holder)}`);
+    if (waitedFor !== holder.runId) yield* call('progress', `waiting for ${describeProcedure(holder)}`);
     waitedFor = holder.runId;
   }
 }

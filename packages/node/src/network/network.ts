@@ -8,10 +8,10 @@ import { type Cib, mayStillRun } from '@systole/cib';
 import type { Report } from '@systole/crm';
 import { type Instant, later, nodeIdOf, unreachable } from '@systole/kernel';
 import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
-import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
+import { awaitedAfterJoin, plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
-import { replacementProblem, stayingMembers } from '../quorum/departure.ts';
+import { stayingMembers } from '../quorum/departure.ts';
 import { type FileChangeEffect, type FileChangeInput, FileChanges, type FileMessage } from './file-change.ts';
 import { type Introduction, writeIntroductions } from './introductions.ts';
 import {
@@ -283,17 +283,17 @@ export class Network {
     if (unknown !== undefined) return `there is no node "${unknown}"`;
     const voters = votersOf(forAnySize(quorum), [...names]);
     if (!voters.ok) return voters.error;
+    const { quorum: after } = voters.value;
     if (change.type === 'addNode') {
-      const status = { memory, deviceLeaseMs };
-      return replacementProblem(
-        { node: change.name, members: this.#members, settings: quorum, status },
-        this.#start.nameOf,
-      );
+      const planned = { settings: after, members: this.#members.map(nodeIdOf), memory };
+      const awaited = awaitedAfterJoin(planned, nodeIdOf(change.name)).map(this.#start.nameOf).toSorted().join(', ');
+      return awaited === ''
+        ? undefined
+        : `the cluster would lose quorum when the new ${change.name} joins; start or remove ${awaited} first`;
     }
     const { disk, s3_credentials: s3 } = (change.type === 'setQuorum' ? change.settings.device : undefined) ?? {};
     if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
       return 'not all members can test this kind of witness; upgrade all nodes, then try again';
-    const { quorum: after } = voters.value;
     const deviceGranted = deviceLeaseMs > 0;
     const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceGranted);
     const staying = stayingMembers(this.#start.cib(), this.#members).filter((name) => names.has(name));

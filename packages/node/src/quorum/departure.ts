@@ -1,4 +1,4 @@
-/** Guards the shutdown and the replacement of a member, against the votes and the device that are really there. */
+/** Guards the shutdown of a member from another node, against the votes and the device that are really there. */
 import { type Cib, clusterOption } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { nodeIdOf } from '@systole/kernel';
@@ -30,19 +30,4 @@ export function departureProblem({ node, members, cib, settings, status }: Depar
   if (isQuorum(!isArbiterDown)) return undefined;
   const cause = isArbiterDown && isQuorum(true) ? ', because the arbiter is not voting' : '';
   return `without ${node}, the cluster would lose quorum${cause}; to stop it anyway, run systole cluster stop on ${node}`;
-}
-
-/**
- * Why the cluster would lose quorum when a blank machine joins under this name, if it would. Such a machine has forgotten
- * what it acknowledged, so the members wait for the absent nodes if those could have formed a quorum with it.
- */
-export function replacementProblem(
-  { node, members, settings, status: { memory } }: Omit<Departure, 'cib'>,
-  nameOf: (id: number) => string,
-): string | undefined {
-  const voters = memory.base.voters.filter(({ votes }) => votes > 0).map((voter) => nameOf(voter.node));
-  const absent = voters.filter((name) => name !== node && !members.includes(name));
-  if (!voters.includes(node) || absent.length === 0) return undefined;
-  if (!enoughVotes([node, ...absent].map(nodeIdOf), memory, [], true, quorumRules(settings))) return undefined;
-  return `the cluster would lose quorum when the new ${node} joins; start or remove ${absent.toSorted().join(', ')} first`;
 }

@@ -22,6 +22,7 @@ const isJudged = (fault: Fault): boolean => fault.kind === 'operator' && judged.
 
 /** How long after a fault the cluster may still be reacting to it, although it has reported that it is idle. */
 const REACTION_MS = 3000;
+const WITNESS_LEASE_MS = 20_000;
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
   Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1))
@@ -35,6 +36,7 @@ export function commandsAreHarmless(): Law {
   const disturbances: number[] = [];
   let isIdle = false;
   let idleAt = 0;
+  let reactsUntil = 0;
   let checked:
     | { readonly since: number; readonly quorate: Set<number>; readonly services: readonly string[] }
     | undefined;
@@ -56,13 +58,22 @@ export function commandsAreHarmless(): Law {
       if (event.type === 'roster' && event.step !== 'abandoned') retiring.add(event.machine);
       if (event.type === 'fault' && !isJudged(event.fault))
         disturbances.push(world.now, ...('forMs' in event.fault ? [world.now + event.fault.forMs] : []));
+      // The lease of a witness outlasts the machines that held it.
+      if (event.type === 'disaster')
+        reactsUntil = world.now + (world.settings.witness === undefined ? 0 : WITNESS_LEASE_MS);
+      if (event.type === 'remarked') checked?.quorate.clear(); // a restart announces a harmless loss of quorum
       if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
       if (event.type === 'fault' && isJudged(event.fault) && checked === undefined) {
         const quorate = lastReports.all.filter(({ quorum }) => quorum === 'held').map(({ machine }) => machine);
-        if (isIdle && !isDisturbedSince(Math.min(idleAt, world.now - REACTION_MS)))
+        if (
+          isIdle &&
+          quorate.length > 0 &&
+          world.now >= reactsUntil &&
+          !isDisturbedSince(Math.min(idleAt, world.now - REACTION_MS))
+        )
           checked = { since: world.now, quorate: new Set(quorate), services: servicesIn(world) };
       }
-      if (checked === undefined || checked.quorate.size === 0) return undefined;
+      if (checked === undefined) return undefined;
       if (event.type === 'quiet') {
         const running = servicesIn(world);
         const stopped = checked.services.find((service) => !running.includes(service));

@@ -154,8 +154,11 @@ export class Terminal {
         return yield* this.#restartDaemon();
       case 'sleep':
         return yield* sleep(this.#parts.events, ...(args as Arguments<'sleep'>));
+      case 'remark': {
+        const [text] = args as Arguments<'remark'>;
+        return this.#parts.see({ type: 'remarked', machine: this.machine, text });
+      }
       case 'progress':
-      case 'remark':
         return undefined;
     }
   }

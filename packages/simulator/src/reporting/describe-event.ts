@@ -46,6 +46,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `the mistake is ${event.isAccepted ? 'accepted' : 'refused'}`;
     case 'answered':
       return `OPERATOR ${event.text}: ${event.problem ?? 'done'}`;
+    case 'remarked':
+      return `OPERATOR ${event.text}`;
     case 'disaster':
       return 'OPERATOR restores the cluster from a backup';
     case 'reboot':

@@ -91,6 +91,8 @@ export type WorldEvent =
       readonly machine: number;
       readonly step: 'retiring' | 'abandoned' | 'removed' | 'adding' | 'joined';
     }
+  /** A command has printed a warning. */
+  | { readonly type: 'remarked'; readonly machine: number; readonly text: string }
   /** All machines are off, and the cluster is about to be restored from a backup. */
   | { readonly type: 'disaster' }
   /** `node reboot` starts this step on its machine. */
