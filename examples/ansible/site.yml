@@ -1,5 +1,6 @@
 # ansible-playbook -i inventory.ini site.yml
-- hosts: cluster
+- name: Set up the web cluster
+  hosts: cluster
   become: true
   roles:
     - role: systole

@@ -7,6 +7,10 @@ systole_package: ''
 # The inventory hosts that belong to the cluster. The play must run on all of them. The role never removes a node.
 systole_hosts: '{{ ansible_play_hosts_all }}'
 
+# Whether to create the cluster if none of systole_hosts is a node. "auto" refuses if the play may have left out existing nodes.
+# Set this to false once the cluster exists.
+systole_create: auto
+
 # This host's node name, and its address for cluster traffic.
 systole_node: '{{ inventory_hostname_short }}'
 systole_address: '{{ ansible_default_ipv4.address }}'
@@ -22,5 +26,5 @@ systole_init_options: []
 # The configuration for "systole apply", as text. If empty, the configuration is left alone.
 systole_configuration: ''
 
-# How long to wait for quorum, for a new node, and for the cluster to act on the configuration, in seconds.
+# How long to wait for quorum, for a new or restarted node, and for the cluster to act on the configuration, in seconds.
 systole_timeout: 120

@@ -16,16 +16,13 @@
       register: systole_copied
       diff: false
 
-    # An upgrade restarts the daemon, so the nodes take turns.
     - name: Install the Debian package
       ansible.builtin.apt:
         deb: '{{ systole_copy }}'
-      throttle: 1
       when: systole_package is search('\.deb$') and not (ansible_check_mode and systole_copied is changed)
 
     - name: Install the RPM package
       ansible.builtin.package:
         name: '{{ systole_copy }}'
         disable_gpg_check: true
-      throttle: 1
       when: systole_package is search('\.rpm$') and not (ansible_check_mode and systole_copied is changed)
