@@ -38,7 +38,7 @@ const nodesOf = (lab: Lab): readonly string[] => [...lab.machines.keys()];
 export const systole: Manager = {
   name: 'Systole',
   addressAgent: 'ocf:systole:vip',
-  processes: /systoled/u,
+  processes: /systoled|answers-process/u,
   start: async (lab) => {
     await Promise.all(nodesOf(lab).map((node) => lab.startDaemon(node)));
     await lab.settled(nodesOf(lab));
