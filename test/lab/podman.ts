@@ -16,6 +16,21 @@ export interface Image {
   readonly without?: readonly string[];
 }
 
+/** nginx, which responds with the container's host name and its own PID. */
+export const nginxImage: Image = {
+  programs: ['/usr/sbin/nginx'],
+  copied: ['/usr/lib/ocf/lib/heartbeat', '/usr/lib/ocf/resource.d/heartbeat/nginx'],
+  files: {
+    '/var/lib/nginx/.keep': '',
+    '/etc/nginx/nginx.conf': `user root;
+pid /run/nginx.pid;
+error_log /var/log/nginx/error.log;
+events {}
+http { server { listen 80; return 200 "$hostname $pid"; } }
+`,
+  },
+};
+
 /** Settings for machines without systemd, on a kernel whose cgroup controllers may be in use elsewhere. */
 const settings = {
   'containers.conf': `[containers]
@@ -48,7 +63,7 @@ export class Podman implements AsyncDisposable {
     const folder = await mkdtemp(join(tmpdir(), 'systole-podman-'));
     await writeAll(join(folder, 'etc'), settings);
     await mkdir(join(folder, 'cgroup'));
-    for (const [name, image] of Object.entries(images)) await pack(join(folder, name), image);
+    for (const [name, image] of Object.entries(images)) await packImage(join(folder, name), image);
     return new Podman(folder, Object.keys(images));
   }
 
@@ -87,7 +102,11 @@ async function writeAll(root: string, files: Readonly<Record<string, string>>): 
   }
 }
 
-async function pack(root: string, { programs = [], copied = [], files = {}, without = [] }: Image): Promise<void> {
+/** Builds the image in the directory `root`, and archives it as `root`.tar. */
+export async function packImage(
+  root: string,
+  { programs = [], copied = [], files = {}, without = [] }: Image,
+): Promise<void> {
   const libraries = programs.length === 0 ? [] : ((await run(['ldd', ...programs])).match(/\/\S+(?= \()/gu) ?? []);
   for (const path of new Set(['/bin/busybox', ...programs, ...libraries, ...copied]))
     await cp(await realpath(path), join(root, path), { recursive: true });

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { example } from '../lab/example.ts';
-import { type Image, Podman } from '../lab/podman.ts';
+import { type Image, nginxImage as web, Podman } from '../lab/podman.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const agents = '/usr/lib/ocf/resource.d/heartbeat';
@@ -11,20 +11,6 @@ const helpers = '/usr/lib/systole-container/packages/ra/helpers';
 const programs = ['/usr/bin/podman', '/usr/sbin/runc', '/usr/sbin/iptables', '/bin/busybox', '/usr/sbin/nginx'];
 const missing = notHere ?? [...programs, `${agents}/podman`].find((path) => !existsSync(path));
 const isThorough = process.env['LAB_BUNDLES'] === '1';
-
-const web: Image = {
-  programs: ['/usr/sbin/nginx'],
-  copied: ['/usr/lib/ocf/lib/heartbeat', `${agents}/nginx`],
-  files: {
-    '/var/lib/nginx/.keep': '',
-    '/etc/nginx/nginx.conf': `user root;
-pid /run/nginx.pid;
-error_log /var/log/nginx/error.log;
-events {}
-http { server { listen 80; return 200 "$hostname $pid"; } }
-`,
-  },
-};
 
 const redis: Image = {
   programs: ['/bin/bash', '/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/bin/perl', '/usr/bin/getent'],

@@ -45,6 +45,8 @@ export interface ClusterOptions {
   readonly quorum?: object;
   /** Further settings for every node's configuration file. */
   readonly settings?: object;
+  /** Settings that differ between nodes. */
+  readonly settingsOf?: (node: string) => object;
   /** Adds hardware to a machine each time it is powered on. */
   readonly wire?: (machine: Machine, lab: () => Lab) => void;
   /** Additional directories to search for agents. */
@@ -65,6 +67,7 @@ export async function openCluster(configuration: string, options: ClusterOptions
     prepare = '',
     quorum = {},
     settings = {},
+    settingsOf = () => ({}),
     agents = [],
     wire,
     programs,
@@ -77,6 +80,7 @@ export async function openCluster(configuration: string, options: ClusterOptions
     prepare,
     quorum,
     settings,
+    settingsOf,
     ...(programs === undefined ? {} : { programs }),
     // This runs for every boot, whether a test, the power switch or a watchdog caused it.
     wire: async (machine) => {
