@@ -9,7 +9,7 @@ import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
-import { IDLE_MS, isMaster, listSteps, markAdopted, namesWhere, perform, reconfigure } from './keepalived-steps.ts';
+import { IDLE_MS, isMaster, listSteps, markAdopted, namesWhere, perform, performPatiently, reconfigure } from './keepalived-steps.ts';
 
 /** How long a restarted keepalived may take to become master, unless `--wait` gives a timeout. */
 const ELECTION_MS = 60_000;
@@ -57,7 +57,7 @@ export async function rollBack(context: Context, resources: readonly string[]): 
   try {
     // The holders start first, so that they win the election and keep their connections.
     context.remark('starting keepalived and waiting for its election');
-    await perform(context, 'start', holders);
+    await performPatiently(context, 'start', holders);
     await awaitElection(context);
   } catch (error) {
     if (resources.length === 0) throw error;
@@ -70,7 +70,7 @@ export async function rollBack(context: Context, resources: readonly string[]): 
     throw new SystoleError('failed', `${(error as Error).message}. ${state}`, { cause: error });
   }
   await perform(context, 'release', holders);
-  await perform(context, 'start', replaced);
+  await performPatiently(context, 'start', replaced);
   await perform(context, 'forget', replaced);
 }
 
@@ -135,7 +135,7 @@ async function withdraw(
 async function awaitElection(context: Context): Promise<void> {
   const timeoutMs = context.options.waitMs ?? ELECTION_MS;
   for (const end = performance.now() + timeoutMs; ; await sleep(200)) {
-    const all = [...(await perform(context, 'inspect')).values()];
+    const all = [...(await performPatiently(context, 'inspect')).values()];
     const held = new Set(all.flatMap(({ running }) => heldAddresses(running?.instances ?? [])));
     const missing = all.flatMap(({ saved }) => saved?.retained ?? []).filter((ip) => !held.has(ip));
     if (missing.length === 0) return;

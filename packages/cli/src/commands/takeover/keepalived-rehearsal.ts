@@ -5,7 +5,7 @@ import type { KeepalivedNodes } from '@systole/takeover/keepalived';
 import { type Difference, differencesOn, losses, rehearsedOn } from '@systole/takeover/keepalived-differences';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { perform } from './keepalived-steps.ts';
+import { perform, performPatiently } from './keepalived-steps.ts';
 
 const POLL_MS = 250;
 /** Longer than the daemons allow for a rehearsal. */
@@ -19,18 +19,8 @@ export interface Rehearsal {
   readonly differences: readonly Difference[];
 }
 
-/** A node that is starting many checks may miss a query, so a survey is tried this often. */
-const SURVEY_ATTEMPTS = 3;
-
-async function survey(context: Context, nodes: KeepalivedNodes): Promise<KeepalivedNodes> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await perform(context, 'survey', [...nodes.keys()]);
-    } catch (error) {
-      if (attempt === SURVEY_ATTEMPTS) throw error;
-    }
-  }
-}
+const survey = (context: Context, nodes: KeepalivedNodes): Promise<KeepalivedNodes> =>
+  performPatiently(context, 'survey', [...nodes.keys()]);
 
 /** Rehearses the top-level resources `roots` on the nodes that run keepalived, or did until the takeover. */
 export async function rehearse(

@@ -42,6 +42,20 @@ export async function perform(
   );
 }
 
+/** Steps are idempotent. A busy node may miss a query, or take longer than one to start keepalived. */
+const ATTEMPTS = 3;
+
+/** Like `perform`, but repeats a step that fails. */
+export async function performPatiently(...args: Parameters<typeof perform>): Promise<KeepalivedNodes> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await perform(...args);
+    } catch (error) {
+      if (attempt === ATTEMPTS) throw error;
+    }
+  }
+}
+
 export const namesWhere = (nodes: KeepalivedNodes, test: (facts: KeepalivedFacts) => boolean): readonly string[] =>
   [...nodes].filter(([, facts]) => test(facts)).map(([name]) => name);
 
