@@ -116,4 +116,5 @@ export function agentMetadata(agent: AgentName): AgentMetadata {
 }
 
 export const localValidator = (): ReturnType<typeof parameterValidator> =>
-  parameterValidator(places(), () => performance.now());
+  // The system's own Node.js may be too old for the programs that the agents validate with.
+  parameterValidator({ ...places(), node: process.execPath }, () => performance.now());
