@@ -9,7 +9,16 @@ import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
-import { IDLE_MS, isMaster, listSteps, markAdopted, namesWhere, perform, performPatiently, reconfigure } from './keepalived-steps.ts';
+import {
+  IDLE_MS,
+  isMaster,
+  listSteps,
+  markAdopted,
+  namesWhere,
+  perform,
+  performPatiently,
+  reconfigure,
+} from './keepalived-steps.ts';
 
 /** How long a restarted keepalived may take to become master, unless `--wait` gives a timeout. */
 const ELECTION_MS = 60_000;

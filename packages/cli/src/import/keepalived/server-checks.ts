@@ -48,7 +48,8 @@ export function checkLines(
   const inherited = innermost(outer, (level) => level.integer('retry', 1, valueMax));
   const down = 1 + (own ?? inherited ?? retries);
   const retry = Math.max(0.001, seconds('delay_before_retry') ?? (delay || every));
-  const timeout = seconds('connect_timeout', 0.001) ?? 5;
+  const inheritedTimeout = seconds('connect_timeout', 0.001);
+  const timeout = (kind === 'smtp' ? timeoutAbove(levels) : inheritedTimeout) ?? 5;
   const timing = {
     every: duration(every),
     timeout: duration(kind === 'script' ? check.number('misc_timeout', 0, valueMax) || every : timeout),
@@ -73,6 +74,16 @@ export function checkLines(
     );
   });
 }
+
+/** Unlike the other checks, SMTP_CHECK inherits only a `connect_timeout` that is written above it. */
+const timeoutAbove = (levels: readonly Directive[]): number | undefined =>
+  levels
+    .flatMap(({ children }, index) => {
+      const inner = levels[index - 1];
+      return children.slice(0, inner && children.indexOf(inner)).toReversed();
+    })
+    .flatMap((one) => (one.keyword === 'connect_timeout' ? [one.toNumber(one.value)] : []))
+    .find((seconds) => seconds > 0);
 
 function targetOf(block: Directive, defaultPort: number): Parameters {
   const address = (keyword: string): string | undefined => {
