@@ -4,7 +4,7 @@
  */
 import { epoch, instant } from '@systole/kernel';
 import { ClusterNode } from '@systole/node';
-import { between, draw, pick } from './determinism/random-choices.ts';
+import { between, draw, pick, share } from './determinism/random-choices.ts';
 import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
 import type { Fault } from './plan/fault.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
@@ -15,6 +15,7 @@ import type { Machine } from './world/machines/machine.ts';
 import type { World } from './world/world.ts';
 
 const STEP_MS = 250;
+const ALONE_SHARE = 0.2;
 const IDLE_MAX_MS = 20_000;
 /** Enough for the longest grace period, a witness's lease, fencing by disk and the boot of a guest. */
 const RECOVERY_MAX_MS = 100_000;
@@ -35,8 +36,7 @@ export interface DrillParts {
 /** Returns the violation of L4, if any. The caller must end the faults. */
 export function runLossDrill(parts: DrillParts): string | undefined {
   const { plan, world, advance } = parts;
-  for (let index = 0; index < between(0, 2, plan.seed, 'drillWeaknesses'); index += 1) {
-    const fault = weakness(parts, index);
+  for (const fault of weaknesses(parts)) {
     world.inject(fault);
     advance(fault.kind === 'arbiterDown' ? ARBITER_NOTICED_MS : 500);
     if (!waitUntil(parts, IDLE_MAX_MS, () => isIdle(parts))) return undefined;
@@ -81,6 +81,17 @@ function isIdle(parts: DrillParts): boolean {
       return isSettled && !isLeaving && view.length === all.length && (quorum === 'held' || ignoresQuorum);
     })
   );
+}
+
+/** Up to two random weaknesses, or all members but one in standby. */
+function weaknesses(parts: DrillParts): readonly Fault[] {
+  const { plan, world } = parts;
+  if (share(plan.seed, 'drillAlone') >= ALONE_SHARE)
+    return Array.from({ length: between(0, 2, plan.seed, 'drillWeaknesses') }, (_, index) => weakness(parts, index));
+  const last = pick(world.machines, plan.seed, 'drillLast');
+  return world.machines
+    .filter((machine) => machine !== last)
+    .map(({ id }) => ({ kind: 'operator', command: { type: 'standby', node: id } }));
 }
 
 function weakness({ plan: { seed, settings }, world }: DrillParts, index: number): Fault {
