@@ -1,0 +1,37 @@
+import { emptyCib } from '@systole/cib';
+import { epoch } from '@systole/kernel';
+import { expect, test } from 'vitest';
+import { composeMessage } from '../src/message-text.ts';
+
+const incident = {
+  key: 'resource db',
+  level: 'down',
+  title: 'db is not running',
+  reason: 'it failed to start on n1',
+  details: ['disk is full'],
+  next: 'Fix this on n1, then run: systole resource cleanup db',
+  remedies: [],
+  resources: ['db', 'app'],
+  nodes: ['n1'],
+  codes: [],
+} as const;
+
+const textFor = (resource: string): string =>
+  composeMessage([{ kind: 'outage', id: '1', at: epoch(0), node: 'n1', resource, isOver: false }], {
+    cluster: 'shop',
+    node: 'n1',
+    hasQuorum: true,
+    omittedCount: 0,
+    cib: emptyCib,
+    incidentOf: () => incident,
+  }).text;
+
+test("an outage alert has its incident's cause and next step", () => {
+  expect(textFor('db')).toBe(
+    `db should be running but is not running on any node: it failed to start on n1; disk is full\n  → ${incident.next}`,
+  );
+});
+
+test('the alert for a dependent service names the one that failed', () => {
+  expect(textFor('app')).toContain(': db is not running: it failed to start on n1');
+});
