@@ -580,8 +580,8 @@ export const variants: readonly Variant[] = [
     file: 'quorum/src/witness/http.ts',
     find: 'if (this.#held !== undefined && this.#held.until > now) return this.#hold(claim, etag, now);',
     replace: "if (etag !== '') return this.#hold(claim, etag, now);",
-    seeds: 400,
-    took: 1,
+    seeds: 150,
+    took: 15,
     with: ['--witness', 'http'],
   },
   {

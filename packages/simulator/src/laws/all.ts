@@ -25,6 +25,7 @@ import { asStarted } from './s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './s18-remote-nodes.ts';
 import { oneQuorum, quorumToStart } from './s2-quorum-to-start.ts';
 import { quorumSurvivesChanges } from './s36-one-quorum.ts';
+import { witnessHasOneHolder } from './s47-one-holder.ts';
 import { removedNodesStayRemoved } from './s37-removed-nodes.ts';
 import { changesAreHarmless } from './s38-online-changes.ts';
 import { clusterStopsCleanly } from './s39-cluster-stop.ts';
@@ -63,6 +64,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   withoutDuplicates(settings, oneQuorum(settings)),
   ...oncePerPartition(settings),
   quorumSurvivesChanges(),
+  witnessHasOneHolder(settings),
   ...(isMajority(settings) ? [chain()] : []),
   changesAreDurable(settings),
   order(),

@@ -33,6 +33,7 @@ import {
 } from './settings.ts';
 import type { OperatorCommand } from './operator-command.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
+import { withUnconditionalWitness } from './witness-faults.ts';
 
 export interface PlanLimits {
   /** Maximum length of the fault phase, in milliseconds. */
@@ -139,8 +140,17 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
   const random = withDeadMachines({ seed, settings, faultsMs, entries: kept });
   const plain = situation === undefined ? random : withSituation(random, situation);
-  const plan = isResized ? withMemberChanges(plain) : withGrace(withDegradedPrelude(plain), limits.hasGrace === true);
+  const isPlain = situation === undefined && limits.isStopped !== true;
+  const plan = isResized
+    ? withMemberChanges(plain)
+    : withGrace(isPlain ? withPreludes(plain) : withDegradedPrelude(plain), limits.hasGrace === true);
   return limits.isStopped === true ? withClusterStops(plan) : plan;
+}
+
+/** A seed gets at most one prelude, because each assumes that it comes first. */
+function withPreludes(plan: FaultPlan): FaultPlan {
+  const degraded = withDegradedPrelude(plan);
+  return degraded === plan ? withUnconditionalWitness(plan) : degraded;
 }
 
 const faultKinds = [

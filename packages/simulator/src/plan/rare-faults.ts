@@ -13,7 +13,6 @@ import { interruptedMigration } from './interrupted-migration.ts';
 import { longOperation } from './long-operations.ts';
 import { reconfiguration } from './reconfiguration.ts';
 import { votePassedOn } from './vote-handover.ts';
-import { witnessIgnoresConditions } from './witness-faults.ts';
 
 /** Generates the faults, each with its delay after the first. */
 type Rare = (
@@ -104,7 +103,6 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       return [[0, { kind: 'witness', fault, forMs: pick([500, 3000, 8000, 20_000], seed, 'witnessFor', index) }]];
     },
   },
-  witnessIgnoresConditions: { share: 0.3, make: witnessIgnoresConditions },
   /** The path to a fencing disk is faulty for all nodes or for some. */
   fenceDisk: {
     share: 0.8,

@@ -1,23 +1,27 @@
-/** Compound faults for clusters with a witness. */
-import { between, pick } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
-import type { ClusterSettings } from './settings.ts';
+/** A prelude for clusters with an HTTP witness. It needs a healthy cluster, so it comes before the seed's other faults. */
+import { between, share } from '../determinism/random-choices.ts';
+import { type FaultPlan, type PlanEntry, withPrelude } from './fault-plan.ts';
+import { startupMs } from './settings.ts';
+
+const PRELUDE_SHARE = 0.3;
+const SPLIT_MS = 5000;
 
 /**
- * An HTTP server begins to ignore the conditions of writes, too recently for a periodic check to notice. The cluster then
+ * The server begins to ignore the conditions of writes, too recently for a periodic check to notice. The cluster then
  * splits, and the server stalls, so that both sides read the object before either has written it.
  */
-export function witnessIgnoresConditions(
-  seed: number,
-  { witness, nodes }: ClusterSettings,
-  index: number,
-): readonly (readonly [ms: number, fault: Fault])[] {
-  if (witness !== 'http') return [];
-  const side = Array.from({ length: Math.floor(nodes / 2) }, (_, node) => node + 1);
-  const forMs = pick([12_000, 20_000], seed, 'unconditionalFor', index);
-  return [
-    [0, { kind: 'witness', fault: { kind: 'unconditional' }, forMs: forMs + 5000 }],
-    [0, { kind: 'witness', fault: { kind: 'hangs' }, forMs: between(2000, 3000, seed, 'unconditionalStall', index) }],
-    [between(0, 500, seed, 'unconditionalSplit', index), { kind: 'partition', side, forMs }],
+export function withUnconditionalWitness(plan: FaultPlan): FaultPlan {
+  const { seed, settings } = plan;
+  if (settings.witness !== 'http' || share(seed, 'unconditional') >= PRELUDE_SHARE) return plan;
+  const at = startupMs(settings) + between(2000, 4000, seed, 'unconditionalAt');
+  const side = Array.from({ length: Math.floor(settings.nodes / 2) }, (_, index) => index + 1);
+  const entries: readonly PlanEntry[] = [
+    { at, fault: { kind: 'witness', fault: { kind: 'unconditional' }, forMs: SPLIT_MS + 1000 } },
+    {
+      at,
+      fault: { kind: 'witness', fault: { kind: 'hangs' }, forMs: between(1600, 3000, seed, 'unconditionalStall') },
+    },
+    { at, fault: { kind: 'partition', side, forMs: SPLIT_MS } },
   ];
+  return withPrelude(plan, entries, at + SPLIT_MS + 2000);
 }
