@@ -102,6 +102,6 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
   });
 
   test('violates a law if its vote is trusted beyond the lease', () => {
-    expect(run(holderHangs, mutants["the arbiter's vote is trusted beyond its lease"]).violation?.law).toBe('S3');
+    expect(run(holderHangs, mutants["the arbiter's vote is trusted beyond its lease"]).violation?.law).toBe('S47');
   });
 });
