@@ -136,8 +136,8 @@ const cases: readonly { readonly mutant: MutantName; readonly plan: FaultPlan; r
     plan: arbiterMovesOn,
     law: /S3/,
   },
-  { mutant: 'a denial from the witness is treated as a grant', plan: contested('disk'), law: /S3/ },
-  { mutant: 'a denial from the witness is treated as a grant', plan: contested('http'), law: /S3/ },
+  { mutant: 'a denial from the witness is treated as a grant', plan: contested('disk'), law: /S47/ },
+  { mutant: 'a denial from the witness is treated as a grant', plan: contested('http'), law: /S47/ },
   { mutant: 'a remote node accepts any member', plan: parted, law: /S18/ },
   {
     mutant: 'a remote node stops its services when its connection closes',
