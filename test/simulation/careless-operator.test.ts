@@ -67,6 +67,16 @@ test.for([
   expect(text).toMatch(new RegExp(`cluster restart: .*${reason}.*--force`));
 });
 
+test('a partition that depends on the arbiter keeps its vote while a node is removed', () => {
+  const text = transcriptOf(
+    { nodes: 4, quorum: 'arbiter' },
+    [2, { kind: 'leave', node: 1, forMs }],
+    [7, remove(4)],
+    [11, { kind: 'replay' }],
+  );
+  expect(text).toContain('cluster remove n4 --drain: done');
+});
+
 test('of two simultaneous removals, the second is refused and names the first', () => {
   const text = transcriptOf({}, [4, remove(2)], [4, remove(3)]);
   expect(text.match(/cluster remove n\d --drain: done/g)).toHaveLength(1);

@@ -41,7 +41,7 @@ const runningOn = ({ status }: Observation, node: string): readonly ResourceRow[
 
 const listed = (rows: readonly ResourceRow[]): string => [...new Set(rows.map(({ id }) => id))].join(', ');
 
-export const untilIdle = (run: Run): Steps<Observation> =>
+const untilIdle = (run: Run): Steps<Observation> =>
   run.until('the cluster to become idle', ({ isIdle, status }) => isIdle && status.quorate);
 
 /** The prediction needs an idle cluster. It is undefined if the node has left. */

@@ -35,7 +35,7 @@ export interface ProcedureHost {
   readonly remark: (text: string) => void;
 }
 
-export interface Call {
+interface Call {
   readonly name: keyof ProcedureHost;
   readonly args: readonly unknown[];
 }

@@ -12,7 +12,7 @@ import type { Prefix } from '../wire/packet.ts';
 import type { SavedRecord } from './contract.ts';
 
 /** The generation of a cluster that was never restored. Earlier releases always send it. */
-export const firstGeneration = 1;
+const firstGeneration = 1;
 export const noGeneration = 0;
 
 /** Prefix flags. A node without a generation sends `firstGeneration`, because earlier releases accept no other. */

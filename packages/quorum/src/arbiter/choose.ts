@@ -14,7 +14,7 @@ import { type ViewName, viewKey } from '../base/view-name.ts';
 export interface Candidate {
   readonly view: ViewName;
   readonly reporters: readonly ArbiterReport[];
-  /** A representative report. All reporters agree on the fields that are compared. */
+  /** The report with the newest base. All reporters agree on the other fields that are compared. */
   readonly report: ArbiterReport;
   /** Votes of the members that do not report another view. */
   readonly votes: number;
@@ -36,7 +36,7 @@ function candidates(reports: readonly ArbiterReport[]): readonly Candidate[] {
   const elsewhere = new Map(reports.map((report) => [report.node, viewKey(report.view)]));
   const found: Candidate[] = [];
   for (const [key, reporters] of byView) {
-    const report = reporters[0];
+    const [report] = reporters.toSorted((a, b) => compareBase(b.base, a.base));
     if (report === undefined || !reporters.every((other) => agree(report, other))) continue;
     const here = report.members.filter((node) => (elsewhere.get(node) ?? key) === key);
     const votes = sumOfVotes(report.base, here);
@@ -46,8 +46,13 @@ function candidates(reports: readonly ArbiterReport[]): readonly Candidate[] {
   return found;
 }
 
-const agree = (a: ArbiterReport, b: ArbiterReport): boolean =>
-  a.active && b.active && compareBase(a.base, b.base) === 0 && a.members.join() === b.members.join();
+/** Members report a change of the base one after another. Their view must not lose the vote in between. */
+const agree = (newest: ArbiterReport, other: ArbiterReport): boolean =>
+  newest.active &&
+  other.active &&
+  newest.base.generation === other.base.generation &&
+  newest.base.revision - other.base.revision <= 1 &&
+  newest.members.join() === other.members.join();
 
 const isEligible = ({ votes, of, report }: Candidate): boolean =>
   votes > 0 && (report.algorithm === 'lastManStanding' || 2 * votes >= of);

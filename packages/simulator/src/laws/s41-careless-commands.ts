@@ -41,8 +41,10 @@ export function commandsAreHarmless(): Law {
     | { readonly since: number; readonly quorate: Set<number>; readonly services: readonly string[] }
     | undefined;
   const retiring = new Set<number>();
-  /** A start that has failed is followed by a stop. */
+  /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
+  /** The nodes whose fencing was requested before the commands, and may be retried. */
+  const unclean = new Set<string>();
   return {
     id: 'S41',
     statement: 'a command is refused, or causes no loss of quorum, no fencing, and no stop that it did not announce',
@@ -54,7 +56,8 @@ export function commandsAreHarmless(): Law {
       if (effect?.type === 'fence') isIdle = false;
       if (effect?.type === 'report' && effect.event === 'cluster.settled') [isIdle, idleAt] = [true, world.now];
       if (effect?.type === 'report' && effect.event === 'resource.failed' && effect.fields['operation'] === 'start')
-        failed.add(`${String(effect.fields['resource'])} ${String(effect.fields['node'])}`);
+        failed.add(String(effect.fields['node']));
+      if (effect?.type === 'fence' && checked === undefined) unclean.add(effect.target);
       if (event.type === 'roster' && event.step !== 'abandoned') retiring.add(event.machine);
       if (event.type === 'fault' && !isJudged(event.fault))
         disturbances.push(world.now, ...('forMs' in event.fault ? [world.now + event.fault.forMs] : []));
@@ -83,12 +86,12 @@ export function commandsAreHarmless(): Law {
       }
       if (!('machine' in event)) return undefined;
       const name = world.nameOf(event.machine);
-      if (effect?.type === 'fence') return `${name} requests the fencing of ${effect.target}`;
+      if (effect?.type === 'fence' && !unclean.has(effect.target))
+        return `${name} requests the fencing of ${effect.target}`;
       if (retiring.has(event.machine)) return undefined;
       if (report?.quorum === 'lost' && checked.quorate.has(event.machine)) return `${name} has lost quorum`;
       if (event.type === 'power' && !event.isOn) return `${name} lost power: ${event.why}`;
-      const isStop =
-        event.type === 'operation' && event.operation === 'stop' && !failed.has(`${event.instance} ${name}`);
+      const isStop = event.type === 'operation' && event.operation === 'stop' && !failed.has(name);
       return isStop &&
         world.running(event.machine).some(({ instance, state }) => instance === event.instance && state === 'started')
         ? `stop of ${event.instance} on ${name}, which stays in the cluster`
