@@ -128,7 +128,7 @@ function nativePrograms(tree: string, { node: name }: Architecture, runtime: Run
   copy(tree, join(runtime.node, 'bin', 'node'), `${home}/bin/node`);
   // koffi is a native module and cannot be bundled. Real-time scheduling and fast agent start depend on it.
   const koffi = join(root, 'node_modules', 'koffi');
-  for (const file of globSync(['package.json', '{,src/**/}*.{js,cjs}'], { cwd: koffi }))
+  for (const file of globSync(['package.json', '{,src/**/}*.{js,cjs}'], { cwd: koffi, exclude: ['cnoke.cjs'] }))
     copy(tree, join(koffi, file), `${home}/node_modules/koffi/${file}`);
   for (const file of ['package.json', 'index.js', `linux_${name}/koffi.node`])
     copy(tree, join(runtime.koffi, file), `${home}/node_modules/@koromix/koffi-linux-${name}/${file}`);
@@ -149,7 +149,11 @@ function documents(tree: string, runtime: Runtime): void {
   const directory = '/usr/share/doc/systole';
   for (const path of ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs', 'examples'])
     copy(tree, path, `${directory}/${path}`);
-  write(`${directory}/copyright`, licences(runtime));
+  write(
+    `${directory}/copyright`,
+    `${copyright}\nLICENSES in this directory has the licenses of all included software.\n`,
+  );
+  write(`${directory}/LICENSES`, licences(runtime));
   for (const [path, roff] of manPages(release)) write(`/usr/share/man/${path}.gz`, gzipSync(roff, { level: 9 }));
 }
 
@@ -177,5 +181,5 @@ function licences(runtime: Runtime): string {
   });
   const node = join(runtime.node, 'LICENSE');
   if (existsSync(node)) texts.push(`---- Node.js\n\n${readFileSync(node, 'utf8')}`);
-  return [copyright, readFileSync(join(root, 'LICENSE'), 'utf8'), 'This package also contains:\n', ...texts].join('\n');
+  return [readFileSync(join(root, 'LICENSE'), 'utf8'), 'This package also contains:\n', ...texts].join('\n');
 }
