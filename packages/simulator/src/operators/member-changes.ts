@@ -209,6 +209,11 @@ export class MemberChanges {
       seen?.status.quorate === true && seen.isIdle && !seen.status.nodes.some(({ name }) => name === target);
     if (kind === 'remove' && isGone && seen.cib.status.procedure === undefined) return true;
     if (yield* this.#roster.changeMember(terminal, { kind, node, mayDrain: false })) return true;
+    // A split brain may have superseded the end of an earlier removal. The status then says to resume it.
+    const left = seen?.cib.status.procedure;
+    const gone = this.#parts.machines.all.find(({ name }) => name === left?.node)?.id;
+    if (left?.kind === 'remove' && gone !== undefined && (kind !== 'remove' || gone !== node))
+      yield* this.#roster.changeMember(terminal, { kind: 'remove', node: gone, mayDrain: false });
     // Usually the operator waits for fencing.
     if (seen !== undefined && mayStillRun(seen.cib, target) && share(plan.seed, 'memberConfirm', events.now) < 0.2)
       yield* terminal.request(`node clearstate ${target}`, { type: 'confirmDown', target, user: 'root' });
