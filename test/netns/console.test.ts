@@ -161,7 +161,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
       await root.apply();
       await root.close();
       await root.sees(healthy);
-      expect(lab.log.map(({ msg }) => msg)).toContain('root: clean up www on n1');
+      expect(lab.log.map(({ msg }) => msg)).toContain('root: clean up www');
       await lab.systole('n1', '--wait', 'resource', 'move', 'www', 'n1');
       await lab.systole('n1', '--wait', 'resource', 'clear', 'www');
     });

@@ -18,6 +18,7 @@ clone states state meta promotable=true notify=true
 order app-after-db Mandatory: db app
 location db-on-n1 db 100: n1
 location app-on-n2 app 100: n2
+rsc_defaults resource-stickiness=200
 property fencing-enabled=true
 `;
 

@@ -30,7 +30,7 @@ const lazy: Plugin = {
     code
       .replace(/^node_process = .*__toESM\(node_process(?:, 1)?\);$/mu, 'node_process = { default: process };')
       .replaceAll(
-        /^(?:const|let) ([\w$]+) = require\("([^"]+)"\);$(?!\n\1 = )/gmu,
+        /^(?:const|let) ([\w$]+) = require\("([^"]+)"\);$(?![^]*^\1 = )/gmu,
         (line, whole: string, name: string) =>
           isLazy(name) ? `let ${whole} = lazily("${name}", (loaded) => { ${whole} = loaded; });` : line,
       ),

@@ -86,7 +86,7 @@ describe.skipIf(areMissing)(`the history pages${note}`, { timeout }, () => {
     const page = await fixture.page({ viewport: { width: 1280, height: 800 } });
     fixture.daemon.codes.add('right');
     await page.goto(`${fixture.url}/?wall#in=right`);
-    await page.getByText('Start of nginx failed on n1').waitFor();
+    await page.getByText('nginx is running on n2 after a failure').waitFor();
     expect(page.url()).toBe(`${fixture.url}/?wall`);
   });
 });

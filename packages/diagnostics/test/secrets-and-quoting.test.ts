@@ -22,7 +22,7 @@ test('a password that contains a space is fully redacted from a command', () => 
 test('suggested commands quote names for the shell', () => {
   expect([manage('b$(id)'), switchOn('a;id'), cleanUp('web', 'a b')].map(({ command }) => command)).toEqual([
     `systole resource manage 'b$(id)'`,
-    `systole node fence 'a;id' on`,
+    `systole node power on 'a;id'`,
     `systole resource cleanup web 'a b'`,
   ]);
 });
