@@ -7,6 +7,7 @@ import {
   type Cib,
   fencingFailures,
   whyNotFenced,
+  connectedNodes,
   isRemoteAgent,
   machineName,
   type NodeState,
@@ -153,12 +154,20 @@ const isAllStandby = ({ configuration }: Cib): boolean =>
 
 /**
  * Whether a resource is blocked instead of its node being fenced. The operator cleans it up after the faults; until
- * then its node cannot shut down.
+ * then its node cannot shut down. The replica of a deleted bundle keeps its last history, but once its container has
+ * stopped, there is neither a node to clean up nor anything blocked.
  */
 function awaitsCleanup(cib: Cib): boolean {
   const failures = fencingFailures(cib);
+  const configured = new Set(connectedNodes(cib.configuration).map(({ name }) => name));
+  const isGone = (node: string): boolean =>
+    !configured.has(node) &&
+    cib.status.nodes.some(
+      ({ name, isRemote, inCluster }) => name === node && isRemote === true && inCluster !== 'true',
+    );
   return failures.some(
     ({ resource, node }) =>
+      !isGone(node) &&
       whyNotFenced(failures, resource, node) !== undefined &&
       activeOn(cib.status.nodes.find(({ name }) => name === node)).get(resource) === 'stuck',
   );
