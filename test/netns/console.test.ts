@@ -204,7 +204,7 @@ describe.skipIf(areMissing || notHere !== undefined).for(ways)(
       await isAccessible('configuration');
       await root.follow('Edit db');
       await root.type('delay', 'soon');
-      await root.sees(/delay is "soon".*a number/);
+      await root.sees(/delay: "soon" is not a number/);
       await isAccessible('form');
       await root.type('delay', '0');
       await root.type('monitor interval', '7s');
