@@ -51,6 +51,8 @@ const preparedLateMs = 10;
  * second.
  */
 const staleWaitMs = 3000;
+/** How long after a change of the settings the members may appear at new addresses. */
+const addressChangeMs = 30_000;
 const staleForgetMs = 5000;
 /**
  * How far view numbers jump after `quorum force`. The jump outruns any number that absent nodes can have reached, so
@@ -96,6 +98,7 @@ class MessagingEngine implements Engine {
   /** The reachable peers, as last reported to the host. */
   #heard: readonly NodeId[] = [];
   #staleLast = never;
+  #reconfiguredAt = never;
 
   constructor(options: EngineOptions) {
     this.#context = new EngineContext(options);
@@ -495,7 +498,16 @@ class MessagingEngine implements Engine {
 
   #noteNames(): void {
     const { view } = this.#membership;
-    if (view === this.#namedIn) return;
+    if (view === this.#namedIn) {
+      // An address changes without a new view. After a restart, this node would take a member at its new address for a clone.
+      if (this.#context.now - this.#reconfiguredAt > addressChangeMs) return;
+      const members = view.members.filter(
+        ({ node, incarnation }) => this.#peers.get(node)?.incarnation === incarnation,
+      );
+      if (members.length > 0 && this.#names.noteAddresses(members))
+        this.#quorum.change(this.#quorum.memory, () => undefined);
+      return;
+    }
     this.#namedIn = view;
     this.#names.viewInstalled(view.members);
   }
@@ -540,6 +552,7 @@ class MessagingEngine implements Engine {
     checkConfiguration(configuration);
     const keyBefore = this.#context.configuration.keys.find(({ primary }) => primary)?.id;
     this.#context.configure(configuration);
+    this.#reconfiguredAt = this.#context.now;
     this.#peers.configure();
     this.#links.configure();
     this.#receiver.forgetKeys();

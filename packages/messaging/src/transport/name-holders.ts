@@ -135,16 +135,23 @@ export class NameHolders {
   }
 
   viewInstalled(members: readonly Member[]): void {
+    for (const { node, incarnation } of members) this.#established.set(node, incarnation);
+    this.noteAddresses(members);
+  }
+
+  /** Records the current addresses of this node and of the members. Returns whether any has changed. */
+  noteAddresses(members: readonly Member[]): boolean {
     const { configuration, self } = this.#context;
-    for (const { id: link, host } of configuration.links) {
-      if (host !== undefined) this.#hosts.set(`${self}/${link}`, { node: self, link, host });
-    }
-    for (const { node, incarnation } of members) {
-      this.#established.set(node, incarnation);
-      for (const [link, { address }] of this.#peers.get(node)?.links.entries() ?? []) {
-        if (address !== undefined) this.#hosts.set(`${node}/${link}`, { node, link, host: address.host });
-      }
-    }
+    let hasChanged = false;
+    const note = (node: NodeId, link: number, host: string | undefined): void => {
+      if (host === undefined || this.#hosts.get(`${node}/${link}`)?.host === host) return;
+      this.#hosts.set(`${node}/${link}`, { node, link, host });
+      hasChanged = true;
+    };
+    for (const { id, host } of configuration.links) note(self, id, host);
+    for (const { node } of members)
+      for (const [link, { address }] of this.#peers.get(node)?.links.entries() ?? []) note(node, link, address?.host);
+    return hasChanged;
   }
 
   /** Releases the name of a node that is known to be down. */
