@@ -53,7 +53,8 @@ export function commandsAreHarmless(): Law {
       const isDisturbedSince = (time: number): boolean => disturbances.some((at) => at >= time && at <= world.now);
       const effect = event.type === 'seen' ? event.seen.effect : undefined;
       if (event.type === 'operation' && event.operation !== 'monitor') isIdle = false;
-      if (effect?.type === 'fence') isIdle = false;
+      // A new DC has not planned yet, and may be waiting for dc-deadtime.
+      if (effect?.type === 'fence' || (effect?.type === 'report' && effect.event === 'dc.elected')) isIdle = false;
       if (effect?.type === 'report' && effect.event === 'cluster.settled') [isIdle, idleAt] = [true, world.now];
       if (effect?.type === 'report' && effect.event === 'resource.failed' && effect.fields['operation'] === 'start')
         failed.add(String(effect.fields['node']));
