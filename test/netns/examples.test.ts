@@ -44,7 +44,10 @@ describe.skipIf(notHere !== undefined || process.env['LAB_EXAMPLES'] !== '1')(
         const [token] = /systole1\.\S+/u.exec(created) ?? [];
         for (const node of nodes.slice(1))
           await sh(node, `systole cluster join ${token} --address ${machines.lab.address(node)}`);
-        await Promise.all(nodes.map((node) => sh(node, 'systole cluster start')));
+        // The lab's machines skip this step of a real boot.
+        await Promise.all(
+          nodes.map((node) => sh(node, 'systemd-tmpfiles --create --prefix=/run/haproxy; systole cluster start')),
+        );
         await sh('n1', 'systole cluster wait_for_startup');
         await writeFile(
           join(machines.shared, `${name}.crm`),
