@@ -100,13 +100,17 @@ function operation(route: Route, request: Schema | undefined, response: Schema |
 
 /** The JSON schemas of `RouteBodies`, `ErrorBody` and every named type that they use. */
 function jsonSchemas(): Readonly<Record<string, Schema>> {
-  const { definitions } = createGenerator({
+  const generator = createGenerator({
     path: join(root, 'packages/api/src/route-catalog.ts'),
     tsconfig: join(root, 'tsconfig.json'),
     skipTypeCheck: true,
     additionalProperties: true,
     encodeRefs: false,
-  }).createSchema(['RouteBodies', 'ErrorBody']);
+  });
+  const definitions = {
+    ...generator.createSchema('RouteBodies').definitions,
+    ...generator.createSchema('ErrorBody').definitions,
+  };
   return JSON.parse(JSON.stringify(definitions).replaceAll('#/definitions/', '#/components/schemas/')) as Record<
     string,
     Schema
