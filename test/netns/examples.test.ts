@@ -10,7 +10,7 @@ import { notHere } from './cluster.ts';
 import { follow } from './manual-steps.ts';
 
 const eventually = (check: () => Promise<void>): Promise<void> =>
-  vi.waitFor(check, { timeout: 120_000, interval: 1000 });
+  vi.waitFor(check, { timeout: 90_000, interval: 1000 });
 
 describe.skipIf(notHere !== undefined || process.env['LAB_EXAMPLES'] !== '1')(
   'the example',
@@ -44,9 +44,14 @@ describe.skipIf(notHere !== undefined || process.env['LAB_EXAMPLES'] !== '1')(
         const [token] = /systole1\.\S+/u.exec(created) ?? [];
         for (const node of nodes.slice(1))
           await sh(node, `systole cluster join ${token} --address ${machines.lab.address(node)}`);
-        // The lab's machines skip this step of a real boot.
+        // The lab's machines skip these steps of a real boot.
         await Promise.all(
-          nodes.map((node) => sh(node, 'systemd-tmpfiles --create --prefix=/run/haproxy; systole cluster start')),
+          nodes.map((node) =>
+            sh(
+              node,
+              'systemd-tmpfiles --create --prefix=/run/haproxy; systemctl start systemd-journald-dev-log.socket systemd-journald; systole cluster start',
+            ),
+          ),
         );
         await sh('n1', 'systole cluster wait_for_startup');
         await writeFile(
