@@ -102,7 +102,7 @@ test.for([undefined, 2])(
   },
 );
 
-test('an old machine is kept out of a restored cluster, and is told why', () => {
+test('a restored cluster refuses an old machine, which reports the reason', () => {
   const text = transcriptOf(
     {},
     [2, operator({ type: 'restore', old: [3], oldAfterMs: 4000 })],
