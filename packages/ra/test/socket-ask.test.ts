@@ -41,7 +41,9 @@ async function ask(program: string | undefined): Promise<{ readonly code: unknow
     const child = execFile(script, [join(directory, 'socket')], { env: { PATH: directory } }, (error, stdout) =>
       resolve({ code: error?.code ?? 0, stdout }),
     );
-    child.stdin?.end(program === undefined ? '' : request);
+    // Without a program the script exits at once, and even an empty write would fail with EPIPE.
+    if (program === undefined) child.stdin?.destroy();
+    else child.stdin?.end(request);
   });
 }
 

@@ -129,6 +129,7 @@ export async function startOffer(offer: Offer): Promise<void> {
     detached: true,
     stdio: ['pipe', 'pipe', 'ignore'],
   });
+  child.stdin.on('error', () => undefined); // an early exit is reported below
   child.stdin.end(JSON.stringify(offer));
   const [first] = (await Promise.race([once(child.stdout, 'data'), once(child, 'close')])) as readonly unknown[];
   child.stdout.destroy();

@@ -175,6 +175,7 @@ async function localAddresses(): Promise<ReadonlySet<string>> {
 async function changeLoopback(verb: 'replace' | 'delete', ips: readonly string[]): Promise<void> {
   if (ips.length === 0) return;
   const running = runFile('ip', ['-batch', '-'], { timeout: programMs });
+  running.child.stdin?.on('error', () => undefined); // the exit status is more informative than EPIPE
   running.child.stdin?.end(ips.map((ip) => `address ${verb} ${ip}/${isIPv6(ip) ? 128 : 32} dev lo\n`).join(''));
   await running;
 }
