@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { allPrimitives } from '@systole/cib';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { imported } from '../../packages/cli/test/import/support.ts';
+import { imported } from '../../packages/takeover/test/import/support.ts';
 import { configured } from '../../packages/cli/test/support.ts';
 import { targetOf } from '../../packages/ra/agents/ipvs/checker/checks.ts';
 import { checksOf, parseRules } from '../../packages/ra/agents/ipvs/checker/rules.ts';

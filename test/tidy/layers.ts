@@ -18,7 +18,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   remote: ['kernel', 'cib', 'lrm', 'crm'],
   language: ['kernel', 'cib', 'pe', 'api'],
   diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'], // shared by the shell and the console
-  takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'diagnostics'],
+  takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'diagnostics'],
   node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics'],
   status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
   compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
@@ -42,8 +42,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'commands commands/agents commands/configure',
     'commands/history commands/resource interpreter recipes',
     'commands/cluster',
-    'import/keepalived import/ldirectord',
-    'editing import',
+    'editing',
     'shell',
     'options render',
   ],
@@ -105,6 +104,7 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
     'determinism',
   ],
   stonith: ['.', 'disk fencing', 'devices', 'contract'],
+  takeover: ['import/keepalived import/ldirectord', 'import', '.'],
 };
 
 /** Paths that may import Node.js modules. */
@@ -123,4 +123,5 @@ export const mayCalculate: Readonly<Record<string, readonly string[]>> = {
   messaging: ['node:crypto', 'node:zlib'],
   quorum: ['node:zlib'],
   node: ['node:zlib'], // storage/records.ts
+  takeover: ['node:net', 'node:path'], // to parse addresses and paths
 };

@@ -6,10 +6,10 @@ import { lint } from '@systole/diagnostics/lint/lint';
 import { printable, SystoleError } from '@systole/kernel';
 import { Session } from '@systole/language/session';
 import { host } from '../editing/editing-session.ts';
-import { importKeepalived } from '../import/keepalived/import-keepalived.ts';
-import type { Files } from '../import/keepalived/preprocess.ts';
-import { importLdirectord, type Names } from '../import/ldirectord/import-ldirectord.ts';
-import { formatFindings, type ImportResult } from '../import/report.ts';
+import { importKeepalived } from '@systole/takeover/import/keepalived/import-keepalived';
+import type { Files } from '@systole/takeover/import/keepalived/preprocess';
+import { importLdirectord, type Names } from '@systole/takeover/import/ldirectord/import-ldirectord';
+import { formatFindings, type ImportResult } from '@systole/takeover/import/report';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
 

@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { parseRules } from '../../../ra/agents/ipvs/checker/rules.ts';
 import { importKeepalived, type KeepalivedImport } from '../../src/import/keepalived/import-keepalived.ts';
 import type { ImportResult } from '../../src/import/report.ts';
-import { configured } from '../support.ts';
+import { configured } from '../../../diagnostics/test/support.ts';
 
 /** Imports `NODE.conf` for each entry of `nodes`, and checks that the result is valid. `others` are further files. */
 export function imported(

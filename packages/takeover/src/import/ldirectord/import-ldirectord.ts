@@ -1,6 +1,6 @@
 /** Translates `ldirectord.cf` into a clone of `ocf:systole:ipvs`. It does no I/O. */
 import { isIP, isIPv6 } from 'node:net';
-import type { Head } from '@systole/takeover/finding';
+import type { Head } from '../../finding.ts';
 import { Output } from '../output.ts';
 import { type ImportResult, malformed, Report } from '../report.ts';
 import {

@@ -1,6 +1,6 @@
 /** The report of an import: every setting that is lost, behaves differently or is not needed, with its file and line. */
 import { SystoleError } from '@systole/kernel';
-import type { Head } from '@systole/takeover/finding';
+import type { Head } from '../finding.ts';
 
 export interface Place {
   readonly file: string;

@@ -2,7 +2,7 @@
 import { emptyCib, exportCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { placed } from '../../../pe/test/support/cluster.ts';
-import { configured } from '../support.ts';
+import { configured } from '../../../diagnostics/test/support.ts';
 import { imported, instance } from './support.ts';
 
 /** Returns a function that places `web`, given `NODE ATTRIBUTE=VALUE` entries and its current node. */

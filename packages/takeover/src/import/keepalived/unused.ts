@@ -1,5 +1,5 @@
 /** Reports every directive that the translation did not read. */
-import type { Head } from '@systole/takeover/finding';
+import type { Head } from '../../finding.ts';
 import type { Directive } from './syntax.ts';
 
 /** The first row whose pattern matches the whole keyword applies. The text follows the keyword. */
