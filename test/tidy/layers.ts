@@ -38,10 +38,9 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   cli: [
     '.',
     'prompt tree',
-    'commands/takeover commands/backup',
-    'commands commands/agents commands/configure',
-    'commands/history commands/resource interpreter recipes',
-    'commands/cluster',
+    'commands commands/backup commands/report commands/takeover',
+    'commands/cib commands/configure commands/node commands/quorum commands/ra commands/stonith',
+    'commands/cluster commands/history commands/resource interpreter recipes',
     'editing',
     'shell',
     'options render',

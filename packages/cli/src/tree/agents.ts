@@ -1,8 +1,8 @@
 /** The `ra` level, and the `maintenance` level. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 
-const agentCommands = () => import('../commands/agents/ra.ts');
-const maintenanceCommands = () => import('../commands/cluster/maintenance.ts');
+const agentCommands = () => import('../commands/ra/ra.ts');
+const maintenanceCommands = () => import('../commands/maintenance.ts');
 
 export const ra: Level = {
   word: 'ra',
@@ -45,7 +45,7 @@ export const ra: Level = {
       summary: 'test an agent for OCF compliance',
       details: "The test starts and stops the agent's service on this node. Do not run it on a service that is in use.",
       arguments: [one('AGENT', 'agent'), any('NAME=VALUE', 'parameter')],
-      run: async (context, args) => (await import('../commands/agents/ra-test.ts')).test(context, args),
+      run: async (context, args) => (await import('../commands/ra/test-agent.ts')).test(context, args),
     },
   ],
 };

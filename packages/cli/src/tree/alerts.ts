@@ -10,7 +10,7 @@ export const alert: Level = {
       answers: true,
       summary: 'send a test notification from this node to the recipients of one alert or all alerts',
       arguments: [optional('ALERT', 'id')],
-      run: async (context, args) => await (await import('../commands/cluster/alerts.ts')).testAlerts(context, args),
+      run: async (context, args) => await (await import('../commands/alert.ts')).testAlerts(context, args),
     },
   ],
 };

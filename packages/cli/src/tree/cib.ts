@@ -2,7 +2,7 @@
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 import { importOptions } from '../options/configure.ts';
 
-const cibCommands = () => import('../commands/configure/cib.ts');
+const cibCommands = () => import('../commands/cib/cib.ts');
 
 export const cib: Level = {
   word: 'cib',
@@ -25,7 +25,7 @@ export const cib: Level = {
         'the policy engine input of that transition.',
       options: importOptions,
       arguments: [optional('[--adopt] FILE|TRANSITION', 'file'), optional('NAME', 'text')],
-      run: async (context, args) => (await import('../commands/configure/cib-import.ts')).importCopy(context, args),
+      run: async (context, args) => (await import('../commands/cib/import.ts')).importCopy(context, args),
     },
     {
       word: 'new',

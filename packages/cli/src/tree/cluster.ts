@@ -13,10 +13,10 @@ import {
 
 const setupCommands = () => import('../commands/cluster/setup.ts');
 const wholeCluster = () => import('../commands/cluster/whole-cluster.ts');
-const netCommands = () => import('../commands/cluster/net.ts');
-const keyCommands = () => import('../commands/cluster/key.ts');
+const netCommands = () => import('../commands/net.ts');
+const keyCommands = () => import('../commands/key.ts');
 const clusterCommands = () => import('../commands/cluster/cluster.ts');
-const quorumCommands = () => import('../commands/cluster/quorum.ts');
+const quorumCommands = () => import('../commands/quorum/quorum.ts');
 const nameCommands = () => import('../commands/cluster/rename-and-compare.ts');
 
 export const cluster: Level = {
@@ -315,7 +315,7 @@ export const key: Level = {
       changesMachine: true,
       summary: 'generate a key file to copy to all nodes',
       arguments: [one('FILE', 'file')],
-      run: async (context, args) => (await setupCommands()).generateKey(context, args),
+      run: async (context, args) => (await keyCommands()).generateKey(context, args),
     },
     {
       word: 'rotate',

@@ -8,7 +8,7 @@ const commitCommands = () => import('../editing/commit.ts');
 const showCommands = () => import('../commands/configure/show.ts');
 const schemaCommands = () => import('../commands/configure/schema.ts');
 const graphCommands = () => import('../commands/configure/graph.ts');
-const agentCommands = () => import('../commands/agents/ra.ts');
+const agentCommands = () => import('../commands/ra/ra.ts');
 const configurationCommands = () => import('../commands/history/configurations.ts');
 
 /** A statement of the configuration language; the parser validates its arguments. */

@@ -1,8 +1,8 @@
 /** The `stonith` level. */
 import { type Level, one, optional } from '../interpreter/command-tree.ts';
 
-const nodeCommands = () => import('../commands/cluster/node.ts');
-const fencingCommands = () => import('../commands/cluster/fencing.ts');
+const nodeCommands = () => import('../commands/node/node.ts');
+const fencingCommands = () => import('../commands/stonith/stonith.ts');
 
 export const fence: Level = {
   word: 'stonith',
@@ -66,8 +66,7 @@ export const fence: Level = {
         'rejoined with a new boot, which "systole resilience" then shows as proof. Run it on another node.',
       arguments: [one('NODE', 'node')],
       needsCluster: true,
-      run: async (context, args) =>
-        await (await import('../commands/cluster/prove-fencing.ts')).proveFencing(context, args),
+      run: async (context, args) => await (await import('../commands/stonith/prove.ts')).proveFencing(context, args),
     },
     {
       word: 'trust',

@@ -148,7 +148,7 @@ export const history: Level = {
       word: 'fencing',
       summary: 'show the fencing history',
       arguments: [],
-      run: async (context) => (await import('../commands/cluster/fencing.ts')).showFencing(context),
+      run: async (context) => (await import('../commands/stonith/stonith.ts')).showFencing(context),
     },
   ],
 };

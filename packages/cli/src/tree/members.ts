@@ -3,7 +3,7 @@ import { any, type Command, type Level, many, one } from '../interpreter/command
 import { addDeviceOptions, addressOptions, drainOptions } from '../options/members.ts';
 
 const members = () => import('../commands/cluster/members.ts');
-const quorumSettings = () => import('../commands/cluster/quorum-settings.ts');
+const quorumSettings = () => import('../commands/quorum/settings.ts');
 
 const online =
   'All nodes must be online. No service is interrupted. If the command is interrupted, repeat it on the same node.';

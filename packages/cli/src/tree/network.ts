@@ -7,7 +7,7 @@ import {
   revokeSessionsOptions,
 } from '../options/network.ts';
 
-const metricsCommands = () => import('../commands/cluster/metrics.ts');
+const metricsCommands = () => import('../commands/metrics.ts');
 
 export const metrics: Level = {
   word: 'metrics',
@@ -34,7 +34,7 @@ export const metrics: Level = {
   ],
 };
 
-const consoleCommands = () => import('../commands/cluster/console.ts');
+const consoleCommands = () => import('../commands/console.ts');
 
 export const webConsole: Level = {
   word: 'console',

@@ -2,7 +2,7 @@
 import { any, type Level, one, optional, valueCommand } from '../interpreter/command-tree.ts';
 import { rebootOptions } from '../options/node-reboot.ts';
 
-const nodeCommands = () => import('../commands/cluster/node.ts');
+const nodeCommands = () => import('../commands/node/node.ts');
 const valueCommands = () => import('../commands/resource/values.ts');
 
 export const node: Level = {
@@ -58,7 +58,7 @@ export const node: Level = {
       arguments: [],
       isRaw: true,
       needsCluster: true,
-      run: async (context, args) => (await import('../commands/cluster/reboot.ts')).reboot(context, args),
+      run: async (context, args) => (await import('../commands/node/reboot.ts')).reboot(context, args),
     },
     {
       word: 'fence',
@@ -73,7 +73,7 @@ export const node: Level = {
       details: '"off" cuts the power without stopping the resources first, like "node fence NODE off".',
       arguments: [one('on|off|status', ['on', 'off', 'status']), one('NODE', 'node')],
       needsCluster: true,
-      run: async (context, args) => await (await import('../commands/cluster/power.ts')).power(context, args),
+      run: async (context, args) => await (await import('../commands/node/power.ts')).power(context, args),
     },
     {
       word: 'clearstate',

@@ -1,7 +1,7 @@
 /** The `remote` level: nodes that run resources but do not vote. */
 import { type Level, one, optional } from '../interpreter/command-tree.ts';
 
-const remoteCommands = () => import('../commands/cluster/remote.ts');
+const remoteCommands = () => import('../commands/remote.ts');
 
 export const remote: Level = {
   word: 'remote',

@@ -163,7 +163,7 @@ export const root: Level = {
       options: explainOptions,
       arguments: [one('RESOURCE|NODE', 'resource|node'), optional('NODE', 'node')],
       isRaw: true,
-      run: async (context, args) => (await import('../commands/history/explain.ts')).explain(context, args),
+      run: async (context, args) => (await import('../commands/explain.ts')).explain(context, args),
     },
     {
       word: 'rule',
@@ -173,7 +173,7 @@ export const root: Level = {
       options: ruleOptions,
       arguments: [any('check ID', 'id')],
       isRaw: true,
-      run: async (context, args) => (await import('../commands/rules.ts')).checkRules(context, args),
+      run: async (context, args) => (await import('../commands/rule.ts')).checkRules(context, args),
     },
     {
       word: 'availability',
@@ -182,14 +182,14 @@ export const root: Level = {
       options: availabilityOptions,
       arguments: [any('RESOURCE', 'resource')],
       isRaw: true,
-      run: async (context, args) => (await import('../commands/history/availability.ts')).availability(context, args),
+      run: async (context, args) => (await import('../commands/availability.ts')).availability(context, args),
     },
     {
       word: 'report',
       summary: 'create a support archive of configuration, status, events and transitions, with secrets redacted',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) =>
-        (await import('../commands/history/report.ts')).report(context.withoutShadow(), args),
+        (await import('../commands/report/report.ts')).report(context.withoutShadow(), args),
     },
     {
       word: 'ls',
@@ -224,7 +224,7 @@ export const root: Level = {
       word: 'completion',
       summary: 'print the completion script for bash, zsh or fish',
       arguments: [one('SHELL', ['bash', 'zsh', 'fish'])],
-      run: async (context, args) => (await import('../commands/completion-scripts.ts')).script(context, args),
+      run: async (context, args) => (await import('../commands/completion.ts')).script(context, args),
     },
   ],
 };

@@ -1,7 +1,7 @@
 /** The `sbd` level: watchdog and storage-based fencing. */
 import { any, type Level, many, one } from '../interpreter/command-tree.ts';
 
-const sbdCommands = () => import('../commands/cluster/sbd.ts');
+const sbdCommands = () => import('../commands/sbd.ts');
 
 export const sbd: Level = {
   word: 'sbd',

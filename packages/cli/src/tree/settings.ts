@@ -2,8 +2,8 @@
 import { valuesOf } from '../shell/settings.ts';
 import { any, type Argument, type Command, type Level, one, optional } from '../interpreter/command-tree.ts';
 
-const settingsCommands = () => import('../commands/settings.ts');
-const scriptCommands = () => import('../commands/configure/recipes.ts');
+const settingsCommands = () => import('../commands/options.ts');
+const scriptCommands = () => import('../commands/script.ts');
 
 const meanings = {
   editor: 'the editor for configure edit (default: $VISUAL or $EDITOR)',

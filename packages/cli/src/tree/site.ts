@@ -1,10 +1,10 @@
 /** The `site` level: tickets, which decide at which site a resource may run. */
-import type { TicketAction } from '../commands/cluster/ticket.ts';
+import type { TicketAction } from '../commands/site.ts';
 import { UsageError } from '../shell/failure.ts';
 import { type Command, type Level, one, optional } from '../interpreter/command-tree.ts';
 
-const setupCommands = () => import('../commands/cluster/setup.ts');
-const ticketCommands = () => import('../commands/cluster/ticket.ts');
+const keyCommands = () => import('../commands/key.ts');
+const ticketCommands = () => import('../commands/site.ts');
 
 const action = (word: TicketAction, summary: string): Command => ({
   word,
@@ -23,7 +23,7 @@ export const site: Level = {
       details: 'The site key is used only for tickets. It does not give access to cluster traffic.',
       arguments: [one('FILE', 'file')],
       run: async (context, args) =>
-        (await setupCommands()).generateKey(context, args, 'every node of every site, and to the arbiters'),
+        (await keyCommands()).generateKey(context, args, 'every node of every site, and to the arbiters'),
     },
     {
       word: 'ticket',

@@ -2,7 +2,7 @@
 import type { EventRow, StatusReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { expect, test } from 'vitest';
-import { readable } from '../../src/commands/history/report.ts';
+import { readable } from '../../src/commands/report/report.ts';
 import { events } from '../../src/commands/history/timeline.ts';
 import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
 import { renderStatus } from '../../src/render/status.ts';

@@ -21,7 +21,7 @@ import { secretsDirectory } from '../../shell/secret-files.ts';
 import { present } from '../../shell/time-zone.ts';
 import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
-import { configurationAfter } from '../configure/cib-import.ts';
+import { configurationAfter } from '../cib/import.ts';
 import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
 import { restoreOwnership } from './ownership.ts';
 import { restoredSettings } from './restored-settings.ts';

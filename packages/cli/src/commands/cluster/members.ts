@@ -9,6 +9,7 @@ import {
   planMemberChange,
   twoNodeMode,
 } from '@systole/language/procedures/members';
+import { noNode } from '@systole/language/edits/operation';
 import { drainOptions } from '../../options/members.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
@@ -19,7 +20,6 @@ import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { remainingSteps } from './cluster-settings.ts';
 import { bothNeededStep, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
-import { noNode } from './node.ts';
 
 function readRequest(kind: MemberRequest['kind'], args: readonly string[]): MemberRequest {
   const { values, positionals } = readCommandOptions(args, drainOptions, { allowPositionals: true });

@@ -1,5 +1,4 @@
-/** `systole cluster init`, `join` and `token`, and `key generate`: sets up a machine as a cluster node. */
-import { randomBytes } from 'node:crypto';
+/** `systole cluster init`, `join` and `token`: sets up a machine as a cluster node. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
@@ -29,7 +28,7 @@ import {
   markerOf,
   revokeOffers,
 } from './invitation.ts';
-import { isKeyLine, tokenKey } from './key.ts';
+import { isKeyLine, newKey, tokenKey, writeKey } from './key-file.ts';
 import { networkPreflight, preflight } from './preflight.ts';
 import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
 
@@ -37,29 +36,6 @@ export const DIRECTORY = '/etc/systole';
 const PORT = 5405;
 /** Default multicast group, from the administratively scoped range (RFC 2365). */
 const GROUP = '239.255.77.1';
-
-// --- the cluster key -------------------------------------------------------------------------------------------
-
-export const newKey = (): string => randomBytes(32).toString('hex');
-
-/** Never overwrites an existing key, because nodes with different keys cannot communicate. */
-export function writeKey(file: string, key: string): void {
-  try {
-    writeFileSync(file, `${key}\n`, { mode: 0o600, flag: 'wx' });
-  } catch (error) {
-    const exists = (error as NodeJS.ErrnoException).code === 'EEXIST';
-    const message = exists
-      ? `${file} already exists; refusing to overwrite a key`
-      : `cannot write ${file}: ${(error as Error).message}`;
-    throw new SystoleError(exists ? 'refused' : 'failed', message, { cause: error });
-  }
-}
-
-export function generateKey(context: Context, args: readonly string[], where = 'every node'): void {
-  const [file = ''] = args;
-  writeKey(file, newKey());
-  context.answer({ file }, `wrote ${file}; copy it to ${where} with mode 0600`);
-}
 
 // --- init and join ---------------------------------------------------------------------------------------------
 

@@ -20,7 +20,8 @@ import {
 } from '@systole/takeover/corosync-conf';
 import { corosyncGrace } from '@systole/takeover/corosync-grace';
 import { siteEnvironment } from '@systole/takeover/site-environment';
-import { DIRECTORY, newKey, readToken, writeKey, writeToken } from '../cluster/setup.ts';
+import { newKey, writeKey } from '../cluster/key-file.ts';
+import { DIRECTORY, readToken, writeToken } from '../cluster/setup.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
 import { outputOf, textOf } from './machine.ts';
 

@@ -15,8 +15,8 @@ import { waitUntilIdle } from '../../shell/wait.ts';
 import { type Adoption, adoptionOf, withMaintenance, withoutAttributes } from '@systole/takeover/adoption';
 import type { Port } from '@systole/takeover/drive';
 import type { Phase, Step, World } from '@systole/takeover/steps';
-import { type AdoptionReport, adoptServices } from '../configure/cib-adopt.ts';
-import { configurationAfter, readXml } from '../configure/cib-import.ts';
+import { type AdoptionReport, adoptServices } from '../cib/adopt.ts';
+import { configurationAfter, readXml } from '../cib/import.ts';
 import { withCorosyncGrace } from './grace.ts';
 import { freezeOld, hasController, inspectOldCluster, restoreOld } from './old-cluster.ts';
 

@@ -9,7 +9,7 @@ import { absenceOf } from '../../shell/installed-agents.ts';
 import type { TakeoverFinding } from '@systole/takeover/finding';
 import { graceFindings } from './grace.ts';
 import { scsiNodelist } from '@systole/takeover/scsi-keys';
-import { scsiEvidence } from '../configure/scsi-evidence.ts';
+import { scsiEvidence } from '../cib/scsi-evidence.ts';
 
 /** Adds the sbin directories, so that administrative programs are found for any user. */
 export const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };

@@ -1,10 +1,10 @@
 /** `systole console`: enables and disables the web console on this node, and creates and revokes sign-ins. */
 import type { ConsoleAccess, ConsoleCeiling } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import { readCommandOptions } from '../../shell/command-options.ts';
-import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { consoleLinkOptions, enableConsoleOptions, revokeSessionsOptions } from '../../options/network.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
+import type { Context } from '../shell/context.ts';
+import { UsageError } from '../shell/failure.ts';
+import { consoleLinkOptions, enableConsoleOptions, revokeSessionsOptions } from '../options/network.ts';
 
 const ceilings: readonly string[] = ['look', 'operate', 'configure'] satisfies readonly ConsoleCeiling[];
 

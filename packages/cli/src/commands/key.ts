@@ -1,16 +1,23 @@
-/** `systole key rotate` and `key status`: online rotation of the cluster key. */
+/** `systole key`: generates a key, and rotates the cluster key without downtime. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeyReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { table } from '../../render/table.ts';
-import type { Context } from '../../shell/context.ts';
-import { rotateKeyOptions } from '../../options/cluster.ts';
-import { readCommandOptions } from '../../shell/command-options.ts';
+import { table } from '../render/table.ts';
+import type { Context } from '../shell/context.ts';
+import { rotateKeyOptions } from '../options/cluster.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
+import { newKey, writeKey } from './cluster/key-file.ts';
 
 /** Interval between polls of the rotation's progress. */
 const POLL_INTERVAL_MS = 100;
 /** How long to wait before reporting what blocks the rotation. With all members online it takes well under a second. */
 const TIMEOUT_MS = 10_000;
+
+export function generateKey(context: Context, args: readonly string[], where = 'every node'): void {
+  const [file = ''] = args;
+  writeKey(file, newKey());
+  context.answer({ file }, `wrote ${file}; copy it to ${where} with mode 0600`);
+}
 
 export async function rotateKey(context: Context, args: readonly string[]): Promise<void> {
   const without = readWithout(args);
@@ -67,20 +74,3 @@ export function renderKeys({ keys, primary, rotation, members, waiting }: KeyRep
     .filter((line) => line !== '')
     .join('\n');
 }
-
-/** Returns the line of a key file that goes into a join token. @throws SystoleError during a key rotation. */
-export function tokenKey(content: string): string {
-  if (content.includes('#systole rotation'))
-    throw new SystoleError(
-      'refused',
-      'a key rotation is in progress; try again when systole key status shows only one key',
-    );
-  const [first = ''] = content.split('\n').flatMap((line) => {
-    const key = line.replace(/#.*/, '').trim();
-    return key === '' ? [] : [key];
-  });
-  return first;
-}
-
-/** Whether the text has the key format of key files and join tokens: 64 hex digits, optionally prefixed with `ID:`. */
-export const isKeyLine = (text: string): boolean => /^(?:\d{1,5}:)?[0-9a-f]{64}$/.test(text);

@@ -7,7 +7,7 @@ import type { Context } from '../../shell/context.ts';
 import { type StoredDecision, isStoredInput, readStoredDecision } from '../../shell/stored-decision.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { readPacked } from '../../shell/compressed-file.ts';
-import type { After } from './cib-adopt.ts';
+import type { After } from './adopt.ts';
 import { agreeToConnections } from './imported-connections.ts';
 import { decidedFrom, namesTransition } from '../history/policy-inputs.ts';
 import { saveShadow } from '../history/transition.ts';
@@ -48,7 +48,7 @@ async function importAdopted(context: Context, [file, more]: readonly string[]):
   const cib = readXml(context, file, readText(context, file));
   const after = await configurationAfter(context, cib, true);
   if (after === undefined) return exitStatus.failed;
-  return await (await import('./cib-adopt.ts')).adopt(context, file, cib, after);
+  return await (await import('./adopt.ts')).adopt(context, file, cib, after);
 }
 
 async function importDecision(
@@ -69,7 +69,7 @@ export function readXml(context: Context, file: string, text: string): Cib {
 async function takeOver(context: Context, file: string, cib: Cib): Promise<void> {
   const after = await configurationAfter(context, cib);
   if (after === undefined) return;
-  if (cib.status.nodes.length > 0) await (await import('./cib-adopt.ts')).warnOfLoss(context, file, cib, after);
+  if (cib.status.nodes.length > 0) await (await import('./adopt.ts')).warnOfLoss(context, file, cib, after);
   await commit(context, `cib import ${file}`, after.live, after.cib, undefined, 'import');
 }
 

@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FencingProof, StatusReport } from '@systole/api';
 import { sh, SystoleError } from '@systole/kernel';
+import { noNode } from '@systole/language/edits/operation';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { interruptible } from '../../shell/interrupt.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
 import { emptied } from '../../shell/wanted-state.ts';
-import { noNode } from './node.ts';
 
 /** The default limit for moving the resources, and again for the boot, which can take minutes. */
 const waitMs = 900_000;

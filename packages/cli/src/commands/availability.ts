@@ -3,13 +3,13 @@ import { monthOf } from '@systole/api/console';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import { measure } from '@systole/diagnostics/history/availability';
-import { table } from '../../render/table.ts';
+import { table } from '../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
-import { readCommandOptions } from '../../shell/command-options.ts';
-import type { Context } from '../../shell/context.ts';
-import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { timeline } from './timeline.ts';
-import { availabilityOptions } from '../../options/root.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
+import type { Context } from '../shell/context.ts';
+import { exitStatus, UsageError } from '../shell/failure.ts';
+import { timeline } from './history/timeline.ts';
+import { availabilityOptions } from '../options/root.ts';
 
 export async function availability(context: Context, args: readonly string[]): Promise<number> {
   const { values, positionals } = readCommandOptions(args, availabilityOptions, { allowPositionals: true });

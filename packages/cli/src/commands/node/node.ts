@@ -49,8 +49,6 @@ const stateOf = (node: NodeRow): string =>
     .filter((word) => word !== '')
     .join(', ');
 
-export { noNode };
-
 export async function standby(context: Context, args: readonly string[]): Promise<void> {
   const { names, isTransient } = standbyArguments(args);
   const nodes = await nodesOf(context, names);

@@ -19,15 +19,15 @@ import {
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
-import { table } from '../../render/table.ts';
+import { table } from '../render/table.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
-import { liveCib } from '../../shell/change.ts';
-import type { Context } from '../../shell/context.ts';
-import { exitStatus } from '../../shell/failure.ts';
-import { interruptible } from '../../shell/interrupt.ts';
-import { statusNow, waitIfAsked } from '../../shell/wait.ts';
-import { warnOfTickets } from '../../shell/ticket-warnings.ts';
-import { present } from '../../shell/time-zone.ts';
+import { liveCib } from '../shell/change.ts';
+import type { Context } from '../shell/context.ts';
+import { exitStatus } from '../shell/failure.ts';
+import { interruptible } from '../shell/interrupt.ts';
+import { statusNow, waitIfAsked } from '../shell/wait.ts';
+import { warnOfTickets } from '../shell/ticket-warnings.ts';
+import { present } from '../shell/time-zone.ts';
 import { type TicketEdit, ticketEdits, withoutTicket, withTicketEdits } from '@systole/language/edits/tickets';
 
 export type TicketAction =

@@ -10,15 +10,15 @@ import { didYouMean } from '@systole/language/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
 import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
-import { table } from '../../render/table.ts';
-import { liveCib } from '../../shell/change.ts';
-import { readCommandOptions } from '../../shell/command-options.ts';
-import type { Context } from '../../shell/context.ts';
-import type { StoredDecision } from '../../shell/stored-decision.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { clusterTimeZone } from '../../shell/time-zone.ts';
-import { decidedFrom, inputFile } from './policy-inputs.ts';
-import { explainOptions } from '../../options/root.ts';
+import { table } from '../render/table.ts';
+import { liveCib } from '../shell/change.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
+import type { Context } from '../shell/context.ts';
+import type { StoredDecision } from '../shell/stored-decision.ts';
+import { UsageError } from '../shell/failure.ts';
+import { clusterTimeZone } from '../shell/time-zone.ts';
+import { decidedFrom, inputFile } from './history/policy-inputs.ts';
+import { explainOptions } from '../options/root.ts';
 
 export async function explain(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, explainOptions, { allowPositionals: true });

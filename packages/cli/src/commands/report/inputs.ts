@@ -5,7 +5,7 @@ import { maskSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
 import { describeFailure } from '../../shell/failure.ts';
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
-import { savedInputsIn, type SavedInput } from './policy-inputs.ts';
+import { savedInputsIn, type SavedInput } from '../history/policy-inputs.ts';
 
 /** Limits on the number and stored size of inputs: enough to find a cause, while keeping the archive small. */
 const inputsMax = 50;

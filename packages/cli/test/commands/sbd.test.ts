@@ -4,9 +4,9 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
-import { diskFolder, newDiskFile } from '../../../../../test/support/disk-folder.ts';
+import { diskFolder, newDiskFile } from '../../../../test/support/disk-folder.ts';
 
-const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
+const program = fileURLToPath(new URL('../../bin/systole.js', import.meta.url));
 const directory = diskFolder('sbd');
 afterAll(() => {
   rmSync(directory, { recursive: true, force: true });

@@ -2,12 +2,13 @@
 import type { KeyReport, NetworkRequest } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
-import { isKeyLine, keyStatus, rotateKey, tokenKey } from '../../../src/commands/cluster/key.ts';
-import { addLink, getValue, removeLink, setValue, updateLink } from '../../../src/commands/cluster/net.ts';
-import { Context } from '../../../src/shell/context.ts';
-import type { Terminal } from '../../../src/shell/terminal.ts';
-import { readOptions } from '../../../src/shell/options.ts';
-import { quietTerminal } from '../../support.ts';
+import { isKeyLine, tokenKey } from '../../src/commands/cluster/key-file.ts';
+import { keyStatus, rotateKey } from '../../src/commands/key.ts';
+import { addLink, getValue, removeLink, setValue, updateLink } from '../../src/commands/net.ts';
+import { Context } from '../../src/shell/context.ts';
+import type { Terminal } from '../../src/shell/terminal.ts';
+import { readOptions } from '../../src/shell/options.ts';
+import { quietTerminal } from '../support.ts';
 
 const network = {
   links: [0, 2].map((id) => ({ id, mode: 'auto', priority: 0, mtu: 1500 })),

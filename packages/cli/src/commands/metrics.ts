@@ -3,10 +3,10 @@
  * configuration.
  */
 import type { MetricsAccess, MetricsRequest, OpenToAll } from '@systole/api';
-import { readCommandOptions } from '../../shell/command-options.ts';
-import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { enableMetricsOptions } from '../../options/network.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
+import type { Context } from '../shell/context.ts';
+import { UsageError } from '../shell/failure.ts';
+import { enableMetricsOptions } from '../options/network.ts';
 
 const directory = '/etc/prometheus';
 

@@ -4,11 +4,11 @@ import { SystoleError } from '@systole/kernel';
 import { LanguageProblem } from '@systole/language/problem';
 import { Session } from '@systole/language/session';
 import { didYouMean } from '@systole/language/suggest';
-import { fill, readParameters, type Recipe } from '../../recipes/recipe.ts';
-import { recipes } from '../../recipes/recipes.ts';
-import { table } from '../../render/table.ts';
-import { commit, liveCib } from '../../shell/change.ts';
-import type { Context } from '../../shell/context.ts';
+import { fill, readParameters, type Recipe } from '../recipes/recipe.ts';
+import { recipes } from '../recipes/recipes.ts';
+import { table } from '../render/table.ts';
+import { commit, liveCib } from '../shell/change.ts';
+import type { Context } from '../shell/context.ts';
 
 export function list(context: Context): void {
   context.answer(

@@ -1,7 +1,7 @@
 /** `systole alert test`: sends a test notification from this node and reports the result for each recipient. */
-import type { Context } from '../../shell/context.ts';
-import { exitStatus } from '../../shell/failure.ts';
-import { table } from '../../render/table.ts';
+import type { Context } from '../shell/context.ts';
+import { exitStatus } from '../shell/failure.ts';
+import { table } from '../render/table.ts';
 
 export async function testAlerts(context: Context, [alert]: readonly string[]): Promise<number> {
   const rows = await context.client.testAlerts(alert);

@@ -16,10 +16,10 @@ import { SystoleError } from '@systole/kernel';
 import { parseDefinition } from '@systole/language/parse';
 import { readText } from '@systole/language/words';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
-import { table } from '../../render/table.ts';
-import { changeConfiguration } from '../../shell/change.ts';
-import type { Context } from '../../shell/context.ts';
-import { exitStatus, UsageError } from '../../shell/failure.ts';
+import { table } from '../render/table.ts';
+import { changeConfiguration } from '../shell/change.ts';
+import type { Context } from '../shell/context.ts';
+import { exitStatus, UsageError } from '../shell/failure.ts';
 
 interface Address extends RemoteAddress {
   readonly node: string;

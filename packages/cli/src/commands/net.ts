@@ -1,20 +1,20 @@
 /** `systole net`: shows members and links, and changes the network settings of all nodes without downtime. */
 import { copyFileSync } from 'node:fs';
 import { SystoleError } from '@systole/kernel';
-import { table } from '../../render/table.ts';
-import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { changeOnAllNodes } from './cluster-settings.ts';
+import { table } from '../render/table.ts';
+import type { Context } from '../shell/context.ts';
+import { UsageError } from '../shell/failure.ts';
+import { changeOnAllNodes } from './cluster/cluster-settings.ts';
 
 export async function showNetwork(context: Context): Promise<void> {
   const facts = await context.client.messaging();
-  const { renderNetwork } = await import('../../render/network.ts');
+  const { renderNetwork } = await import('../render/network.ts');
   context.answer(facts, () => renderNetwork(facts));
 }
 
 export async function showLinks(context: Context, args: readonly string[]): Promise<void> {
   const facts = await context.client.messaging();
-  const { linksOf, renderLinks } = await import('../../render/network.ts');
+  const { linksOf, renderLinks } = await import('../render/network.ts');
   const all = linksOf(facts);
   const [wanted] = args;
   const shown = wanted === undefined ? all : all.filter(({ link }) => String(link) === wanted);

@@ -11,11 +11,11 @@ import { fileURLToPath } from 'node:url';
 import type { SelfFencingReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { type Document, parseDocument } from 'yaml';
-import { table } from '../../render/table.ts';
-import type { Context } from '../../shell/context.ts';
-import { nodeFilePath } from '../../shell/node-file.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { checkNodeFile } from './check-node-file.ts';
+import { table } from '../render/table.ts';
+import type { Context } from '../shell/context.ts';
+import { nodeFilePath } from '../shell/node-file.ts';
+import { UsageError } from '../shell/failure.ts';
+import { checkNodeFile } from './cluster/check-node-file.ts';
 
 const DISKS_MAX = 3;
 /** Timeout for one disk command. A slower disk is unusable for fencing. */
@@ -47,7 +47,7 @@ interface Found {
 
 /** Locates the daemon's disk program, either in the source tree or in the built distribution. */
 function diskCommandProgram(): string {
-  const places = ['../../../../daemon/src/host/disk/disk-command-process.ts', '../daemon/src/disk-command-process.js'];
+  const places = ['../../../daemon/src/host/disk/disk-command-process.ts', '../daemon/src/disk-command-process.js'];
   const found = places.map((path) => fileURLToPath(new URL(path, import.meta.url))).find((path) => existsSync(path));
   if (found === undefined)
     throw new SystoleError('notFound', 'the systoled programs are not installed on this machine');

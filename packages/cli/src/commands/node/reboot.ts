@@ -22,7 +22,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { newRun } from '../../shell/turn.ts';
-import { controlDaemon } from './daemon-service.ts';
+import { controlDaemon } from '../cluster/daemon-service.ts';
 import { bootId, machineProblem, neededRestart, rebootMachine, runUpdate } from './reboot-machine.ts';
 
 const POLL_MS = 500;

@@ -1,8 +1,9 @@
 /** `systole node power`: switches a node's power through its fence devices, or shows its state. */
 import { SystoleError } from '@systole/kernel';
+import { noNode } from '@systole/language/edits/operation';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { fence, noNode } from './node.ts';
+import { fence } from './node.ts';
 
 export async function power(context: Context, args: readonly string[]): Promise<number> {
   const [action = '', target = ''] = args;

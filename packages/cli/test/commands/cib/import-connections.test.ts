@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cib, Change } from '@systole/cib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { importCopy } from '../../../src/commands/configure/cib-import.ts';
+import { importCopy } from '../../../src/commands/cib/import.ts';
 import { lint } from '@systole/diagnostics/lint/lint';
 import type { Context } from '../../../src/shell/context.ts';
 import { configured } from '../../support.ts';

@@ -7,7 +7,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { clusterSettings } from '../../shell/procedure.ts';
-import { changeOnAllNodes, remainingSteps, untilVotesSettle } from './cluster-settings.ts';
+import { changeOnAllNodes, remainingSteps, untilVotesSettle } from '../cluster/cluster-settings.ts';
 import { addDeviceOptions } from '../../options/members.ts';
 
 type Device = NonNullable<QuorumSettingsChange['device']>;

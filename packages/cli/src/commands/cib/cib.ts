@@ -1,4 +1,4 @@
-/** `systole cib`: XML export and shadow copies. Import is in `cib-import.ts`. */
+/** `systole cib`: XML export and shadow copies. Import is in `import.ts`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';

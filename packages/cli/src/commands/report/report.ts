@@ -19,8 +19,8 @@ import { describeFailure } from '../../shell/failure.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
 import { liveQuorumFacts } from '../../shell/quorum-facts.ts';
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
-import { collectInputs } from './report-inputs.ts';
-import { timeline } from './timeline.ts';
+import { collectInputs } from './inputs.ts';
+import { timeline } from '../history/timeline.ts';
 
 export async function report(context: Context, args: readonly string[]): Promise<void> {
   const name = `systole-report-${new Date().toISOString().replace(/[:T]/g, '-').slice(0, 19)}`;
