@@ -12,6 +12,6 @@ export const quietTerminal: Terminal = {
   isInteractive: false,
   isTerminal: false,
   ask: () => Promise.resolve('no'),
-  lend: (run) => run(),
+  suspend: (run) => run(),
   readInput: () => '',
 };

@@ -31,8 +31,8 @@ const outages = (cib: Cib, known: readonly string[] = []) => outagesIn(cib, know
 
 describe('an outage', () => {
   const sited = { others: `<primitive id="vip" ${agent}/>`, constraints: needsTicket };
-  const lease = (loan: string): string =>
-    `<ticket_state id="T" granted="false" systole-term="3" systole-loan="${loan} 1 1"/>`;
+  const lease = (value: string): string =>
+    `<ticket_state id="T" granted="false" systole-term="3" systole-loan="${value} 1 1"/>`;
 
   test.for([
     ['runs', { history: started }, []],

@@ -13,7 +13,7 @@ function cluster(): Bus {
   return bus;
 }
 
-const lent = (until: number, more: Partial<TicketState> = {}): TicketState => ({
+const leased = (until: number, more: Partial<TicketState> = {}): TicketState => ({
   id: 'T',
   isGranted: true,
   other: { owner: '1', expires: String(start + until) },
@@ -33,22 +33,22 @@ const timers = (bus: Bus) => bus.effects('alpha', 'startTimer').filter(({ id }) 
 
 test('a renewal does not run the policy engine, and the cluster stays idle', () => {
   const bus = cluster();
-  write(bus, lent(20));
+  write(bus, leased(20));
   const asked = questions(bus);
   bus.now = 10_000;
-  write(bus, lent(30));
+  write(bus, leased(30));
   expect(questions(bus)).toBe(asked);
   expect(bus.node('alpha').controller.state.isSettled).toBe(true);
   expect(timers(bus).map(({ delayMs }) => delayMs)).toEqual([20_000, 20_000]);
 });
 
 test.each([
-  ['granted', lent(20, { isGranted: false }), lent(20)],
-  ['revoked', lent(20), lent(20, { isGranted: false })],
-  ['in standby', lent(20), lent(20, { isStandby: true })],
-  ['renewed after it expired', lent(-5), lent(20)],
-  ['shortened', lent(20), lent(-5)],
-  ['no longer guarded', lent(-5), lent(-5, { other: { owner: '1', expires: '1', 'systole-guard': 'off' } })],
+  ['granted', leased(20, { isGranted: false }), leased(20)],
+  ['revoked', leased(20), leased(20, { isGranted: false })],
+  ['in standby', leased(20), leased(20, { isStandby: true })],
+  ['renewed after it expired', leased(-5), leased(20)],
+  ['shortened', leased(20), leased(-5)],
+  ['no longer guarded', leased(-5), leased(-5, { other: { owner: '1', expires: '1', 'systole-guard': 'off' } })],
 ])('the policy engine runs when a ticket is %s', (_what, before, after) => {
   const bus = cluster();
   write(bus, before);
@@ -59,7 +59,7 @@ test.each([
 
 test('an expired ticket aborts the current transition', () => {
   const bus = cluster();
-  write(bus, lent(20));
+  write(bus, leased(20));
   bus.plan = () => transition([action('beta', 'start')]);
   bus.setOption('alpha', 'r1', 'cluster-name', 'x');
   bus.run();
@@ -72,7 +72,7 @@ test('an expired ticket aborts the current transition', () => {
 
 test('the timer is restarted if it fires early or the clock was set back', () => {
   const bus = cluster();
-  write(bus, lent(20));
+  write(bus, leased(20));
   const asked = questions(bus);
   bus.now = 15_000;
   bus.give('alpha', { type: 'timerExpired', id: 'crm.tickets' });

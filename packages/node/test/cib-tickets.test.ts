@@ -23,11 +23,11 @@ function read(xml: string) {
 
 const option = (name: string, value: string): string => `<nvpair id="o-${name}" name="${name}" value="${value}"/>`;
 
-const loan: TicketLease = { ticket: 'T', site: 'south', term: 7, lengthMs: 60_000, afterMs: 30_000, state: 'lent' };
+const lease: TicketLease = { ticket: 'T', site: 'south', term: 7, lengthMs: 60_000, afterMs: 30_000, state: 'lent' };
 
 test('the next DC reads what the previous one wrote', () => {
   const { tickets } = cibWith('').status;
-  const change = { isGranted: true, isStandby: false, term: 7, expiresAt: (at + 60) * 1000, loan, note: 'x' } as const;
+  const change = { isGranted: true, isStandby: false, term: 7, expiresAt: (at + 60) * 1000, lease, note: 'x' } as const;
   const after = withTicketChange(tickets, 'T', change, at);
   const cib = { ...cibWith(''), status: { nodes: [], tickets: after } };
   expect(siteTickets(cib, false, () => readClusterState(cib, at * 1000))).toEqual([
@@ -37,7 +37,7 @@ test('the next DC reads what the previous one wrote', () => {
       isStandby: false,
       term: 7,
       expiresAt: (at + 60) * 1000,
-      loan,
+      lease,
       isInUse: false,
       isPinned: false,
       needsPin: false,
@@ -53,12 +53,12 @@ test('the next DC reads what the previous one wrote', () => {
   const given = withTicketChange(
     after,
     'T',
-    { loan: { ...loan, state: 'open', to: 'north' }, expiresAt: null, note: null },
+    { lease: { ...lease, state: 'open', to: 'north' }, expiresAt: null, note: null },
     at,
   );
   expect(
     siteTickets({ ...cib, status: { nodes: [], tickets: given } }, false, () => readClusterState(cib, 0)),
-  ).toMatchObject([{ loan: { state: 'open', to: 'north' } }]);
+  ).toMatchObject([{ lease: { state: 'open', to: 'north' } }]);
   expect(ticketExpiry(given[0] ?? { id: '' })).toBeUndefined();
 });
 
@@ -85,17 +85,17 @@ test('lease times are bounded', () => {
 });
 
 test('a pin is stored with the lease, and does not outlive its term', () => {
-  const loanAfter = (edit: (other: Readonly<Record<string, string>>) => Readonly<Record<string, string>>) => {
-    const tickets = withTicketChange([], 'T', { loan: { ...loan, pin: 12 } }, at).map((ticket) => ({
+  const leaseAfter = (edit: (other: Readonly<Record<string, string>>) => Readonly<Record<string, string>>) => {
+    const tickets = withTicketChange([], 'T', { lease: { ...lease, pin: 12 } }, at).map((ticket) => ({
       ...ticket,
       other: edit(ticket.other ?? {}),
     }));
     const cib = { ...cibWith(''), status: { nodes: [], tickets } };
-    return siteTickets(cib, false, () => readClusterState(cib, at * 1000))[0]?.loan;
+    return siteTickets(cib, false, () => readClusterState(cib, at * 1000))[0]?.lease;
   };
-  expect(loanAfter((other) => other)).toEqual({ ...loan, pin: 12 });
-  expect(loanAfter((other) => ({ ...other, 'systole-loan': 'lent south 8 60000 30000' }))).toEqual({
-    ...loan,
+  expect(leaseAfter((other) => other)).toEqual({ ...lease, pin: 12 });
+  expect(leaseAfter((other) => ({ ...other, 'systole-loan': 'lent south 8 60000 30000' }))).toEqual({
+    ...lease,
     term: 8,
   });
 });

@@ -241,16 +241,16 @@ export class SitesWorld {
     if (voter === undefined || message.type === 'answer') return;
     const vote = voter.take(message, this.now * this.#arbiterRate);
     if (vote === undefined) return;
-    const { answer, loan } = vote;
-    if (loan === undefined) {
+    const { answer, lease } = vote;
+    if (lease === undefined) {
       this.#send('arbiter', from, answer);
       return;
     }
     // The lease is saved before the response is sent.
     this.after(1 + this.random.integer(20), () => {
       if (this.#voter !== voter) return;
-      this.#saved = [...this.#saved.filter(({ ticket }) => ticket !== loan.ticket), loan];
-      voter.commit(loan, this.now * this.#arbiterRate, message.number);
+      this.#saved = [...this.#saved.filter(({ ticket }) => ticket !== lease.ticket), lease];
+      voter.commit(lease, this.now * this.#arbiterRate, message.number);
       this.#send('arbiter', from, answer);
     });
   }

@@ -71,11 +71,11 @@ const mutants: Readonly<Record<string, Variant>> = {
     makeVoter: (saved, now) => {
       const inner = new TicketVoter('arbiter', saved, now);
       return {
-        commit: (loan, at, number) => inner.commit(loan, at, number),
+        commit: (lease, at, number) => inner.commit(lease, at, number),
         take: (message, at) => {
           const vote = inner.take(message, at);
-          if (vote?.loan === undefined) return vote;
-          inner.commit(vote.loan, at, message.number);
+          if (vote?.lease === undefined) return vote;
+          inner.commit(vote.lease, at, message.number);
           return { answer: vote.answer };
         },
       };
@@ -85,7 +85,7 @@ const mutants: Readonly<Record<string, Variant>> = {
     makeVoter: (saved, now) => {
       const inner = new TicketVoter('arbiter', saved, now);
       return {
-        commit: (loan, at, number) => inner.commit(loan, at, number),
+        commit: (lease, at, number) => inner.commit(lease, at, number),
         take: (message, at) => inner.take(message.type === 'ask' ? { ...message, afterMs: 0 } : message, at),
       };
     },
@@ -123,7 +123,7 @@ test('S22 catches an arbiter that lets a pinned lease expire', () => {
   const makeVoter: Variant['makeVoter'] = (saved, now) => {
     const inner = new TicketVoter('arbiter', saved, now);
     return {
-      commit: (loan, at, number) => inner.commit(loan, at, number),
+      commit: (lease, at, number) => inner.commit(lease, at, number),
       take: (message, at) => inner.take(message.type === 'ask' ? { ...message, isForced: true } : message, at),
     };
   };
@@ -173,7 +173,7 @@ test('a pinned ticket can be seized, and its former holder then gives up its cla
   north.isStopped = false;
   world.calm();
   world.pass(30_000);
-  expect(north.cib).toMatchObject({ isGranted: false, isPinned: false, loan: { site: 'south' } });
+  expect(north.cib).toMatchObject({ isGranted: false, isPinned: false, lease: { site: 'south' } });
 });
 
 test('a request sent before a pin does not remove it, even after a voter restart', () => {
@@ -187,7 +187,7 @@ test('a request sent before a pin does not remove it, even after a voter restart
   expect(voter.take({ ...ask, number: 6 }, 0)).toEqual({
     answer: expect.objectContaining({ isPinned: true }) as object,
   });
-  expect(voter.take({ ...ask, number: 8 }, 0)?.loan).not.toHaveProperty('pin');
+  expect(voter.take({ ...ask, number: 8 }, 0)?.lease).not.toHaveProperty('pin');
 });
 
 test('a site keeps its own vote when a pin is removed during a renewal', () => {
@@ -196,7 +196,7 @@ test('a site keeps its own vote when a pin is removed during a renewal', () => {
   world.order(holder?.name ?? 'north', { type: 'revoke' });
   world.calm();
   world.pass(60_000);
-  expect(holder?.cib.loan?.state).toBe('closed');
+  expect(holder?.cib.lease?.state).toBe('closed');
 });
 
 const options: SiteOptions = { self: 'north', voters: ['north', 'south', 'arbiter'] };
@@ -204,7 +204,7 @@ const ticket = { id: 'T', isGranted: false, isStandby: false, isInUse: false, is
 const wall = 1_700_000_000_000;
 
 /** A site that requests the ticket at time 0 with its own vote. The arbiter responds at `answeredAt`. */
-function lentAt(answeredAt: number): readonly SiteEffect[] {
+function grantedAt(answeredAt: number): readonly SiteEffect[] {
   const north = new SiteTickets(options, 0);
   const view = { isActing: true, lengthMs: 12_000, afterMs: 5000, wall };
   const asked = north.step(
@@ -213,13 +213,13 @@ function lentAt(answeredAt: number): readonly SiteEffect[] {
   );
   const question = asked.find((one) => one.type === 'send');
   const own = asked.find((one) => one.type === 'change');
-  if (question?.message.type !== 'ask' || own?.change.loan === undefined) throw new Error('nothing was asked');
+  if (question?.message.type !== 'ask' || own?.change.lease === undefined) throw new Error('nothing was asked');
   const { term, number } = question.message;
   const later = { ...view, wall: wall + answeredAt };
   const order = { type: 'grant' } as const;
   north.step({ type: 'changed', number: own.number, isDone: true }, 10);
   north.step(
-    { type: 'observe', view: { ...later, tickets: [{ ...ticket, order, loan: own.change.loan }] } },
+    { type: 'observe', view: { ...later, tickets: [{ ...ticket, order, lease: own.change.lease }] } },
     answeredAt,
   );
   const message = { type: 'answer', ticket: 'T', number, voter: 'arbiter', vote: 'lent', term } as const;
@@ -227,7 +227,7 @@ function lentAt(answeredAt: number): readonly SiteEffect[] {
 }
 
 test('a lease counts from the request, however late the response arrives', () => {
-  expect(lentAt(4000)).toMatchObject([{ type: 'change', change: { isGranted: true, expiresAt: wall + 12_000 } }]);
+  expect(grantedAt(4000)).toMatchObject([{ type: 'change', change: { isGranted: true, expiresAt: wall + 12_000 } }]);
 });
 
 test.each([

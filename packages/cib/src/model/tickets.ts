@@ -15,9 +15,9 @@ export const siteTicketNames = {
   /** A pending operator command: `grant`, `seize`, `revoke` or `move SITE`. */
   order: 'systole-order',
   /** This site's own vote. */
-  loan: 'systole-loan',
+  lease: 'systole-loan',
   /** The pin on that vote, as `TERM NUMBER`. */
-  loanPin: 'systole-loan-pin',
+  leasePin: 'systole-loan-pin',
   /** `true` while a majority of the voters reserves the ticket for this site even after its lease ends. */
   pinned: 'systole-pinned',
   /** The outcome of the last command, or the last event of the ticket. */
@@ -51,7 +51,7 @@ export function withoutTicketExpiry(ticket: TicketState): TicketState {
 
 /** Whether this site's lease has expired and its own vote has not gone to another site since. */
 export function isLapsed({ isGranted, other = {} }: TicketState): boolean {
-  const [state, _site, term] = other[siteTicketNames.loan]?.split(' ') ?? [];
+  const [state, _site, term] = other[siteTicketNames.lease]?.split(' ') ?? [];
   return isGranted !== true && state === 'lent' && term === other[siteTicketNames.term];
 }
 

@@ -76,7 +76,7 @@ function managerOf(ticket: Ticket, self: string | undefined): string {
     const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; in progress: ${order}`;
     const pin = isPinnedTicket(ticket) ? '; pinned to this site' : '';
     // This site's own vote tells which other site it last granted the ticket to.
-    const [state, site] = ticket.other?.[siteTicketNames.loan]?.split(' ') ?? [];
+    const [state, site] = ticket.other?.[siteTicketNames.lease]?.split(' ') ?? [];
     const holder = state === 'lent' && ticket.isGranted !== true && site !== self ? `; last granted to ${site}` : '';
     return `leased among the sites${until}${pin}${holder}${news}`;
   }

@@ -44,7 +44,7 @@ export async function interact(context: Context, root: Level, level?: string): P
   // While another program has the terminal, Ctrl-C is meant for that program.
   const ignore = (): void => undefined;
   process.on('SIGINT', ignore);
-  borrow(context, reader);
+  shareLineReader(context, reader);
   try {
     return await loop(context, reader, shell);
   } finally {
@@ -54,7 +54,7 @@ export async function interact(context: Context, root: Level, level?: string): P
 }
 
 /** Routes confirmation prompts through the shell's line editor, because a second editor would compete for input. */
-function borrow(context: Context, reader: LineReader): void {
+function shareLineReader(context: Context, reader: LineReader): void {
   const ask: Terminal['ask'] = async (question, answers) => {
     for (;;) {
       const input = await reader.ask(`${question} (${answers.join('/')}) `);
@@ -66,8 +66,8 @@ function borrow(context: Context, reader: LineReader): void {
       if (answer !== undefined) return answer;
     }
   };
-  const lend: Terminal['lend'] = (run) => reader.suspended(run);
-  Object.assign(context, { terminal: { ...context.terminal, ask, lend } });
+  const suspend: Terminal['suspend'] = (run) => reader.suspended(run);
+  Object.assign(context, { terminal: { ...context.terminal, ask, suspend } });
 }
 
 async function completeLine(

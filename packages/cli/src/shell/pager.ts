@@ -62,7 +62,7 @@ export function page(terminal: Terminal, given: string, isStyled: boolean): bool
   const { spawnSync } = process.getBuiltinModule('node:child_process');
   // F: exit if the text fits after all. R: pass colours through. X: do not clear the screen.
   const env = { LESS: 'FRX', ...process.env };
-  const { status, error } = terminal.lend(() =>
+  const { status, error } = terminal.suspend(() =>
     spawnSync(command, { shell: true, input: text, stdio: ['pipe', 'inherit', 'inherit'], env }),
   );
   setImmediate(() => process.off('SIGINT', ignore));

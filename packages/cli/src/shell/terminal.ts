@@ -22,7 +22,7 @@ export interface Terminal {
   /** Reads all of standard input. */
   readInput(): string;
   /** Hands the terminal to another program for the duration of `run`. */
-  lend<Value>(run: () => Value): Value;
+  suspend<Value>(run: () => Value): Value;
 }
 
 /** Blocks briefly, so that the other end of a pipe can make progress. */
@@ -96,6 +96,6 @@ export const terminal: Terminal = {
       reader.close();
     }
   },
-  lend: (run) => run(),
+  suspend: (run) => run(),
   readInput: () => decodeText(readStandardInput(), 'standard input'),
 };

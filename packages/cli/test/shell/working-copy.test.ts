@@ -58,7 +58,7 @@ async function run(line: string): Promise<{ readonly status: number; readonly sa
     isInteractive: false,
     isTerminal: false,
     ask: () => Promise.resolve('yes'),
-    lend: <Value>(given: () => Value): Value => given(),
+    suspend: <Value>(given: () => Value): Value => given(),
     readInput: () => '',
   };
   const { options, words } = readOptions(line.split(' '));

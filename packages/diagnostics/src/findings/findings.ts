@@ -300,14 +300,14 @@ const diskFindings = ({ node, selfFencing }: StatusReport): readonly StatusFindi
  * information.
  */
 const siteFindings = ({ site }: StatusReport): readonly StatusFinding[] =>
-  (site?.tickets ?? []).flatMap(({ id, lentBy, missing }): readonly StatusFinding[] =>
+  (site?.tickets ?? []).flatMap(({ id, lentBy: grantedBy, missing }): readonly StatusFinding[] =>
     missing.length === 0
       ? []
       : [
           {
             code: 'ticket.voterMissing',
             level: 'warning',
-            text: `the lease on ticket ${id} is confirmed by ${lentBy.join(' and ')}, but not by ${missing.join(' and ')}`,
+            text: `the lease on ticket ${id} is confirmed by ${grantedBy.join(' and ')}, but not by ${missing.join(' and ')}`,
             advice: `the ticket stays at this site while it has a majority; check that ${missing.join(' and ')} can be reached on port 5416`,
             about: {},
             cures: [],

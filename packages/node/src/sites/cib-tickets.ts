@@ -39,7 +39,7 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
       const term = Number(other[names.term]);
       const expires = Number(other[names.expires] ?? 0) * 1000;
       const order = orderIn(other[names.order]);
-      const loan = loanIn(id, other[names.loan], other[names.loanPin]);
+      const lease = leaseIn(id, other[names.lease], other[names.leasePin]);
       const isPinned = isPinnedTicket(ticket);
       // Only a site that has held the ticket can be running resources that depend on it.
       const state = term > 0 ? clusterState() : undefined;
@@ -54,7 +54,7 @@ export function siteTickets(cib: Cib, isBusy: boolean, clusterState: () => Clust
         ...(Number.isSafeInteger(term) && term > 0 ? { term } : {}),
         ...(expires > 0 ? { expiresAt: expires } : {}),
         ...(order === undefined ? {} : { order }),
-        ...(loan === undefined ? {} : { loan }),
+        ...(lease === undefined ? {} : { lease }),
         isInUse: isBusy || use?.isActive === true,
         needsPin: use?.obstacle !== undefined || isUnguarded || (isPinned && isUnknown),
         isPinned,
@@ -73,7 +73,7 @@ function orderIn(text: string | undefined): TicketCommand | undefined {
   return type === 'move' && to !== undefined ? { type, to } : undefined;
 }
 
-function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketLease | undefined {
+function leaseIn(ticket: string, text: string | undefined, pinText = ''): TicketLease | undefined {
   const match = /^(lent|open|closed) (\S+) (\d+) (\d+) (\d+)(?: to (\S+))?$/.exec(text ?? '');
   if (match === null) return undefined;
   const [, state, site = '', term, lengthMs, afterMs, to] = match;
@@ -91,7 +91,7 @@ function loanIn(ticket: string, text: string | undefined, pinText = ''): TicketL
   };
 }
 
-const loanText = ({ state, site, term, lengthMs, afterMs, to }: TicketLease): string =>
+const leaseText = ({ state, site, term, lengthMs, afterMs, to }: TicketLease): string =>
   `${state} ${site} ${term} ${lengthMs} ${afterMs}${to === undefined ? '' : ` to ${to}`}`;
 
 /** Applies a change to a ticket. `at` is the current time in seconds since the Unix epoch. */
@@ -107,11 +107,11 @@ export function withTicketChange(
     if (value === null) other.delete(name);
     else if (value !== undefined) other.set(name, value);
   };
-  const { expiresAt, term, loan, isGranted, isStandby, isPinned } = change;
+  const { expiresAt, term, lease, isGranted, isStandby, isPinned } = change;
   set(names.term, term === undefined ? undefined : String(term));
   set(names.expires, typeof expiresAt === 'number' ? String(Math.floor(expiresAt / 1000)) : expiresAt);
-  set(names.loan, loan === undefined ? undefined : loanText(loan));
-  if (loan !== undefined) set(names.loanPin, loan.pin === undefined ? null : `${loan.term} ${loan.pin}`);
+  set(names.lease, lease === undefined ? undefined : leaseText(lease));
+  if (lease !== undefined) set(names.leasePin, lease.pin === undefined ? null : `${lease.term} ${lease.pin}`);
   if (isPinned !== undefined) set(names.pinned, isPinned ? 'true' : null);
   set(names.order, change.order);
   set(names.note, change.note);

@@ -31,7 +31,7 @@ export interface SiteTicket {
   readonly expiresAt?: number;
   readonly order?: TicketCommand;
   /** This site's own vote. */
-  readonly loan?: TicketLease;
+  readonly lease?: TicketLease;
   /** A resource that depends on the ticket is running, or may be. */
   readonly isInUse: boolean;
   /** If the ticket were lost, its loss policy could not stop the dependent resources. */
@@ -60,7 +60,7 @@ export interface TicketChange {
   readonly term?: number;
   readonly expiresAt?: number | null;
   readonly order?: null;
-  readonly loan?: TicketLease;
+  readonly lease?: TicketLease;
   /** For the operator: the outcome of the command, or what happened to the ticket. */
   readonly note?: string | null;
 }
@@ -112,7 +112,7 @@ interface Term {
   readonly since: number;
   returnedSince?: number;
   /** When each voter's lease expires, on this node's monotonic clock. */
-  readonly lentUntil: Map<string, number>;
+  readonly grantedUntil: Map<string, number>;
   readonly refused: Map<string, TicketAnswer>;
   readonly returned: Set<string>;
   /** The send time of each request, by request number. */
@@ -126,7 +126,7 @@ interface Term {
 
 interface Changing {
   readonly number: number;
-  readonly loan: TicketLease | undefined;
+  readonly lease: TicketLease | undefined;
   /** The number of the request that the lease answers. */
   readonly asked: number;
   readonly then: (() => void) | undefined;
@@ -197,8 +197,8 @@ export class SiteTickets {
     });
   }
 
-  #grantedBy({ lentUntil }: Term, now: number): readonly string[] {
-    return [...lentUntil].flatMap(([voter, until]) => (until > now ? [voter] : []));
+  #grantedBy({ grantedUntil }: Term, now: number): readonly string[] {
+    return [...grantedUntil].flatMap(([voter, until]) => (until > now ? [voter] : []));
   }
 
   // ---- this site's vote ------------------------------------------------------------------------------------------------
@@ -213,7 +213,7 @@ export class SiteTickets {
     }
     this.#voter ??= new TicketVoter(
       this.#options.self,
-      view.tickets.flatMap(({ loan }) => (loan === undefined ? [] : [loan])),
+      view.tickets.flatMap(({ lease }) => (lease === undefined ? [] : [lease])),
       now,
     );
   }
@@ -222,11 +222,11 @@ export class SiteTickets {
     // Ignore the request while a change is being written. The sender will retry.
     if (this.#voter === undefined || this.#changing.has(message.ticket)) return;
     const vote = this.#voter.take(message, now);
-    if (vote?.loan === undefined) {
+    if (vote?.lease === undefined) {
       if (vote !== undefined) this.#send(message.site, vote.answer);
       return;
     }
-    this.#change(message.ticket, { loan: vote.loan }, message.number, () => this.#send(message.site, vote.answer));
+    this.#change(message.ticket, { lease: vote.lease }, message.number, () => this.#send(message.site, vote.answer));
   }
 
   // ---- this site's tickets ---------------------------------------------------------------------------------------------
@@ -243,8 +243,8 @@ export class SiteTickets {
 
   /** The lease granted by this site's own vote, if it was granted to this site. */
   #ownLease(id: string): TicketLease | undefined {
-    const loan = this.#voter?.loanOf(id);
-    return loan?.state === 'lent' && loan.site === this.#options.self ? loan : undefined;
+    const lease = this.#voter?.leaseOf(id);
+    return lease?.state === 'lent' && lease.site === this.#options.self ? lease : undefined;
   }
 
   /**
@@ -253,8 +253,8 @@ export class SiteTickets {
    */
   #wantsPin({ id, isGranted, isInUse, needsPin = false }: SiteTicket): boolean {
     if (isGranted) return needsPin;
-    const loan = this.#ownLease(id);
-    return loan !== undefined && (loan.pin === undefined ? needsPin && isInUse : needsPin || isInUse);
+    const lease = this.#ownLease(id);
+    return lease !== undefined && (lease.pin === undefined ? needsPin && isInUse : needsPin || isInUse);
   }
 
   #isPinned(ticket: SiteTicket): boolean {
@@ -350,8 +350,8 @@ export class SiteTickets {
 
   /** Whether the operator has granted the ticket to this site, or another site has moved it here. */
   #isEntitled({ id, order }: SiteTicket): boolean {
-    const loan = this.#voter?.loanOf(id);
-    return order?.type === 'grant' || (loan?.state === 'open' && loan.to === this.#options.self);
+    const lease = this.#voter?.leaseOf(id);
+    return order?.type === 'grant' || (lease?.state === 'open' && lease.to === this.#options.self);
   }
 
   /** This site's own lease, if a pin lets it have the ticket back under the same term. */
@@ -362,8 +362,8 @@ export class SiteTickets {
 
   /** Whether this site may ask for an automatic ticket, because its last lease has run out. */
   #mayTake({ id, isAutomatic }: SiteTicket, now: number): boolean {
-    const loan = this.#voter?.loanOf(id);
-    if (!isAutomatic || loan === undefined || loan.state === 'closed' || loan.pin !== undefined) return false;
+    const lease = this.#voter?.leaseOf(id);
+    if (!isAutomatic || lease === undefined || lease.state === 'closed' || lease.pin !== undefined) return false;
     return this.#voter?.leftMs(id, now) === 0 && now >= (this.#backOffUntil.get(id) ?? 0);
   }
 
@@ -375,9 +375,9 @@ export class SiteTickets {
       return this.#request(ticket, this.#begin(id, { term: own.term, isEntitled: true, wasClosed: false }, now), now);
     const isEntitled = this.#isEntitled(ticket);
     if (!isEntitled && !this.#mayTake(ticket, now)) return;
-    const loan = this.#voter?.loanOf(id);
-    const term = Math.max(loan?.term ?? 0, ticket.term ?? 0, this.#highest.get(id) ?? 0) + 1;
-    const wasClosed = loan === undefined || loan.state === 'closed';
+    const lease = this.#voter?.leaseOf(id);
+    const term = Math.max(lease?.term ?? 0, ticket.term ?? 0, this.#highest.get(id) ?? 0) + 1;
+    const wasClosed = lease === undefined || lease.state === 'closed';
     this.#request(ticket, this.#begin(id, { term, isEntitled, wasClosed }, now), now);
   }
 
@@ -393,13 +393,13 @@ export class SiteTickets {
     const isClosed = term.wasClosed || [...term.refused.values()].some(({ isRevoked }) => isRevoked === true);
     const message = this.#returnOf(id, term, isClosed ? { isRevoked: true } : {});
     for (const voter of this.#others) this.#send(voter, message);
-    const returned = this.#voter?.take(message, now)?.loan;
+    const returned = this.#voter?.take(message, now)?.lease;
     const ended = order?.type === 'grant' ? { order: null, note: this.#refusalReason(term) } : {};
     if (returned === undefined && order?.type !== 'grant') return;
-    this.#change(id, { ...ended, ...(returned === undefined ? {} : { loan: returned }) }, message.number);
+    this.#change(id, { ...ended, ...(returned === undefined ? {} : { lease: returned }) }, message.number);
   }
 
-  #refusalReason({ refused, lentUntil }: Term): string {
+  #refusalReason({ refused, grantedUntil }: Term): string {
     const holder = [...refused.values()].find(({ site }) => site !== undefined && site !== this.#options.self);
     if (holder?.isPinned === true && holder.leftMs === 0)
       return `not granted: ${holder.site} has pinned the ticket and may still be running its resources; if you are sure that they are stopped there, run: systole site ticket seize ${holder.ticket}`;
@@ -407,7 +407,7 @@ export class SiteTickets {
       const left = Math.ceil((holder.leftMs ?? 0) / 1000);
       return `not granted: ${holder.site} holds the ticket${left > 0 ? ` for at least ${left} s` : ''}`;
     }
-    return `not granted: only ${lentUntil.size} of ${this.#options.voters.length} voters agreed`;
+    return `not granted: only ${grantedUntil.size} of ${this.#options.voters.length} voters agreed`;
   }
 
   #termOf({ id, expiresAt = 0 }: SiteTicket, number: number, now: number): Term {
@@ -427,7 +427,7 @@ export class SiteTickets {
     const begun: Term = {
       ...what,
       since: now,
-      lentUntil: new Map(),
+      grantedUntil: new Map(),
       refused: new Map(),
       returned: new Set(),
       askedAt: new Map(),
@@ -444,8 +444,8 @@ export class SiteTickets {
   }
 
   /** The time until which a majority of the voters' leases remain valid. */
-  #heldUntil({ lentUntil, knownUntil }: Term): number {
-    const untils = [...lentUntil.values()].toSorted((a, b) => b - a);
+  #heldUntil({ grantedUntil, knownUntil }: Term): number {
+    const untils = [...grantedUntil.values()].toSorted((a, b) => b - a);
     return Math.max(untils[this.#needed - 1] ?? Number.NEGATIVE_INFINITY, knownUntil);
   }
 
@@ -471,7 +471,7 @@ export class SiteTickets {
     term.askedAt.set(number, now);
     for (const [asked, at] of term.askedAt) if (at < now - lengthMs) term.askedAt.delete(asked);
     // Retry soon if any voter has not answered.
-    const isWhole = voters.every((voter) => (term.lentUntil.get(voter) ?? 0) > now + lengthMs / renewals);
+    const isWhole = voters.every((voter) => (term.grantedUntil.get(voter) ?? 0) > now + lengthMs / renewals);
     const awaitsPin = term.pin !== undefined && term.pin.confirmed.size < voters.length;
     term.nextAt = now + (isWhole && !awaitsPin ? lengthMs / renewals : againMs);
     const request: TicketRequest = {
@@ -522,7 +522,7 @@ export class SiteTickets {
       term.refused.delete(from);
       if (answer.isPinned === true && number >= (term.pin?.number ?? Infinity)) term.pin?.confirmed.add(from);
       const until = askedAt + (this.#view?.lengthMs ?? 0);
-      term.lentUntil.set(from, Math.max(until, term.lentUntil.get(from) ?? 0));
+      term.grantedUntil.set(from, Math.max(until, term.grantedUntil.get(from) ?? 0));
     }
   }
 
@@ -536,7 +536,7 @@ export class SiteTickets {
 
   #change(ticket: string, change: TicketChange, asked = 0, then?: () => void): void {
     const number = (this.#number += 1);
-    this.#changing.set(ticket, { number, loan: change.loan, asked, then });
+    this.#changing.set(ticket, { number, lease: change.lease, asked, then });
     this.#effects.push({ type: 'change', number, ticket, change });
   }
 
@@ -544,7 +544,7 @@ export class SiteTickets {
     for (const [ticket, change] of this.#changing) {
       if (change.number !== number) continue;
       this.#changing.delete(ticket);
-      if (isDone && change.loan !== undefined) this.#voter?.commit(change.loan, now, change.asked);
+      if (isDone && change.lease !== undefined) this.#voter?.commit(change.lease, now, change.asked);
       if (!isDone) this.#voter?.drop(ticket);
       if (isDone) change.then?.();
     }

@@ -28,7 +28,7 @@ export interface TicketLease {
 }
 
 interface Known {
-  readonly loan: TicketLease;
+  readonly lease: TicketLease;
   /** The time from which another site may acquire the ticket. */
   readonly freeAt: number;
   /** The number of the last request answered. Earlier messages from that site are stale. */
@@ -38,7 +38,7 @@ interface Known {
 export interface Vote {
   readonly answer: TicketAnswer;
   /** A lease that must be made durable, and then passed to `commit`, before the answer is sent. */
-  readonly loan?: TicketLease;
+  readonly lease?: TicketLease;
 }
 
 const clocksDiffer = 1.01;
@@ -61,15 +61,15 @@ export class TicketVoter {
    */
   constructor(name: string, saved: readonly TicketLease[], now: number) {
     this.#name = name;
-    for (const loan of saved) this.commit(loan, now, 0);
+    for (const lease of saved) this.commit(lease, now, 0);
   }
 
-  get loans(): readonly TicketLease[] {
-    return [...this.#known.values()].map(({ loan }) => loan);
+  get leases(): readonly TicketLease[] {
+    return [...this.#known.values()].map(({ lease }) => lease);
   }
 
-  loanOf(ticket: string): TicketLease | undefined {
-    return this.#known.get(ticket)?.loan;
+  leaseOf(ticket: string): TicketLease | undefined {
+    return this.#known.get(ticket)?.lease;
   }
 
   /** The time remaining during which this voter grants the ticket to no other site. */
@@ -78,11 +78,11 @@ export class TicketVoter {
   }
 
   /** Starts a lease that has become durable. */
-  commit(loan: TicketLease, now: number, number: number): void {
-    this.#pending.delete(loan.ticket);
-    const lengthMs = loan.lengthMs * clocksDiffer;
-    const isKept = loan.state === 'lent' ? lengthMs + loan.afterMs : loan.to === undefined ? 0 : lengthMs;
-    this.#known.set(loan.ticket, { loan, freeAt: now + isKept, number });
+  commit(lease: TicketLease, now: number, number: number): void {
+    this.#pending.delete(lease.ticket);
+    const lengthMs = lease.lengthMs * clocksDiffer;
+    const isKept = lease.state === 'lent' ? lengthMs + lease.afterMs : lease.to === undefined ? 0 : lengthMs;
+    this.#known.set(lease.ticket, { lease, freeAt: now + isKept, number });
   }
 
   /** Discards a lease that could not be made durable and was therefore never announced. */
@@ -97,18 +97,18 @@ export class TicketVoter {
   take(message: TicketRequest | TicketReturn, now: number): Vote | undefined {
     if (this.#pending.has(message.ticket)) return undefined;
     const vote = message.type === 'ask' ? this.#asked(message, now) : this.#returned(message);
-    if (vote.loan !== undefined) this.#pending.add(message.ticket);
+    if (vote.lease !== undefined) this.#pending.add(message.ticket);
     return vote;
   }
 
   #asked(ask: TicketRequest, now: number): Vote {
     const { ticket, site, term, number, lengthMs, afterMs } = ask;
     const known = this.#known.get(ticket);
-    const isOwn = known?.loan.state === 'lent' && known.loan.site === site;
-    const pin = pinAfter(ask, isOwn ? known.loan.pin : undefined);
-    const lent = { type: 'answer', ticket, number, voter: this.#name, vote: 'lent', term } as const;
-    const answer: TicketAnswer = pin === undefined ? lent : { ...lent, isPinned: true };
-    const loan: TicketLease = {
+    const isOwn = known?.lease.state === 'lent' && known.lease.site === site;
+    const pin = pinAfter(ask, isOwn ? known.lease.pin : undefined);
+    const granted = { type: 'answer', ticket, number, voter: this.#name, vote: 'lent', term } as const;
+    const answer: TicketAnswer = pin === undefined ? granted : { ...granted, isPinned: true };
+    const lease: TicketLease = {
       ticket,
       site,
       term,
@@ -117,22 +117,22 @@ export class TicketVoter {
       state: 'lent',
       ...(pin === undefined ? {} : { pin }),
     };
-    if (known === undefined) return ask.isEntitled === true ? { answer, loan } : this.#refused(ask, now);
-    const { loan: last } = known;
+    if (known === undefined) return ask.isEntitled === true ? { answer, lease } : this.#refused(ask, now);
+    const { lease: last } = known;
     if (isOwn && last.term === term) {
       const isSame = last.lengthMs === lengthMs && last.afterMs === afterMs && last.pin === pin;
-      if (!isSame) return { answer, loan };
+      if (!isSame) return { answer, lease };
       this.commit(last, now, Math.max(number, known.number));
       return { answer };
     }
     const hasExpired = now >= known.freeAt && (last.pin === undefined || ask.isForced === true);
     const isFree = hasExpired || last.to === site || isOwn;
     const mayTake = ask.isEntitled === true || last.state !== 'closed';
-    return term > last.term && isFree && mayTake ? { answer, loan } : this.#refused(ask, now);
+    return term > last.term && isFree && mayTake ? { answer, lease } : this.#refused(ask, now);
   }
 
   #refused({ ticket, number }: TicketRequest, now: number): Vote {
-    const last = this.loanOf(ticket);
+    const last = this.leaseOf(ticket);
     return {
       answer: {
         type: 'answer',
@@ -150,7 +150,7 @@ export class TicketVoter {
 
   /** Ends the lease that the message names. A stale or repeated release has no effect. */
   #returned({ ticket, site, term, number, to, isRevoked }: TicketReturn): Vote {
-    const { loan: last, number: lastNumber = 0 } = this.#known.get(ticket) ?? {};
+    const { lease: last, number: lastNumber = 0 } = this.#known.get(ticket) ?? {};
     const answer = {
       type: 'answer',
       ticket,
@@ -167,6 +167,6 @@ export class TicketVoter {
     if (!isMeant) return { answer };
     const { to: _to, pin: _pin, ...rest } = last;
     const state = isRevoked === true ? 'closed' : 'open';
-    return { answer, loan: { ...rest, state, ...(to === undefined ? {} : { to }) } };
+    return { answer, lease: { ...rest, state, ...(to === undefined ? {} : { to }) } };
   }
 }

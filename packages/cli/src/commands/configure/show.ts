@@ -135,7 +135,7 @@ export async function edit(context: Context, args: readonly string[]): Promise<v
   try {
     writeFileSync(file, before, { mode: 0o600 });
     for (;;) {
-      context.terminal.lend(() => runEditor(file));
+      context.terminal.suspend(() => runEditor(file));
       const text = readFileSync(file, 'utf8');
       if (text === before) {
         context.remark('no changes were made');

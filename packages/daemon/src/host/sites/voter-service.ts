@@ -55,9 +55,9 @@ export class VoterService {
     const vote = this.#voter.take(message, this.#parts.clock.now());
     if (vote === undefined) return true;
     const answer = (): void => this.#parts.send(from, this.#channel.seal(vote.answer));
-    const { loan } = vote;
-    if (loan === undefined) answer();
-    else this.#turn = this.#turn.then(() => this.#keep(loan, message.number, answer));
+    const { lease } = vote;
+    if (lease === undefined) answer();
+    else this.#turn = this.#turn.then(() => this.#keep(lease, message.number, answer));
     return true;
   }
 
@@ -65,22 +65,22 @@ export class VoterService {
     return this.#turn;
   }
 
-  async #keep(loan: TicketLease, number: number, answer: () => void): Promise<void> {
+  async #keep(lease: TicketLease, number: number, answer: () => void): Promise<void> {
     const { store, clock, log } = this.#parts;
-    const { ticket, site, term, state, to } = loan;
+    const { ticket, site, term, state, to } = lease;
     const fields = { ticket, site, term };
     try {
-      const others = this.#voter.loans.filter((one) => one.ticket !== ticket);
-      await store.save(record, JSON.stringify([...others, loan]));
+      const others = this.#voter.leases.filter((one) => one.ticket !== ticket);
+      await store.save(record, JSON.stringify([...others, lease]));
     } catch (error) {
       this.#voter.drop(ticket);
       log('ticket.notSaved', `cannot save the lease of ticket ${ticket}: ${String(error)}`, fields);
       return;
     }
-    this.#voter.commit(loan, clock.now(), number);
+    this.#voter.commit(lease, clock.now(), number);
     const what =
       state === 'lent'
-        ? `is ${loan.pin === undefined ? 'leased' : 'pinned'} to ${site}`
+        ? `is ${lease.pin === undefined ? 'leased' : 'pinned'} to ${site}`
         : `was released by ${site}${to === undefined ? '' : `, for ${to}`}`;
     log('ticket.lent', `the ticket ${ticket} ${what}`, fields);
     answer();
