@@ -37,7 +37,7 @@ class Coverage {
   }
 
   /** The number of functions that have run through a new set of blocks since the last call. */
-  news(): number {
+  takeNewPaths(): number {
     let found = 0;
     // The session belongs to this thread, so the callback runs before `post` returns.
     this.#session.post('Profiler.takePreciseCoverage', (_error, { result }) => {
@@ -103,7 +103,7 @@ function shortened(target: Target, program: Uint8Array): Uint8Array {
 function search(name: string, target: Target, ms: number): void {
   const coverage = new Coverage(target.covers);
   const { broke, reach } = keptFor(name);
-  const kept: { readonly program: Uint8Array; readonly news: number }[] = [];
+  const kept: { readonly program: Uint8Array; readonly newPaths: number }[] = [];
   const consider = (program: Uint8Array): void => {
     const wrong = failure(target, program);
     if (wrong !== undefined) {
@@ -113,8 +113,8 @@ function search(name: string, target: Target, ms: number): void {
       console.log(`${name}: ${shortest}\n${wrong}`);
       process.exit(1);
     }
-    const news = coverage.news();
-    if (news > 0) kept.push({ program, news });
+    const newPaths = coverage.takeNewPaths();
+    if (newPaths > 0) kept.push({ program, newPaths });
   };
   for (const program of [...target.seeds(), ...[...broke, ...reach].map(fromHex)]) consider(program);
   const end = performance.now() + ms;
@@ -123,7 +123,7 @@ function search(name: string, target: Target, ms: number): void {
     const programs = kept.map(({ program }) => program);
     consider(varied(programs[random.integer(programs.length)] as Uint8Array, programs));
   }
-  const most = kept.toSorted((a, b) => b.news - a.news).slice(0, keptMax);
+  const most = kept.toSorted((a, b) => b.newPaths - a.newPaths).slice(0, keptMax);
   reach.splice(0, reach.length, ...most.map(({ program }) => toHex(program)));
   saveCorpus();
   console.log(`${name}: ${runs} programs, ${kept.length} of them reached something new`);

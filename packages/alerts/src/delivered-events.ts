@@ -12,9 +12,9 @@ export class DeliveredEvents {
 
   add(recipient: string, events: readonly string[]): void {
     const known = this.#events.get(recipient) ?? [];
-    const news = events.filter((id) => !known.includes(id));
+    const added = events.filter((id) => !known.includes(id));
     this.#events.delete(recipient); // move the recipient to the end, so that the least recently used is evicted
-    this.#events.set(recipient, [...known, ...news].slice(-eventsMax));
+    this.#events.set(recipient, [...known, ...added].slice(-eventsMax));
     const [oldest] = this.#events.keys();
     if (this.#events.size > recipientsMax && oldest !== undefined) this.#events.delete(oldest);
   }

@@ -270,7 +270,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#handle(input);
     this.#tickets.watch();
     this.#outages.watch(this.#applier.isSettled);
-    for (const reason of this.#grace.takeEnded()) this.#loop.news(reason);
+    for (const reason of this.#grace.takeEnded()) this.#loop.statusChanged(reason);
     this.#applyNoQuorumPolicy();
     this.#loop.takeTransitionEnd();
     return effects;
@@ -459,7 +459,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (before !== state) {
       const level = state === 'lost' ? 'warn' : state === 'held' ? 'info' : 'debug';
       this.#report(level, `quorum.${state}`, `quorum ${state}: ${reason}`);
-      if (state !== 'uncertain') this.#loop.news(`quorum ${state}`);
+      if (state !== 'uncertain') this.#loop.statusChanged(`quorum ${state}`);
     }
     // Another partition may take over the remote nodes. Their resources keep running.
     if (state === 'lost' && clusterOption(this.cib.configuration, 'no-quorum-policy') !== 'ignore')
@@ -541,7 +541,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id)) return;
     const expired = this.#tickets.expired(id);
     if (expired !== undefined) {
-      if (expired.length > 0) this.#loop.news(`not renewed in time: ticket ${expired.join(' ')}`);
+      if (expired.length > 0) this.#loop.statusChanged(`not renewed in time: ticket ${expired.join(' ')}`);
       return;
     }
     if (id === escalationTimer) {

@@ -136,7 +136,8 @@ export class MessageApplier {
       if (this.#deps.agreement.isReached) this.apply(delivered);
       else this.#deps.agreement.hold(delivered);
       // Only the DC can declare the cluster idle again, so every change that ends the idle state must make it plan.
-      if (this.#lastChange === position && this.#deps.loop.state === 'dc.idle') this.#deps.loop.news('a CIB change');
+      if (this.#lastChange === position && this.#deps.loop.state === 'dc.idle')
+        this.#deps.loop.statusChanged('a CIB change');
     }
   }
 
@@ -227,7 +228,7 @@ export class MessageApplier {
       this.#deps.dc.resetAttempts();
       const reason = message.command ?? 'a configuration change';
       if (this.#cib.status.nodes === before.status.nodes) this.#deps.loop.settingsChanged(reason);
-      else this.#deps.loop.news(reason);
+      else this.#deps.loop.statusChanged(reason);
     }
   }
 
@@ -250,7 +251,7 @@ export class MessageApplier {
           this.#deps.localState.joined();
           this.#deps.gracefulLeave.ask();
         }
-        this.#deps.loop.news(`${from} joined`);
+        this.#deps.loop.statusChanged(`${from} joined`);
         this.#deps.loop.checkReadiness();
         break;
       case 'perform':
@@ -277,11 +278,11 @@ export class MessageApplier {
       case 'forgotten': {
         // An awaited result will never arrive, so whatever the transition was missing must be planned again.
         if (this.#deps.dc.awaitsResult(message.operationId))
-          this.#deps.loop.news(`an operation of ${message.resource} on ${from} was cancelled`);
+          this.#deps.loop.statusChanged(`an operation of ${message.resource} on ${from} was cancelled`);
         // During a transition these result from its own stops. Otherwise an operator requested them.
         const wasOurs = this.#deps.dc.actionEnded(message.operationId, true, undefined);
         if (hasChanged && !wasOurs && this.#deps.dc.progress === undefined)
-          this.#deps.loop.news(`history of ${message.resource} on ${from}`);
+          this.#deps.loop.statusChanged(`history of ${message.resource} on ${from}`);
         // A resource whose history was deleted must be probed, which only the next transition can do.
         if (hasChanged && wasOurs && message.type === 'forgotten')
           this.#deps.loop.replanAfterTransition(clearedCauses.history);
@@ -304,7 +305,7 @@ export class MessageApplier {
       }
       case 'cleaned':
         this.#deps.dc.resetAttempts();
-        this.#deps.loop.news(`cleanup of ${message.resource ?? 'all resources'}`);
+        this.#deps.loop.statusChanged(`cleanup of ${message.resource ?? 'all resources'}`);
         break;
       case 'markFailed':
         this.#deps.executor.run(message.node, { type: 'markFailed', resource: message.resource });
@@ -317,7 +318,7 @@ export class MessageApplier {
         this.#context.emit(nodeFenced(message));
         if (message.action !== 'on' && nodeState(this.#cib, message.target)?.isRemote === true)
           this.#context.emit({ type: 'releaseRemotes', node: message.target, reason: 'it was fenced' });
-        if (!this.#deps.dc.fenced(message)) this.#deps.loop.news(`${message.target} was fenced`);
+        if (!this.#deps.dc.fenced(message)) this.#deps.loop.statusChanged(`${message.target} was fenced`);
         break;
       }
       case 'alerted':
@@ -354,7 +355,7 @@ export class MessageApplier {
     const reason = `the whole cluster is stopping, as requested on ${requester}`;
     if (!gracefulLeave.isUnderWay) gracefulLeave.begin(reason);
     gracefulLeave.ask();
-    loop.news(reason);
+    loop.statusChanged(reason);
   }
 
   #resultDelivered(from: string, message: Extract<ControllerMessage, { type: 'result' }>, hasChanged: boolean): void {
@@ -365,7 +366,8 @@ export class MessageApplier {
     if (record.operation === 'monitor' && record.intervalMs === 0) this.#noteSecondCopies(from, message.resource);
     const isAwaited = this.#deps.dc.isAwaited(operationId);
     this.#deps.dc.actionEnded(operationId, hasSucceeded, record.exitCode);
-    if (!isAwaited && hasChanged) this.#deps.loop.news(`${operationName(from, message)}: ${describeOutcome(record)}`);
+    if (!isAwaited && hasChanged)
+      this.#deps.loop.statusChanged(`${operationName(from, message)}: ${describeOutcome(record)}`);
   }
 
   /** Every member logs a resource that is running twice, and the DC records it in the status. */
@@ -391,7 +393,7 @@ export class MessageApplier {
   #arrivalUnknown({ resource, node }: Arrival): void {
     const text = `the outcome of the migration of ${resource} to ${node} is unknown: probing it there before any start`;
     this.#report('warn', 'migration.lost', text, { resource, node });
-    this.#deps.loop.news(`${resource} may be on ${node}`);
+    this.#deps.loop.statusChanged(`${resource} may be on ${node}`);
   }
 
   #replace(after: Cib): void {

@@ -386,13 +386,13 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     state.current = undefined;
     if (isProbe(current.request)) this.#probes -= 1;
     const outcome = { ...ended, result: asEvidence(state, current, ended.result) };
-    const isNews = mayHaveChanged(state, current);
+    const isChange = mayHaveChanged(state, current);
     const description = this.#descriptions.of(current.run.agent);
     if (current.makesRoom === true) this.#madeRoom(state, current, outcome);
     else if (current.isAdoption) this.#adopted(state, current, outcome);
     else if (current.request.intervalMs > 0) this.#recurringEnded(state, current, outcome);
     else report(this.#context, { state, current: asSeen(current, outcome), outcome, description });
-    if (isNews && isRunning(outcome.result)) this.#watch(state);
+    if (isChange && isRunning(outcome.result)) this.#watch(state);
     this.#hints.follow(state);
     this.#begin(state);
   }

@@ -94,7 +94,7 @@ function reportResult(
   context: LrmContext,
   request: Execute,
   result: AgentResult,
-  news: {
+  details: {
     readonly record: OperationRecord;
     readonly alsoChanged: readonly OperationRecord[];
     readonly removed: readonly string[];
@@ -107,7 +107,7 @@ function reportResult(
     operationId,
     resource,
     agent,
-    ...news,
+    ...details,
     hasSucceeded: hasSucceeded(result, expectedExitCode),
     isRecurring: intervalMs > 0,
     expectedExitCode,

@@ -27,7 +27,7 @@ export {
   GroupCarrier,
   type OutgoingDatagram,
 } from './corosync/group-carrier.ts';
-export type { GroupMember, GroupNews } from './corosync/process-group.ts';
+export type { GroupMember, ProcessGroupEvent } from './corosync/process-group.ts';
 export { createEngine } from './engine.ts';
 export { arbiterKey } from './keys/arbiter-key.ts';
 export { remoteKey } from './keys/remote-key.ts';

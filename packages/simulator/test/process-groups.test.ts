@@ -1,5 +1,5 @@
 /** The simulated rings keep Corosync's guarantees, and misbehave where Corosync guarantees nothing. */
-import type { GroupNews } from '@systole/messaging';
+import type { ProcessGroupEvent } from '@systole/messaging';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { EventQueue } from '../src/determinism/event-queue.ts';
 import { draw } from '../src/determinism/random-choices.ts';
@@ -10,7 +10,7 @@ const timing = { tokenMs: 1000, consensusMs: 1200 };
 
 let events: EventQueue;
 let groups: ProcessGroups;
-let heard: Map<number, GroupNews[]>;
+let heard: Map<number, ProcessGroupEvent[]>;
 let cut: Set<string>;
 let asleep: Set<number>;
 
@@ -30,7 +30,7 @@ function open(seed: number): void {
   };
   groups = new ProcessGroups(machines, world, timing);
   heard = new Map(machines.map((machine) => [machine, []]));
-  for (const machine of machines) groups.join(member(machine), (news) => heard.get(machine)?.push(news));
+  for (const machine of machines) groups.join(member(machine), (event) => heard.get(machine)?.push(event));
   run(1000);
 }
 
@@ -46,9 +46,9 @@ function separate(side: readonly number[]): void {
 
 const say = (machine: number, word: number): void => groups.multicast(member(machine), new Uint8Array([word]));
 const words = (machine: number): readonly number[] =>
-  (heard.get(machine) ?? []).flatMap((news) => (news.type === 'message' ? [news.bytes[0] as number] : []));
+  (heard.get(machine) ?? []).flatMap((event) => (event.type === 'message' ? [event.bytes[0] as number] : []));
 const present = (machine: number): readonly number[] =>
-  ((heard.get(machine) ?? []).findLast((news) => news.type === 'members')?.members ?? [])
+  ((heard.get(machine) ?? []).findLast((event) => event.type === 'members')?.members ?? [])
     .map((one) => one.machine)
     .toSorted((a, b) => a - b);
 

@@ -289,9 +289,9 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
 
   #historyExchange(from: string, events: readonly FencingEvent[], wantsAnswer: boolean): void {
     const { history, self } = this.#context;
-    const news = history.merge(events, self, (id) => this.#requests.isOurs(id));
-    for (const event of news) this.#context.heardOf(event);
-    if (news.length > 0) this.#context.historyChanged();
+    const added = history.merge(events, self, (id) => this.#requests.isOurs(id));
+    for (const event of added) this.#context.heardOf(event);
+    if (added.length > 0) this.#context.historyChanged();
     if (wantsAnswer) this.#context.send(from, { kind: 'history', wantsAnswer: false, events: this.history() });
   }
 

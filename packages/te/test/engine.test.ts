@@ -142,7 +142,7 @@ describe('a transition', () => {
       expect(run.begun()).toEqual([0]);
       expect(run.ended()).toBeUndefined();
       run.give(
-        next === 'resume' ? { type: next } : { type: next, reason: 'news', priority: abortAll, then: 'restart' },
+        next === 'resume' ? { type: next } : { type: next, reason: 'a change', priority: abortAll, then: 'restart' },
       );
       expect(run.begun()).toEqual(next === 'resume' ? [0, 1] : [0]);
       expect(run.ended()?.outcome).toBe(next === 'resume' ? undefined : 'aborted');

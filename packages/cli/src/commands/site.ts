@@ -73,12 +73,12 @@ function managerOf(ticket: Ticket, self: string | undefined): string {
   if (ticket.manager === 'sites') {
     const order = ticket.other?.[siteTicketNames.order];
     const note = ticket.other?.[siteTicketNames.note];
-    const news = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; in progress: ${order}`;
+    const progress = order === undefined ? (note === undefined ? '' : `; ${note}`) : `; in progress: ${order}`;
     const pin = isPinnedTicket(ticket) ? '; pinned to this site' : '';
     // This site's own vote tells which other site it last granted the ticket to.
     const [state, site] = ticket.other?.[siteTicketNames.lease]?.split(' ') ?? [];
     const holder = state === 'lent' && ticket.isGranted !== true && site !== self ? `; last granted to ${site}` : '';
-    return `leased among the sites${until}${pin}${holder}${news}`;
+    return `leased among the sites${until}${pin}${holder}${progress}`;
   }
   return `managed by booth${isGuarded ? until : ', not guarded'}`;
 }

@@ -110,7 +110,7 @@ function viewOf(context: Context, words: readonly string[]): StatusView {
 /** Redraws the status after every event, until interrupted. */
 async function watch(context: Context, words: readonly string[]): Promise<void> {
   const isScreen = context.terminal.isTerminal && !context.isJson;
-  const news = newsOf(context);
+  const changes = watchChanges(context);
   const { onInterrupt } = await import('../shell/interrupt.ts');
   // In the interactive shell, Ctrl-C returns to the prompt; otherwise it exits the program.
   let isOver = false;
@@ -125,7 +125,7 @@ async function watch(context: Context, words: readonly string[]): Promise<void> 
     const text = await renderOnce(context, words);
     if (isScreen) context.terminal.redraw(text);
     else context.out(text);
-    await Promise.race([sleep(WATCH_MS), news.next(), ended.promise]);
+    await Promise.race([sleep(WATCH_MS), changes.next(), ended.promise]);
   }
   stop();
 }
@@ -147,7 +147,7 @@ async function renderOnce(context: Context, words: readonly string[]): Promise<s
  * `next()` resolves once an event has arrived since the previous call. It never resolves after the event stream has
  * ended.
  */
-function newsOf(context: Context): { next(): Promise<void> } {
+function watchChanges(context: Context): { next(): Promise<void> } {
   let waiting = Promise.withResolvers<void>();
   const listen = async (): Promise<void> => {
     for await (const row of context.client.eventStream()) {

@@ -27,7 +27,7 @@ export function Placement({
   // The first member decides where a group runs. The others can only follow it, so their own scores explain nothing.
   const leader = answers.find(({ resource }) => resource === group?.members[0]);
   const followers = answers.filter(
-    (one) => one !== leader && (name === group?.name || one.resource === name) && hasNews(one),
+    (one) => one !== leader && (name === group?.name || one.resource === name) && hasDetails(one),
   );
   const { shown, more } = usePaged(leader === undefined ? answers : [leader, ...followers], 4);
   return (
@@ -50,7 +50,7 @@ export function Placement({
   );
 }
 
-const hasNews = ({ nodes, obstacles, actions }: InstanceAnswer): boolean =>
+const hasDetails = ({ nodes, obstacles, actions }: InstanceAnswer): boolean =>
   nodes.length === 0 || obstacles.length + actions.length > 0;
 
 function Explanation({

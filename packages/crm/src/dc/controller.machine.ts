@@ -26,7 +26,7 @@ export type ControllerEvent =
   /** The partition is no longer ready, because quorum is uncertain. */
   | { readonly type: 'unfit' }
   /** The status or configuration has changed since it was planned for. */
-  | { readonly type: 'news'; readonly reason: string }
+  | { readonly type: 'statusChanged'; readonly reason: string }
   /** The current transition may continue, but another may be needed after it. */
   | { readonly type: 'outdated' }
   | { readonly type: 'scheduled'; readonly next: 'executing' | 'waiting' | 'idle' }
@@ -108,12 +108,12 @@ export const controllerMachine = setup({
       states: {
         integrating: {
           entry: { type: 'checkReadiness', params: {} },
-          on: { fit: 'scheduling', news: { actions: { type: 'checkReadiness', params: {} } } },
+          on: { fit: 'scheduling', statusChanged: { actions: { type: 'checkReadiness', params: {} } } },
         },
         scheduling: {
           entry: ['setFresh', { type: 'schedule', params: {} }],
           on: {
-            news: { actions: 'setStale' },
+            statusChanged: { actions: 'setStale' },
             unfit: { target: 'integrating', actions: { type: 'discardSchedule', params: {} } },
             scheduled: [
               { guard: 'isStale', target: 'integrating' },
@@ -127,7 +127,7 @@ export const controllerMachine = setup({
         executing: {
           entry: { type: 'carryOut', params: {} },
           on: {
-            news: {
+            statusChanged: {
               actions: ['setStale', { type: 'abortTransition', params: ({ event }) => ({ reason: event.reason }) }],
             },
             outdated: { actions: 'setStale' },
@@ -146,15 +146,15 @@ export const controllerMachine = setup({
         },
         waiting: {
           entry: { type: 'wait', params: {} },
-          on: { news: 'integrating', unfit: 'integrating', recheck: 'integrating' },
+          on: { statusChanged: 'integrating', unfit: 'integrating', recheck: 'integrating' },
         },
         unplanned: {
           entry: { type: 'scheduleRecheck', params: {} },
-          on: { news: 'integrating', unfit: 'integrating', recheck: 'integrating' },
+          on: { statusChanged: 'integrating', unfit: 'integrating', recheck: 'integrating' },
         },
         idle: {
           entry: { type: 'settle', params: {} },
-          on: { news: 'integrating', unfit: 'integrating', recheck: 'integrating' },
+          on: { statusChanged: 'integrating', unfit: 'integrating', recheck: 'integrating' },
         },
       },
     },

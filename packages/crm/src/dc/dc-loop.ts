@@ -96,14 +96,14 @@ export class DcLoop {
   }
 
   /** Handles a status change, which may invalidate the current plan. */
-  news(reason: string): void {
+  statusChanged(reason: string): void {
     this.#delay.noteEvent();
     this.#replan(reason);
   }
 
   #replan(reason: string): void {
     if (this.state !== 'following') this.#parts.dc.noteCause(reason);
-    if (this.#machine.matches('dc')) this.take({ type: 'news', reason }); // only the DC plans
+    if (this.#machine.matches('dc')) this.take({ type: 'statusChanged', reason }); // only the DC plans
   }
 
   /**
@@ -113,7 +113,7 @@ export class DcLoop {
   settingsChanged(reason: string): void {
     const { dc } = this.#parts;
     if (this.state !== 'dc.executing') {
-      this.news(reason);
+      this.statusChanged(reason);
       return;
     }
     this.#delay.noteEvent();

@@ -55,7 +55,7 @@ export class DcTransitions {
   /** The CIB of the last scheduling request. */
   #asked: Cib | undefined;
   /** The pending check of whether the current transition would be the same with the new settings. */
-  #reconsidered: { readonly scheduleId: number; readonly reason: string; hasMoreNews: boolean } | undefined;
+  #reconsidered: { readonly scheduleId: number; readonly reason: string; hasChangedAgain: boolean } | undefined;
   /** Whether the policy engine's last run failed. */
   #isFailing = false;
   #scheduleId = 0;
@@ -154,12 +154,12 @@ export class DcTransitions {
    */
   reconsider(reason: string): void {
     if (this.#reconsidered !== undefined) {
-      this.#reconsidered.hasMoreNews = true;
+      this.#reconsidered.hasChangedAgain = true;
       return;
     }
     if (this.#asked === undefined || this.#engine.current === undefined) return;
     this.#ask(withSettingsOf(this.#asked, asIfPresent(this.#context.cib(), this.#absent)));
-    this.#reconsidered = { scheduleId: this.#scheduleId, reason, hasMoreNews: false };
+    this.#reconsidered = { scheduleId: this.#scheduleId, reason, hasChangedAgain: false };
     this.#feed(this.#engine.step({ type: 'hold' }, this.#context.now));
   }
 
@@ -179,7 +179,7 @@ export class DcTransitions {
     this.#reconsidered = undefined;
     const isSame = transition !== undefined && this.#planned !== undefined && isSamePlan(this.#planned, transition);
     if (!isSame) this.abort(question.reason);
-    else if (question.hasMoreNews) this.reconsider(question.reason);
+    else if (question.hasChangedAgain) this.reconsider(question.reason);
     else this.#feed(this.#engine.step({ type: 'resume' }, this.#context.now));
     return true;
   }

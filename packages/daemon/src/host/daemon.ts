@@ -114,9 +114,9 @@ export class Daemon {
       notStored: (notStored) => this.#inputNotStored(notStored),
       setup: parts.policy,
     });
-    const onAgentEvent = (news: AgentEvent): void => {
-      if (news.type === 'processEnded') this.#alerts.delete(news.id);
-      this.give(news);
+    const onAgentEvent = (event: AgentEvent): void => {
+      if (event.type === 'processEnded') this.#alerts.delete(event.id);
+      this.give(event);
     };
     this.#agents = new AgentHost(parts, onAgentEvent, this.counters);
   }

@@ -5,7 +5,7 @@
  * These calls block for as long as Corosync is stalled, so they are made only in a dedicated process
  * (`daemon/src/host/corosync`).
  */
-import type { GroupMember, GroupNews } from '@systole/messaging';
+import type { GroupMember, ProcessGroupEvent } from '@systole/messaging';
 import { errorText } from '../system/error-text.ts';
 import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
 
@@ -37,7 +37,7 @@ export interface CorosyncFacts {
 }
 
 /** An event delivered during `read`. */
-type GroupEvent = Extract<GroupNews, { type: 'members' | 'message' }>;
+type GroupEvent = Extract<ProcessGroupEvent, { type: 'members' | 'message' }>;
 
 export interface GroupConnection {
   readonly self: GroupMember;
@@ -52,7 +52,7 @@ export interface GroupConnection {
 
 export interface ProcessGroupLibrary {
   /** Returns undefined if Corosync is not running. @throws Error if Corosync rejects the request. */
-  readonly join: (group: string, onEvent: (news: GroupEvent) => void) => GroupConnection | undefined;
+  readonly join: (group: string, onEvent: (event: GroupEvent) => void) => GroupConnection | undefined;
   readonly facts: () => CorosyncFacts;
   /** Blocks for up to `ms` until a file descriptor is readable, and returns those that are. */
   readonly wait: (files: readonly number[], ms: number) => readonly number[];
@@ -116,7 +116,7 @@ function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
     }));
   };
 
-  let handler: (news: GroupEvent) => void = () => undefined;
+  let handler: (event: GroupEvent) => void = () => undefined;
   const callbacks = new BigUint64Array([
     koffi.register(
       (

@@ -118,7 +118,7 @@ export class PreviousRun {
   killSurvivor(
     id: string,
     signal: NodeJS.Signals,
-    report: (news: ProcessEnded | ProcessGone) => void,
+    report: (event: ProcessEnded | ProcessGone) => void,
     noteStuck: (processes: readonly KilledProcess[]) => void = () => undefined,
   ): void {
     const survivor = this.#survivors.get(id);

@@ -32,7 +32,7 @@ test('the wait ends on its timeout or on a message from another thread', async (
     };
     waitWhenIdle();`);
   expect(await nextWord(worker)).toBe(true);
-  worker.postMessage('news');
+  worker.postMessage('hello');
   expect(await nextWord(worker)).toBe(false);
   await worker.terminate();
 });

@@ -20,14 +20,16 @@ import {
   encodeGroupMessage,
   toAll,
 } from './group-message.ts';
-import type { GroupMember, GroupNews } from './process-group.ts';
+import type { GroupMember, ProcessGroupEvent } from './process-group.ts';
 
 export interface OutgoingDatagram {
   readonly to: Address | 'multicast';
   readonly bytes: Uint8Array;
 }
 
-export type CarrierInput = GroupNews | { readonly type: 'send'; readonly datagrams: readonly OutgoingDatagram[] };
+export type CarrierInput =
+  | ProcessGroupEvent
+  | { readonly type: 'send'; readonly datagrams: readonly OutgoingDatagram[] };
 
 export type CarrierEffect =
   /** Send a message to the group. */

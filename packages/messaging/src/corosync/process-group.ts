@@ -10,7 +10,7 @@ export interface GroupMember {
   readonly process: number;
 }
 
-export type GroupNews =
+export type ProcessGroupEvent =
   /** This process has joined the group as `self` and may send. */
   | { readonly type: 'joined'; readonly self: GroupMember }
   /** The current members, and the processes that have left, have exited or are no longer in this machine's ring. */

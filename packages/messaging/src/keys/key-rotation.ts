@@ -209,8 +209,8 @@ export class KeyRotation {
     const known = ring.rotation;
     if (stage !== 'before') {
       // A retransmission for other members. Only the set of excluded nodes can have changed.
-      const isNews = known?.to === rotation.to && known.without.join(' ') !== rotation.without.join(' ');
-      if (isNews) this.#save({ ...ring, rotation });
+      const hasChanged = known?.to === rotation.to && known.without.join(' ') !== rotation.without.join(' ');
+      if (hasChanged) this.#save({ ...ring, rotation });
       else this.#answer({ ok: true, value: { to: rotation.to } });
       return;
     }

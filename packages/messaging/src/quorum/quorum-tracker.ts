@@ -403,7 +403,7 @@ export class QuorumTracker {
     const before = this.#state;
     if (before.state === state && sameTag(before.view, view.tag) && before.reason === reason) return;
     const exclusive = this.decision?.exclusive === true && state === 'held';
-    const isNews =
+    const hasChanged =
       before.state !== state ||
       !sameTag(before.view, view.tag) ||
       state === 'lost' ||
@@ -417,7 +417,7 @@ export class QuorumTracker {
       reason,
       ...(this.decision === undefined || this.#frozen ? {} : { decision: this.decision }),
     };
-    if (isNews) this.#context.emit({ type: 'quorum', state: this.#state });
+    if (hasChanged) this.#context.emit({ type: 'quorum', state: this.#state });
   }
 
   nextDeadline(): number {

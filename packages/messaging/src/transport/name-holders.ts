@@ -121,10 +121,10 @@ export class NameHolders {
   claimed({ node, links }: Peer, link: number, from: Address): void {
     const { now } = this.#context;
     const before = this.#claims.get(node);
-    const isNews = before === undefined || now - before.reportedAt >= reportAgainMs;
+    const shouldReport = before === undefined || now - before.reportedAt >= reportAgainMs;
     const since = before === undefined || now - before.at > returnMs ? now : before.since;
-    this.#claims.set(node, { from, since, at: now, reportedAt: isNews ? now : before.reportedAt });
-    if (isNews)
+    this.#claims.set(node, { from, since, at: now, reportedAt: shouldReport ? now : before.reportedAt });
+    if (shouldReport)
       this.#context.report('nameClaimed', { node, from: from.host, holder: links[link]?.address?.host ?? '' });
   }
 

@@ -43,8 +43,8 @@ function carryBy(timingOfRing: RingTiming, cluster: Cluster): Carrier {
       running.set(machine, self);
       const { generation } = machine;
       cluster.at(cluster.now, () =>
-        groups.join(self.member, (news) => {
-          if (machine.generation === generation) cluster.whenAwake(machine, () => step(machine, self, news));
+        groups.join(self.member, (event) => {
+          if (machine.generation === generation) cluster.whenAwake(machine, () => step(machine, self, event));
         }),
       );
     },

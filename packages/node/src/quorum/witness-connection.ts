@@ -109,11 +109,11 @@ export class WitnessConnection<Request extends object, Answer> {
     return this.#core.step(input, now).flatMap((effect): WitnessConnectionEffect<Request>[] => {
       if (!isVerdict(effect)) return [{ type: 'ask', request: effect }];
       const { reason, ...verdict } = effect;
-      const isNews = reason !== this.#lastReason;
+      const isNewReason = reason !== this.#lastReason;
       this.#lastReason = reason;
       return [
         { ...verdict, leaseUntil: instant(verdict.leaseUntil) },
-        ...(isNews ? [{ type: 'told', vote: verdict.vote, reason } as const] : []),
+        ...(isNewReason ? [{ type: 'told', vote: verdict.vote, reason } as const] : []),
       ];
     });
   }

@@ -136,8 +136,8 @@ export class CrmRouter {
       if (hasNewMember(before, after) && mayLeaveServices(after.configuration)) persistence.save();
       return;
     }
-    const isNews = fencerRouter.configurationChanged(before, after, { isWhole });
-    if (isNews && messaging.view !== undefined) messaging.updateFencer();
+    const hasChanged = fencerRouter.configurationChanged(before, after, { isWhole });
+    if (hasChanged && messaging.view !== undefined) messaging.updateFencer();
     settings.knowNodes(after);
   }
 }

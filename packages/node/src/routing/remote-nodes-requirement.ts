@@ -38,7 +38,7 @@ interface RemoteNodesRequirementParts {
   readonly format: CibFormat;
 }
 
-const news: Readonly<Record<CibFormat, string>> = {
+const formatMessages: Readonly<Record<CibFormat, string>> = {
   [cibFormat]: 'the cluster no longer has remote nodes: earlier releases can join again',
   [remoteNodesCibFormat]: 'the cluster has remote nodes: releases without remote node support can no longer join',
   [bundlesCibFormat]: 'the cluster runs primitives inside bundles: releases without that support can no longer join',
@@ -68,7 +68,7 @@ export class RemoteNodesRequirement {
     persistence.requireFormat(format);
     persistence.save();
     const event = format === cibFormat ? 'remotes.notRequired' : 'remotes.required';
-    this.#context.report('node', 'info', event, news[format], {});
+    this.#context.report('node', 'info', event, formatMessages[format], {});
   }
 
   /**

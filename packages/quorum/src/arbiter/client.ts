@@ -77,9 +77,9 @@ export class ArbiterClient {
         return this.#report(now);
       }
       case 'heuristics': {
-        const isNews = input.result !== this.#heuristics;
+        const hasChanged = input.result !== this.#heuristics;
         this.#heuristics = input.result;
-        return isNews ? this.#report(now) : [];
+        return hasChanged ? this.#report(now) : [];
       }
       case 'verdict':
         return this.#take(input.arbiter, input.verdict, now);

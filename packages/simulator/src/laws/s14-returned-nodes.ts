@@ -8,7 +8,7 @@ import type { Cib } from '@systole/cib';
 import type { Law } from './law.ts';
 
 /** A fence agent must be cancelled within this time after the node is known to have rejoined. */
-const newsMs = 5;
+const cancelWithinMs = 5;
 /** Manual fencing can take this long to complete. */
 const manualRequestMs = 120_000;
 
@@ -56,7 +56,8 @@ export function sparesReturnedNodes(): Law {
       const isByHand = world.now - (askedAt.get(target) ?? -Infinity) < manualRequestMs;
       const order = orders.get(target);
       const isUnwell = order !== undefined && (order.at >= member.at || order.whileMember === member.incarnation);
-      if (isByHand || isUnwell || !running.has(event.fencedBy) || member.at + newsMs > world.now) return undefined;
+      if (isByHand || isUnwell || !running.has(event.fencedBy) || member.at + cancelWithinMs > world.now)
+        return undefined;
       const forMs = world.now - member.at;
       return `${world.nameOf(event.fencedBy)} fenced ${target}, which had rejoined ${forMs} ms earlier`;
     },

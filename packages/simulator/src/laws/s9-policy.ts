@@ -132,9 +132,9 @@ export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
             );
           if (seen.part !== 'messaging') break;
           if (seen.effect.type === 'quorum') noteQuorum(daemon, lastReport?.quorum === 'held', world.now);
-          const isNews =
+          const isChange =
             seen.effect.type === 'quorum' || seen.effect.type === 'view' || seen.effect.type === 'viewActive';
-          if (!isNews) break;
+          if (!isChange) break;
           if (lastReport?.quorum !== 'lost' || !lastReport.isActive) lostSince.delete(daemon);
           else if (!lostSince.has(daemon)) lostSince.set(daemon, world.now);
           nextCheckAt = Math.min(nextCheckAt, world.now + 1);

@@ -249,7 +249,7 @@ export class DeviceTrust {
     this.#records.set(keyOf(record), record);
     this.#unusable = undefined;
     this.#context.hasUnsavedRecords = true;
-    // A record that was not known before comes from a disk or from a peer's full list, and is no news.
+    // A record that was not known before comes from a disk or from a peer's full list, and is not reported again.
     if (known === undefined) return true;
     const { target, device, state } = record;
     const fields = { target, device };

@@ -194,9 +194,11 @@ export class FencingOperation {
     const { target, client } = this.request;
     // Quorum lapses while the view changes, which is after the target's first heartbeat and before it is a member.
     const isJoining = this.#around().isTargetAlive && !this.#members.some((name) => sameName(name, target));
-    const news = isBack ? 'has rejoined' : isJoining ? 'is responding again' : undefined;
-    this.#failures.push(`${watchdogDevice}: ${news === undefined ? this.#whyUnconfirmed : `the target ${news}`}`);
-    if (news !== undefined && client === 'te') this.#end('refused', `cancelled: ${target} ${news}`);
+    const signOfLife = isBack ? 'has rejoined' : isJoining ? 'is responding again' : undefined;
+    this.#failures.push(
+      `${watchdogDevice}: ${signOfLife === undefined ? this.#whyUnconfirmed : `the target ${signOfLife}`}`,
+    );
+    if (signOfLife !== undefined && client === 'te') this.#end('refused', `cancelled: ${target} ${signOfLife}`);
     else this.#giveUp();
   }
 

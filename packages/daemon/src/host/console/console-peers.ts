@@ -135,7 +135,7 @@ export class ConsolePeers {
     const before = this.#revocations;
     this.#add(revocations);
     if (newTo(before, this.#revocations).length === 0) return;
-    // The sender may die before it has reached all members, so this node forwards the news after a delay.
+    // The sender may die before it has reached all members, so this node forwards the message after a delay.
     this.#informed = new Set();
     this.#spreadIn(retryMs);
   }

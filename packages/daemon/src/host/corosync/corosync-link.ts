@@ -9,7 +9,7 @@ import process from 'node:process';
 import { type EngineInput, GroupCarrier, type CarrierInput } from '@systole/messaging';
 import { systemClock } from '@systole/linux/system/clock';
 import { disagreements, type OwnFile } from './disagreements.ts';
-import { type FromCorosync, FrameReader, messageFrame, newsIn } from './pipe-frames.ts';
+import { type FromCorosync, FrameReader, messageFrame, parseEventFrame } from './pipe-frames.ts';
 
 export interface CorosyncSettings extends OwnFile {
   /** The name of the process group. */
@@ -65,7 +65,7 @@ export class CorosyncLink {
     const program = new URL('./corosync-process.ts', import.meta.url).pathname;
     const args = ['--single-threaded', program, group, ...(isRealtime ? ['realtime'] : [])];
     const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-    const frames = new FrameReader((kind, body) => this.#handle(newsIn(kind, body)));
+    const frames = new FrameReader((kind, body) => this.#handle(parseEventFrame(kind, body)));
     child.stdout.on('data', (bytes: Buffer) => frames.read(bytes));
     child.stdin.on('error', () => undefined); // handled on close
     child.on('error', (error) =>
@@ -86,17 +86,17 @@ export class CorosyncLink {
     return false;
   }
 
-  #handle(news: FromCorosync): void {
-    if (news.type === 'problem') {
-      this.#events.problem(`corosync: ${news.text}: this node is isolated until Corosync is running`);
+  #handle(event: FromCorosync): void {
+    if (event.type === 'problem') {
+      this.#events.problem(`corosync: ${event.text}: this node is isolated until Corosync is running`);
       this.#answered();
-    } else if (news.type === 'unusable') {
-      this.#refusal = `corosync: ${news.text}`;
+    } else if (event.type === 'unusable') {
+      this.#refusal = `corosync: ${event.text}`;
       this.#answered();
-    } else if (news.type === 'joined') {
-      this.#joined(news);
+    } else if (event.type === 'joined') {
+      this.#joined(event);
       this.#answered();
-    } else if (this.#refusal === undefined) this.#step(news);
+    } else if (this.#refusal === undefined) this.#step(event);
   }
 
   #joined({ self, facts }: Extract<FromCorosync, { type: 'joined' }>): void {

@@ -14,7 +14,7 @@ import {
 } from '@systole/linux/native/process-group';
 import { becomeRealtime } from '@systole/linux/native/realtime';
 import { errorText } from '@systole/linux/system/error-text';
-import { type FromCorosync, FrameReader, newsFrame } from './pipe-frames.ts';
+import { type FromCorosync, FrameReader, eventFrame } from './pipe-frames.ts';
 
 const input = 0;
 const output = 1;
@@ -23,8 +23,8 @@ const connectMs = 500;
 const sendAgainMs = 2;
 const readBytes = 256 * 1024;
 
-function writeEvent(news: FromCorosync): void {
-  const bytes = newsFrame(news);
+function writeEvent(event: FromCorosync): void {
+  const bytes = eventFrame(event);
   for (let written = 0; written < bytes.length;) written += writeSync(output, bytes, written);
 }
 

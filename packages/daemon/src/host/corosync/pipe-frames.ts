@@ -31,15 +31,15 @@ function frame(kind: number, ...parts: readonly Uint8Array[]): Uint8Array {
 /** Frames a message for the group. */
 export const messageFrame = (bytes: Uint8Array): Uint8Array => frame(message, bytes);
 
-export function newsFrame(news: FromCorosync): Uint8Array {
-  if (news.type !== 'message') return frame(json, Buffer.from(JSON.stringify(news)));
+export function eventFrame(event: FromCorosync): Uint8Array {
+  if (event.type !== 'message') return frame(json, Buffer.from(JSON.stringify(event)));
   const sender = new DataView(new ArrayBuffer(senderBytes));
-  sender.setUint32(0, news.from.machine);
-  sender.setUint32(4, news.from.process);
-  return frame(message, new Uint8Array(sender.buffer), news.bytes);
+  sender.setUint32(0, event.from.machine);
+  sender.setUint32(4, event.from.process);
+  return frame(message, new Uint8Array(sender.buffer), event.bytes);
 }
 
-export function newsIn(kind: number, body: Uint8Array): FromCorosync {
+export function parseEventFrame(kind: number, body: Uint8Array): FromCorosync {
   if (kind === json) return JSON.parse(Buffer.from(body).toString()) as FromCorosync;
   const view = new DataView(body.buffer, body.byteOffset, body.length);
   const from = { machine: view.getUint32(0), process: view.getUint32(4) };

@@ -46,9 +46,9 @@ export class KernelEventsFile {
     }
     if (text.length < this.#read) this.#read = 0; // the helper has restarted
     const end = text.lastIndexOf('\n') + 1;
-    const news = text.slice(this.#read, end);
+    const unread = text.slice(this.#read, end);
     this.#read = end;
-    return questionsIn(news);
+    return questionsIn(unread);
   }
 
   close(): void {

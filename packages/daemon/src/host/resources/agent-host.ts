@@ -46,7 +46,7 @@ export type AgentEvent = ProcessEnded | ProcessGone | SecretsRead | Hint;
 
 export class AgentHost {
   readonly #parts: AgentHostParts;
-  readonly #give: (news: AgentEvent) => void;
+  readonly #give: (event: AgentEvent) => void;
   readonly #counters: { processesStarted: number; savesFailed: number };
   readonly #runner: ProcessRunner;
   readonly #watch: ResourceWatch;
@@ -57,7 +57,7 @@ export class AgentHost {
   /** `counters` is updated in place, for metrics. */
   constructor(
     parts: AgentHostParts,
-    give: (news: AgentEvent) => void,
+    give: (event: AgentEvent) => void,
     counters = { processesStarted: 0, savesFailed: 0 },
   ) {
     this.#parts = parts;

@@ -27,7 +27,7 @@ function requests(...events: readonly Event[]): readonly string[] {
   );
 }
 
-test('good news opens no incident', () => {
+test('a success opens no incident', () => {
   expect(requests(start(0), node('left'))).toEqual([]);
 });
 

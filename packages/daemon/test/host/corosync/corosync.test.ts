@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { disagreements } from '../../../src/host/corosync/disagreements.ts';
-import { type FromCorosync, FrameReader, newsFrame, newsIn } from '../../../src/host/corosync/pipe-frames.ts';
+import { type FromCorosync, FrameReader, eventFrame, parseEventFrame } from '../../../src/host/corosync/pipe-frames.ts';
 
 const machines = [
   { machine: 1, name: 'n1' },
@@ -35,18 +35,18 @@ describe('a node that uses Corosync', () => {
   });
 
   test('reassembles frames from the relay process however the pipe splits them', () => {
-    const news: readonly FromCorosync[] = [
+    const events: readonly FromCorosync[] = [
       { type: 'members', members: [{ machine: 1, process: 10 }], left: [] },
       { type: 'message', from: { machine: 2, process: 20 }, bytes: new Uint8Array([1, 2, 3]) },
       { type: 'message', from: { machine: 2, process: 20 }, bytes: new Uint8Array() },
       { type: 'ended' },
     ];
-    const bytes = Buffer.concat(news.map(newsFrame));
+    const bytes = Buffer.concat(events.map(eventFrame));
     for (const size of [1, 3, 7, bytes.length]) {
       const heard: FromCorosync[] = [];
-      const frames = new FrameReader((kind, body) => heard.push(newsIn(kind, body)));
+      const frames = new FrameReader((kind, body) => heard.push(parseEventFrame(kind, body)));
       for (let at = 0; at < bytes.length; at += size) frames.read(bytes.subarray(at, at + size));
-      expect(heard).toEqual(news);
+      expect(heard).toEqual(events);
     }
   });
 });

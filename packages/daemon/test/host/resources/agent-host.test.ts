@@ -26,7 +26,7 @@ const agent = (operation: string, script: string): StartProcess => ({
 });
 
 /** Resolves with the first input that results from `act`. */
-const news = (
+const nextEvent = (
   act: (host: AgentHost) => void,
   counters = { processesStarted: 0, savesFailed: 0 },
 ): Promise<AgentEvent> =>
@@ -45,7 +45,7 @@ const news = (
 test('an agent that starts a service is recorded for the next daemon, but a short monitor is not', async () => {
   const noted: number[] = [];
   for (const operation of ['start', 'monitor']) {
-    const ended = await news((host) => {
+    const ended = await nextEvent((host) => {
       const program = agent(operation, 'exit 7');
       host.start(program, changesResource(program.id));
       noted.push(readdirSync(join(run, 'processes')).length);
@@ -57,7 +57,7 @@ test('an agent that starts a service is recorded for the next daemon, but a shor
 
 test('services are still managed if the run directory is not writable', async () => {
   const counters = { processesStarted: 0, savesFailed: 0 };
-  const ended = await news((host) => {
+  const ended = await nextEvent((host) => {
     rmSync(run, { recursive: true });
     const saved = { resource: 'web', agent: { class: 'ocf', type: 'x' }, records: [], recurring: [], callId: 3 };
     host.do({ type: 'saveResource', resource: 'web', saved });

@@ -55,7 +55,7 @@ const INBOX_MAX = 5000;
 const STEPS_MAX = 2000;
 
 /** Effects after which the view, its activation or the stored base may have changed. */
-const newsForDevice: ReadonlySet<string> = new Set(['view', 'viewActive', 'quorum', 'save', 'storeDurable']);
+const effectsForDevice: ReadonlySet<string> = new Set(['view', 'viewActive', 'quorum', 'save', 'storeDurable']);
 
 export class DaemonRun {
   readonly #node: SimNode;
@@ -66,7 +66,7 @@ export class DaemonRun {
   #wallClockSentAt = -Infinity;
   #wallAhead: number;
   #connection: DeviceConnection | undefined;
-  #hasNews = true;
+  #isDeviceOutdated = true;
   /** After the node has stopped, its process talks to a witness until this time at most. */
   #releasesUntil = -Infinity;
   isOver = false;
@@ -80,7 +80,7 @@ export class DaemonRun {
     this.#host = host;
     this.#wallAhead = host.wall() - host.now();
     const watch = (seen: NodeObservation): void => {
-      this.#hasNews ||= seen.part === 'messaging' && newsForDevice.has(seen.effect.type);
+      this.#isDeviceOutdated ||= seen.part === 'messaging' && effectsForDevice.has(seen.effect.type);
       observe(seen);
     };
     const ports = { ...start.ports, observe: watch };
@@ -92,7 +92,7 @@ export class DaemonRun {
   connectDevice(connect: (status: EngineStatus) => DeviceConnection): void {
     const status = this.#node.messagingStatus?.(instant(this.#host.now()));
     if (status !== undefined) this.#connection ??= connect(status);
-    this.#hasNews = true;
+    this.#isDeviceOutdated = true;
     this.#arm();
   }
 
@@ -233,9 +233,9 @@ export class DaemonRun {
 
   #pollDevice(now: Instant): void {
     if (this.isOver || this.#connection === undefined) return;
-    const status = this.#hasNews ? this.#node.messagingStatus?.(now) : undefined;
+    const status = this.#isDeviceOutdated ? this.#node.messagingStatus?.(now) : undefined;
     // Which members have stored the CIB is learned from heartbeats, and no effect reports it, so keep polling.
-    this.#hasNews = status?.quorum.state === 'held' && status.storedOn.length < status.view.members.length;
+    this.#isDeviceOutdated = status?.quorum.state === 'held' && status.storedOn.length < status.view.members.length;
     for (const input of this.#connection.turn(status, now)) this.#inbox.push(input);
   }
 

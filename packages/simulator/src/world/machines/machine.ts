@@ -45,7 +45,7 @@ interface Process {
   readonly interrupt: () => void;
   readonly ignoresTerm: boolean;
   readonly isStuck: () => boolean;
-  readonly report: (news: ProcessEnded | ProcessGone) => void;
+  readonly report: (event: ProcessEnded | ProcessGone) => void;
   /** `reported`: the daemon that sent the signal has been notified that the process is stuck. */
   killed: 'no' | 'waiting' | 'reported';
   over: boolean;
@@ -196,7 +196,7 @@ export class Machine {
   }
 
   /** Starts a process. `report` is called when it exits, unless the machine loses power first. */
-  start(effect: StartProcess, report: (news: ProcessEnded | ProcessGone) => void): void {
+  start(effect: StartProcess, report: (event: ProcessEnded | ProcessGone) => void): void {
     const startedAt = this.#events.now;
     const startedWall = epoch(this.wall());
     const result: Process['result'] = (outcome, stdout, stderr) => ({
@@ -272,10 +272,10 @@ export class Machine {
     });
   }
 
-  #finish(process: Process, news: ProcessEnded | ProcessGone): void {
+  #finish(process: Process, event: ProcessEnded | ProcessGone): void {
     if (process.over) return;
     process.over = true;
     this.#processes.delete(process.id);
-    process.report(news);
+    process.report(event);
   }
 }

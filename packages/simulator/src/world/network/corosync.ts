@@ -48,9 +48,9 @@ export class CorosyncNetwork {
     const member = { machine: daemon.machine, process: daemon.number };
     const running = { ...daemon, member, carrier: new GroupCarrier() };
     this.#running.set(daemon.machine, running);
-    this.#groups.join(member, (news) =>
+    this.#groups.join(member, (event) =>
       daemon.whenAwake(() => {
-        if (this.#running.get(daemon.machine) === running) this.#step(running, news);
+        if (this.#running.get(daemon.machine) === running) this.#step(running, event);
       }),
     );
   }

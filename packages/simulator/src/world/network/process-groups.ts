@@ -9,7 +9,7 @@
  *
  * If `dropsOneOf` is set, a message is occasionally dropped without an error, as in Corosync.
  */
-import type { GroupMember, GroupNews } from '@systole/messaging';
+import type { GroupMember, ProcessGroupEvent } from '@systole/messaging';
 
 export interface GroupWorld {
   readonly now: () => number;
@@ -35,7 +35,7 @@ type Entry =
 
 interface Client {
   readonly member: GroupMember;
-  readonly notify: (news: GroupNews) => void;
+  readonly notify: (event: ProcessGroupEvent) => void;
 }
 
 /** The Corosync process of one machine. */
@@ -98,7 +98,7 @@ export class ProcessGroups {
 
   // --- client calls ---
 
-  join(member: GroupMember, notify: (news: GroupNews) => void): void {
+  join(member: GroupMember, notify: (event: ProcessGroupEvent) => void): void {
     const executive = this.#of(member.machine);
     executive.clients.push({ member, notify });
     notify({ type: 'joined', self: member });
