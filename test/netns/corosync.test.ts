@@ -51,11 +51,11 @@ describe.skipIf(notHere !== undefined || missingCorosync !== undefined)('a clust
 
     const victim = second === third ? other : third;
     await signalCorosync(lab, victim, 'KILL');
-    const troubles = async (): Promise<string> =>
+    const findings = async (): Promise<string> =>
       JSON.stringify((await lab.ask<{ troubles?: object }>(victim, 'GET', '/v1/status')).troubles);
     await until(
       'the node says why it hears nobody',
-      async () => (await troubles()).includes('corosync.stopped'),
+      async () => (await findings()).includes('corosync.stopped'),
       20_000,
     );
     await until('the others fence it', () => isFenced(victim), 60_000);

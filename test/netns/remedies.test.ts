@@ -25,9 +25,9 @@ const run = (lab: Lab, command: string): Promise<string> =>
 /** Runs the first remedy of a finding, and waits for the finding to disappear. */
 async function follow(lab: Lab, code: string): Promise<void> {
   await expect.poll(() => codesOf(lab), poll).toContain(code);
-  const [cure] = (await reportOf(lab)).troubles?.find((finding) => finding.code === code)?.cures ?? [];
-  expect(cure, `a remedy for ${code}`).toBeDefined();
-  await run(lab, cure?.command ?? '');
+  const [remedy] = (await reportOf(lab)).troubles?.find((finding) => finding.code === code)?.cures ?? [];
+  expect(remedy, `a remedy for ${code}`).toBeDefined();
+  await run(lab, remedy?.command ?? '');
   await expect.poll(() => codesOf(lab), poll).not.toContain(code);
 }
 
@@ -54,8 +54,8 @@ describe.skipIf(notHere !== undefined)('the status', () => {
       const { state, fix = '' } = await lab.ask<Resilience>('n1', 'GET', '/v1/resilience');
       const isFatal = ['cluster.maintenance', 'resource.unmanaged', 'resource.maintenance'].includes(code);
       // The resilience analysis names the same command.
-      const [cure] = (await reportOf(lab)).troubles?.find((finding) => finding.code === code)?.cures ?? [];
-      if (isFatal) expect([state, fix.split(': ').at(-1)]).toEqual(['degraded', cure?.command]);
+      const [remedy] = (await reportOf(lab)).troubles?.find((finding) => finding.code === code)?.cures ?? [];
+      if (isFatal) expect([state, fix.split(': ').at(-1)]).toEqual(['degraded', remedy?.command]);
       await follow(lab, code);
       await cluster.runsOn('web');
     }

@@ -14,6 +14,8 @@ const retired: Readonly<Record<string, string>> = {
   'in vain': 'failed attempt',
   'leaves? in order': 'shut down gracefully',
   likeness: 'node profile',
+  loan: 'lease',
+  news: 'event, change',
   patience: 'timeout',
   story: 'timeline',
 };
@@ -21,6 +23,7 @@ const retired: Readonly<Record<string, string>> = {
 /** Released names. */
 const allowed: readonly RegExp[] = [
   /\blikeness\b/g, // a field of the cluster query
+  /\bsystole-loan\b/g, // an attribute of a ticket
   /\bslotsAnew\b/g, // a fault in saved simulator plans
 ];
 

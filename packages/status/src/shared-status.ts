@@ -7,7 +7,7 @@
  * status evaluation to a tenth of the daemon's time.
  */
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
-import { troubles } from '@systole/diagnostics/findings/findings';
+import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
@@ -121,7 +121,7 @@ export class SharedStatus {
       const reason = row.reason ?? facts.reasonOf?.(row);
       return reason === undefined ? row : { ...row, reason };
     });
-    const report = { ...bare, failures, troubles: troubles({ ...bare, failures }, now, facts) };
+    const report = { ...bare, failures, troubles: collectFindings({ ...bare, failures }, now, facts) };
     return { ...report, failures: bare.failures, incidents: incidentsOf(report, now, facts) };
   }
 

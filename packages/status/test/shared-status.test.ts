@@ -12,7 +12,7 @@ async function change(one: OneNode, path: readonly unknown[], value: object, com
   expect(status).toBe(200);
 }
 
-const troublesOf = async (one: OneNode, user = 'root'): Promise<readonly StatusFinding[]> => {
+const findingsOf = async (one: OneNode, user = 'root'): Promise<readonly StatusFinding[]> => {
   const response = await one.app.request('/v1/status', { headers: { 'x-systole-user': user } });
   return ((await response.json()) as StatusReport).troubles ?? [];
 };
@@ -22,7 +22,7 @@ test('a standby node is reported with who put it in standby and how to bring it 
   const standby = { id: 'nodes-n1', pairs: [pair('standby', 'on')] };
   await change(one, ['nodes', { id: 'n1' }, 'attributes'], standby, 'node standby n1');
   await change(one, ['nodes'], { id: 'n2', name: 'n2', attributes: [], utilization: [] }, 'another change');
-  const found = (await troublesOf(one)).find(({ code }) => code === 'node.standby');
+  const found = (await findingsOf(one)).find(({ code }) => code === 'node.standby');
   expect(found).toMatchObject({
     cause: 'set by unknown (node standby n1)',
     since: expect.any(Number),
@@ -41,7 +41,7 @@ test('a constraint left by a move is a note, with the command that clears it', a
   const value = { kind: 'location', id: 'cli-prefer-web', resource: 'web', node: 'n1', score: 1_000_000, rules: [] };
   await change(one, ['constraints'], value, 'resource move web n1');
   one.run(20_000);
-  expect(await troublesOf(one)).toContainEqual(
+  expect(await findingsOf(one)).toContainEqual(
     expect.objectContaining({ code: 'move.leftover', level: 'note', about: { resource: 'web' } }),
   );
 });
@@ -84,7 +84,7 @@ test('a device based on a template can power a node on like any other', async ()
   await change(one, ['resources'], { kind: 'template', id: 'power', agent, ...lists, parameters }, 'rsc_template');
   await change(one, ['resources'], { kind: 'primitive', id: 'power2', template: 'power', ...lists }, 'primitive');
   await change(one, ['nodes'], { id: 'n2', name: 'n2', attributes: [], utilization: [] }, 'a second node');
-  const offline = (await troublesOf(one)).find(({ code }) => code === 'node.offline');
+  const offline = (await findingsOf(one)).find(({ code }) => code === 'node.offline');
   expect(offline?.cures).toMatchObject([{ draft: { act: 'fence', node: 'n2', action: 'on' } }]);
 });
 
@@ -107,7 +107,7 @@ test('a clone without running instances has a row, and is a finding unless it wa
     { id: 'db', within: 'dbs', role: 'Stopped', nodes: [], flags: ['disabled'] },
     { id: 'web', within: 'webs', role: 'Stopped', nodes: [], flags: [] },
   ]);
-  const nowhere = (await troublesOf(one)).filter(({ code }) => code === 'resource.nowhere');
+  const nowhere = (await findingsOf(one)).filter(({ code }) => code === 'resource.nowhere');
   expect(nowhere).toMatchObject([{ text: 'web is not running' }]);
 });
 
@@ -118,7 +118,7 @@ test('a warning is given if every fence device is stopped', async () => {
     const lists = { meta: [{ id: `${id}-meta`, pairs }], parameters: [], operations: { list: [] }, utilization: [] };
     return change(one, ['resources'], { kind: 'primitive', id, agent, ...lists }, 'configure primitive');
   };
-  const said = async (): Promise<string> => (await troublesOf(one)).map(({ text }) => text).join('\n');
+  const said = async (): Promise<string> => (await findingsOf(one)).map(({ text }) => text).join('\n');
   await add('power', [pair('target-role', 'Stopped')]);
   expect(await said()).toContain('all fence devices are stopped: systole resource start power');
   await add('spare', []);

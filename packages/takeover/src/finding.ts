@@ -11,5 +11,6 @@ export interface TakeoverFinding {
   /** The ID or name that the finding is about, if any. */
   readonly about?: string;
   readonly text: string;
+  /** The remedy. `takeover check --json` has released it under this name. */
   readonly cure: string;
 }

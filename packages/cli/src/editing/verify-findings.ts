@@ -52,8 +52,8 @@ export async function verifyConfiguration(
 
 /** Only the daemon knows the limit and the size of the status section. */
 async function sizeFindings(context: Context): Promise<readonly Finding[]> {
-  const { troubles = [] } = (await statusNow(context)) ?? {};
-  return troubles
+  const { troubles: findings = [] } = (await statusNow(context)) ?? {};
+  return findings
     .filter(({ code }) => code === 'configuration.size')
     .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }));
 }

@@ -101,9 +101,9 @@ function advice(error: SystoleError): string {
 }
 
 /** Lists the cluster's findings that were attached to the error of a failed command. */
-function findingsText({ troubles }: Readonly<Record<string, unknown>>): string {
-  if (!Array.isArray(troubles)) return '';
-  return (troubles as readonly StatusFinding[])
+function findingsText({ troubles: findings }: Readonly<Record<string, unknown>>): string {
+  if (!Array.isArray(findings)) return '';
+  return (findings as readonly StatusFinding[])
     .map((each) => `\n${formatStatusFinding(each)}`.replaceAll('\n', '\n  '))
     .join('');
 }

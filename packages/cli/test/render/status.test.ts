@@ -2,7 +2,7 @@ import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
 import { renderStatus } from '../../src/render/status.ts';
-import { troubles } from '@systole/diagnostics/findings/findings';
+import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { node, report, resource } from '../../../diagnostics/test/status-report.ts';
 
 const now = Date.parse('2026-06-01T12:00:00Z');
@@ -15,7 +15,7 @@ describe('the status', () => {
   });
 
   test('lists findings first, errors before warnings, each with a remedy', () => {
-    const found = troubles(
+    const found = collectFindings(
       report({
         quorate: false,
         quorum: { state: 'lost', reason: '1 of 3 votes' },
@@ -30,17 +30,17 @@ describe('the status', () => {
 
   test('reports a resource that is active twice, but not anonymous clone instances or fence devices', () => {
     const twice = { nodes: ['n1', 'n2'] };
-    expect(troubles(report({ resources: [resource('web', twice)] }))[0]?.text).toBe(
+    expect(collectFindings(report({ resources: [resource('web', twice)] }))[0]?.text).toBe(
       'web is active on multiple nodes: n1, n2',
     );
-    expect(troubles(report({ resources: [resource('dlm', { ...twice, within: 'cl-dlm' })] }))).toEqual([]);
-    expect(troubles(report({ resources: [resource('power', { ...twice, agent: 'stonith:fence_ipmilan' })] }))).toEqual(
-      [],
-    );
+    expect(collectFindings(report({ resources: [resource('dlm', { ...twice, within: 'cl-dlm' })] }))).toEqual([]);
+    expect(
+      collectFindings(report({ resources: [resource('power', { ...twice, agent: 'stonith:fence_ipmilan' })] })),
+    ).toEqual([]);
   });
 
   test('reports a resource that ran twice until it is acknowledged', () => {
-    const [found] = troubles(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }));
+    const [found] = collectFindings(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }));
     expect(found).toMatchObject({
       level: 'error',
       text: expect.stringMatching(/^web ran on n1 and n2 at the same time/),
@@ -52,33 +52,35 @@ describe('the status', () => {
     const row = { id: 'f', target: 'n2', action: 'reboot', state: 'ok', devices: ['power'], originator: 'n1' };
     const cause = 'the stop of db failed: timed out';
     const recorded = report({ fencing: [{ ...row, client: 'te', startedAt: now, reason: 'ok', cause }] });
-    expect(troubles(recorded, now)).toMatchObject([{ code: 'fencing.done', level: 'note', cause }]);
-    expect(troubles(recorded, now + 25 * 3_600_000)).toEqual([]);
+    expect(collectFindings(recorded, now)).toMatchObject([{ code: 'fencing.done', level: 'note', cause }]);
+    expect(collectFindings(recorded, now + 25 * 3_600_000)).toEqual([]);
   });
 
   test('reports full disks, and whether they block all changes', () => {
     const nodes = [node('n1'), node('n2', { diskProblem: 'full' })];
-    expect(troubles(report({ nodes })).map(({ level }) => level)).toEqual(['warning']);
-    const [found, ...others] = troubles(report({ nodes, changesRefused: 'too few disks: n2: full' }));
+    expect(collectFindings(report({ nodes })).map(({ level }) => level)).toEqual(['warning']);
+    const [found, ...others] = collectFindings(report({ nodes, changesRefused: 'too few disks: n2: full' }));
     expect(found).toMatchObject({ level: 'error', text: expect.stringContaining('n2: full') });
     expect(others).toEqual([]);
   });
 
   test('describes standby accurately', () => {
     const nodes = [node('n1', { standby: true }), node('n2')];
-    expect(troubles(report({ nodes }))[0]).toMatchObject({
+    expect(collectFindings(report({ nodes }))[0]).toMatchObject({
       level: 'warning',
       text: 'node n1 is in standby, but web is still running there',
     });
     const busy = { state: 'busy', controller: 'dc.executing' } as const;
-    expect(troubles(report({ nodes, transition: busy }))[0]?.text).toBe('node n1 is in standby: moving web away');
+    expect(collectFindings(report({ nodes, transition: busy }))[0]?.text).toBe(
+      'node n1 is in standby: moving web away',
+    );
   });
 
   test('reports a failure of an anonymous clone once, not per instance', () => {
     const instance = (name: string): StatusReport['resources'][number] =>
       resource('db', { nodes: [name], within: 'dbs' });
     const failure = { resource: 'db', node: 'n2', operation: 'monitor', intervalMs: 0, count: 1, last: 0 };
-    const found = troubles(report({ resources: [instance('n1'), instance('n2')], failures: [failure] }));
+    const found = collectFindings(report({ resources: [instance('n1'), instance('n2')], failures: [failure] }));
     expect(found.map(({ text }) => text)).toEqual(['monitor of db failed on n2 once']);
   });
 
@@ -92,7 +94,7 @@ describe('the status', () => {
 describe('a deliberate state', () => {
   test('is reported without raising an alarm', () => {
     const standby = report({ nodes: [node('n1'), node('n2', { standby: true })] });
-    expect(troubles(standby)).toMatchObject([
+    expect(collectFindings(standby)).toMatchObject([
       {
         level: 'note',
         text: 'node n2 is in standby: it runs no resources',
@@ -104,13 +106,13 @@ describe('a deliberate state', () => {
 
   test('raises an alarm if it disables recovery for the whole cluster', () => {
     const maintained = report({ modes: ['maintenance'], resources: [resource('web', { flags: ['maintenance'] })] });
-    expect(troubles(maintained).map(({ level }) => level)).toEqual(['warning']);
+    expect(collectFindings(maintained).map(({ level }) => level)).toEqual(['warning']);
     expect(simpleStatus(maintained)).toMatch(/^WARNING: the cluster is in maintenance/);
   });
 
   test('does not include a resource that cannot run anywhere, unless it is disabled', () => {
     const stopped = { role: 'Stopped', nodes: [] };
-    expect(troubles(report({ resources: [resource('web', stopped)] }))[0]?.text).toBe('web is not running');
-    expect(troubles(report({ resources: [resource('web', { ...stopped, flags: ['disabled'] })] }))).toEqual([]);
+    expect(collectFindings(report({ resources: [resource('web', stopped)] }))[0]?.text).toBe('web is not running');
+    expect(collectFindings(report({ resources: [resource('web', { ...stopped, flags: ['disabled'] })] }))).toEqual([]);
   });
 });

@@ -26,7 +26,7 @@ interface Sources {
 }
 
 /** Maximum number of findings exported, to bound the number of series. */
-const troublesMax = 200;
+const findingsMax = 200;
 
 /** Histogram buckets in seconds, from a quick failover after a power loss to an agent that is slow to stop. */
 const recoveryBuckets = [0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300];
@@ -36,7 +36,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   countEvents(registry, sources);
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name: `systole_${name}`, help, labelNames: [...labelNames], registers: [registry] });
-  const troubles = gauge('trouble', '1 for each finding that systole status reports', [
+  const findings = gauge('trouble', '1 for each finding that systole status reports', [
     'code',
     'level',
     'resource',
@@ -59,12 +59,12 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
     const { losses = [], standbyProblems = [] } = report === undefined ? {} : await sources.resilience();
-    for (const one of [troubles, online, running, wanted, failures, survives, standby]) one.reset();
+    for (const one of [findings, online, running, wanted, failures, survives, standby]) one.reset();
     for (const { resource, node } of standbyProblems) standby.set({ resource, node }, 1);
     for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
     if (report !== undefined) {
-      for (const { code, level, about } of (report.troubles ?? []).slice(0, troublesMax))
-        troubles.set({ code, level, resource: about.resource ?? '', node: about.node ?? '' }, 1);
+      for (const { code, level, about } of (report.troubles ?? []).slice(0, findingsMax))
+        findings.set({ code, level, resource: about.resource ?? '', node: about.node ?? '' }, 1);
       for (const { name, state } of report.nodes) online.set({ node: name }, Number(state === 'online'));
       const stopsAll = report.modes?.includes('stop-all') === true;
       for (const { name: resource, isWanted } of sources.configured()) {

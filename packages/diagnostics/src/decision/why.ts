@@ -42,7 +42,7 @@ function remediesOf(
   const leftover = configuration.constraints.find(
     (one) => one.kind === 'location' && one.resource === name && isTemporary(one.id),
   );
-  const cures: readonly Remedy[] = [
+  const remedies: readonly Remedy[] = [
     ...(instance.isDisabled ? [start(name)] : []),
     ...(instance.isManaged || instance.isBlocked || instance.isMaintenance ? [] : [manage(name)]),
     ...(instance.isBlocked || instance.lastFailures.size > 0 ? [cleanUp(name)] : []),
@@ -50,5 +50,5 @@ function remediesOf(
       ? []
       : [removeConstraint(temporaryConstraint(leftover.id)?.isBan === true ? 'ban' : 'preference', name)]),
   ];
-  return cures.length === 0 ? {} : { cures: cures.slice(0, 2) };
+  return remedies.length === 0 ? {} : { cures: remedies.slice(0, 2) };
 }

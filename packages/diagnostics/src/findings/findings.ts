@@ -23,14 +23,14 @@ import { waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
 export function statusFindings(report: StatusReport, now = Date.now()): readonly StatusFinding[] {
-  const found = report.troubles ?? troubles(report, now);
+  const found = report.troubles ?? collectFindings(report, now);
   // A daemon before 0.4.0 does not know that it is outdated, but the newly installed shell does.
   if (report.version !== undefined || !isBuiltVersion()) return found;
   return [...found, outdatedDaemon(report.node, { running: '0.3.0 or earlier', installed: version })];
 }
 
 /** Returns all findings, most severe first. `now` is Unix time in milliseconds. */
-export function troubles(
+export function collectFindings(
   report: StatusReport,
   now = Date.now(),
   facts: FindingFacts = noFacts,

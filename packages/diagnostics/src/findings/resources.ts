@@ -295,8 +295,8 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
     }),
     ...groupNames(namesWith('maintenance')).map((names) => {
       const text = `${are(names)} in maintenance mode: not managed or monitored`;
-      const cures = [endResourceMaintenance(configured(report, names[0]))];
-      return note(names, { code: 'resource.maintenance', text, cures }, 'maintenance');
+      const remedies = [endResourceMaintenance(configured(report, names[0]))];
+      return note(names, { code: 'resource.maintenance', text, cures: remedies }, 'maintenance');
     }),
   ];
 }

@@ -3,7 +3,7 @@ import type { FencingRow, StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { type Departure, noFacts } from '../../src/findings/facts.ts';
 import { formatStatusFinding } from '../../src/findings/format.ts';
-import { troubles } from '../../src/findings/findings.ts';
+import { collectFindings } from '../../src/findings/findings.ts';
 import { node, report } from '../status-report.ts';
 
 const now = Date.parse('2026-06-01T12:00:00Z');
@@ -21,7 +21,7 @@ const fencing = (more: Partial<FencingRow> = {}): FencingRow => ({
   ...more,
 });
 const output = (more: Partial<StatusReport>): string =>
-  troubles(report(more), now)
+  collectFindings(report(more), now)
     .map((each) => formatStatusFinding(each).replaceAll('\n ', ''))
     .join('\n');
 const unclean = { nodes: [node('n1'), node('n2', { state: 'offline', unclean: true })] } as const;
@@ -45,7 +45,7 @@ describe('the status', () => {
   test('warns that an unfenced lost node may still run services, until it is confirmed down', () => {
     const away = report({ nodes: [node('n1'), node('n2', { state: 'offline' })] });
     const told = (departure: Departure): string =>
-      troubles(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
+      collectFindings(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
         .map(formatStatusFinding)
         .join('\n');
     expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(
@@ -55,7 +55,7 @@ describe('the status', () => {
   });
 
   test('reports that Corosync is not running before reporting the consequences', () => {
-    const [first, second] = troubles(report({ quorate: false }), now, { ...noFacts, isWithoutCorosync: true });
+    const [first, second] = collectFindings(report({ quorate: false }), now, { ...noFacts, isWithoutCorosync: true });
     expect(first).toMatchObject({
       code: 'corosync.stopped',
       advice: expect.stringContaining('systemctl start corosync'),
@@ -66,7 +66,7 @@ describe('the status', () => {
   test('reports an unreliable watchdog if nothing else can fence that node', () => {
     const slow = report({ nodes: [node('n1'), node('n2', { watchdogProblem: 'there is none' })] });
     const codes = (devices: readonly string[]): readonly string[] =>
-      troubles(slow, now, { ...noFacts, devicesFor: () => devices }).map(({ code }) => code);
+      collectFindings(slow, now, { ...noFacts, devicesFor: () => devices }).map(({ code }) => code);
     expect([codes([]), codes(['power2'])]).toEqual([['node.watchdog'], []]);
   });
 
@@ -220,6 +220,6 @@ describe('the status', () => {
 
 test('the remedy for an unclean node does not reboot it if fencing-action is off', () => {
   const facts = { ...noFacts, devicesFor: () => ['power'], keepsFencedOff: true };
-  const [finding] = troubles(report(unclean), now, facts);
+  const [finding] = collectFindings(report(unclean), now, facts);
   expect(finding?.cures[0]?.command).toBe('systole node fence n2 off');
 });

@@ -2,7 +2,7 @@
 import type { FencingRow, NodeRow, StatusFinding, StatusReport } from '@systole/api';
 import { expect, test } from 'vitest';
 import { noFacts } from '../../src/findings/facts.ts';
-import { troubles } from '../../src/findings/findings.ts';
+import { collectFindings } from '../../src/findings/findings.ts';
 import { formatStatusFinding } from '../../src/findings/format.ts';
 import { incidentsOf } from '../../src/incidents/incidents.ts';
 import { node, report } from '../status-report.ts';
@@ -22,7 +22,7 @@ const withN2 = (more: Partial<NodeRow> = {}): Partial<StatusReport> => ({
   nodes: [node('n1'), node('n2', { state: 'offline', unclean: true, ...more })],
 });
 const findings = (status: Partial<StatusReport>, devices: readonly string[] = ['power2']): readonly StatusFinding[] =>
-  troubles(report(status), 1000, { ...noFacts, devicesFor: () => devices });
+  collectFindings(report(status), 1000, { ...noFacts, devicesFor: () => devices });
 
 /** The findings, followed by the next steps and remedies of the incidents that they are grouped into. */
 function output(status: Partial<StatusReport>, devices?: readonly string[]): string {

@@ -1,7 +1,7 @@
 import type { FailureRow, FencingRow, StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { type FindingFacts, noFacts } from '../../src/findings/facts.ts';
-import { troubles } from '../../src/findings/findings.ts';
+import { collectFindings } from '../../src/findings/findings.ts';
 import { firstCause } from '../../src/incidents/first-cause.ts';
 import { incidentsOf } from '../../src/incidents/incidents.ts';
 import { node, report, resource } from '../status-report.ts';
@@ -10,7 +10,7 @@ const now = 1_000_000;
 
 function incidents(more: Partial<StatusReport>, extra: Partial<FindingFacts> = {}) {
   const facts = { ...noFacts, ...extra };
-  const found = troubles(report(more), now, facts);
+  const found = collectFindings(report(more), now, facts);
   const result = incidentsOf(report({ ...more, troubles: found }), now, facts);
   // No finding may get lost, except the note that nodes are in standby.
   const codes = new Set([...result.flatMap((one) => one.codes), 'node.standby', 'resource.nowhere']);

@@ -100,7 +100,7 @@ describe('a check by protocol', () => {
         [/^PASS x/u, '+OK\r\n'],
       ],
     ],
-    ['nntp', '200 news\r\n'],
+    ['nntp', '200 ready\r\n'],
     ['ldap', '', [[/^0/u, ldapBound]]],
     ['mysql', '\x4a\x00\x00\x00\x0a8.0.36\x00'],
     ['pgsql', '', [[/\/$/u, 'N']]],

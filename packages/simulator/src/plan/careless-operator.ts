@@ -16,7 +16,7 @@ const DEGRADED_MS = 4000;
 const ROUND_MS = 2500;
 /** Longer than the fault phase. */
 const LASTING_MS = 100_000;
-const TROUBLED_SHARE = 0.35;
+const FAULT_SHARE = 0.35;
 const RESTORE_SHARE = 0.15;
 
 export const carelessFoundersFor = (seed: number): number => pick([2, 2, 3, 3, 3, 4], seed, 'founders');
@@ -79,7 +79,7 @@ function roundFor(seed: number, settings: ClusterSettings, round: number): reado
       at: pick([0, 0, 30, 300, 900], seed, 'gap', round),
       fault: operator(commandFor(seed, settings, round, 1)),
     });
-  if (share(seed, 'troubled') >= TROUBLED_SHARE) return entries;
+  if (share(seed, 'troubled') >= FAULT_SHARE) return entries;
   const node = between(1, foundersOf(settings), seed, 'victim', round);
   const forMs = pick([500, 3000], seed, 'troubleFor', round);
   const kind = pick(['crash', 'power', 'pause', 'leave', 'partition', 'arbiterDown'] as const, seed, 'trouble', round);

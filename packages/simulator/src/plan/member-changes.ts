@@ -35,12 +35,12 @@ export function withMemberChanges(plan: FaultPlan): FaultPlan {
     at: calmAt(index),
     fault: operator(next(false)),
   }));
-  const troubled = Array.from({ length: Math.floor(faultsMs / CHANGE_MS) + 1 }, (_, index) => {
+  const withFaults = Array.from({ length: Math.floor(faultsMs / CHANGE_MS) + 1 }, (_, index) => {
     const at = Math.min(faultsMs - 1, index * CHANGE_MS + between(500, 3000, seed, 'memberAt', index));
-    return [...troubleFor(seed, settings, index, at), { at, fault: operator(next(true)) }];
+    return [...faultsFor(seed, settings, index, at), { at, fault: operator(next(true)) }];
   });
   const entries = plan.entries.filter(({ fault }) => isCompatible(fault));
-  const changed = withEntries({ ...plan, entries }, troubled.flat());
+  const changed = withEntries({ ...plan, entries }, withFaults.flat());
   return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount));
 }
 
@@ -104,7 +104,7 @@ function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boo
   };
 }
 
-function troubleFor(seed: number, { nodes }: ClusterSettings, index: number, at: number): readonly PlanEntry[] {
+function faultsFor(seed: number, { nodes }: ClusterSettings, index: number, at: number): readonly PlanEntry[] {
   const node = between(1, nodes, seed, 'memberVictim', index);
   const forMs = pick([500, 3000, 9000], seed, 'memberTroubleFor', index);
   const kinds = ['none', 'leave', 'diskFull', 'crash', 'power', 'pause', 'partition'] as const;

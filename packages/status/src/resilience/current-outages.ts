@@ -11,7 +11,7 @@ const nameOf = ({ id, parts, within }: ResourceRow): string =>
 const isUp = ({ role, failed }: ResourceRow): boolean => role !== 'Stopped' && !failed;
 
 /** The services that should run but run nowhere, have no promoted instance, or are blocked. */
-function outages({ resources, modes = [], troubles = [] }: StatusReport): ReadonlyMap<string, string> {
+function outages({ resources, modes = [], troubles: findings = [] }: StatusReport): ReadonlyMap<string, string> {
   const services = resources.filter(({ agent = '' }) => !agent.startsWith('stonith:'));
   const found = new Map<string, string>();
   for (const [name, rows] of Map.groupBy(services, nameOf)) {
@@ -19,7 +19,7 @@ function outages({ resources, modes = [], troubles = [] }: StatusReport): Readon
     if (rows.some(({ flags }) => flags.includes('blocked'))) found.set(name, 'blocked');
     else if (isWanted && !rows.some(isUp)) found.set(name, 'not running');
   }
-  for (const { code, level, about } of troubles)
+  for (const { code, level, about } of findings)
     if (code === 'resource.unpromoted' && level !== 'note') found.set(about.resource ?? '', 'not promoted');
   return found;
 }

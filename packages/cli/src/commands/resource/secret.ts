@@ -88,16 +88,16 @@ function check(
   parameter: string,
   configured: string | undefined,
 ): number {
-  const troubles = [
+  const problems = [
     ...(files.read(resource, parameter) === undefined ? ['the file is missing on this node'] : []),
     ...(files.read(resource, parameter) !== undefined && !files.isIntact(resource, parameter)
       ? ['the file is corrupt or was modified by another program']
       : []),
     ...(configured === secretMark ? [] : [`not in use, because the parameter is not set to ${secretMark}`]),
   ];
-  const text = troubles.length === 0 ? 'OK on this node' : troubles.join('; ');
-  context.answer({ resource, parameter, troubles }, `${parameter} of ${resource}: ${text}`);
-  return troubles.length === 0 ? exitStatus.done : exitStatus.failed;
+  const text = problems.length === 0 ? 'OK on this node' : problems.join('; ');
+  context.answer({ resource, parameter, troubles: problems }, `${parameter} of ${resource}: ${text}`);
+  return problems.length === 0 ? exitStatus.done : exitStatus.failed;
 }
 
 /**

@@ -32,8 +32,8 @@ export async function proveFencing(context: Context, args: readonly string[]): P
       `${target} has rejoined, but its fencing is not proven; see: systole status, and systole stonith history`,
     );
   // A later device or level may have succeeded after the first one had switched another machine.
-  const { troubles = [] } = await context.client.status();
-  const distrusted = troubles.filter(({ code, about }) => code === 'fencing.distrusted' && about.node === target);
+  const { troubles: findings = [] } = await context.client.status();
+  const distrusted = findings.filter(({ code, about }) => code === 'fencing.distrusted' && about.node === target);
   for (const { text, advice } of distrusted) context.remark(`error: ${text}\n  → ${advice}`);
   context.answer(proof, `fencing of ${target} is proven: ${proof.devices?.join(', ')} rebooted it`);
   return distrusted.length === 0 ? exitStatus.done : exitStatus.failed;

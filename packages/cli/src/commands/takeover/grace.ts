@@ -21,8 +21,8 @@ export function graceFindings(configuration: Configuration): readonly TakeoverFi
   if (grace === undefined) return [];
   const obstacle = graceObstacle(configuration);
   if (obstacle === undefined) {
-    const cure = 'to change it after the switch: systole configure property fencing-grace=DURATION';
-    return [{ head: 'known', about: 'fencing-grace', text: grace.text, cure }];
+    const remedy = 'to change it after the switch: systole configure property fencing-grace=DURATION';
+    return [{ head: 'known', about: 'fencing-grace', text: grace.text, cure: remedy }];
   }
   const why = obstacle === 'tickets' ? 'with ticket constraints' : 'without fencing';
   return [

@@ -149,8 +149,8 @@ async function giveUp(
   differences: readonly Difference[],
 ): Promise<never> {
   // The findings disappear with the resources.
-  const { troubles = [] } = await context.client.status();
-  const causes = troubles
+  const { troubles: findings = [] } = await context.client.status();
+  const causes = findings
     .filter(({ level, about }) => level !== 'note' && about.resource !== undefined)
     .map(({ text, cause }) => `\n  ${text}${cause === undefined ? '' : `: ${cause}`}`);
   const explanation = `${reason}:${listDifferences(differences)}${causes.join('')}`;

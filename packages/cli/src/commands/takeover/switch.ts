@@ -161,8 +161,8 @@ async function finishAlone(context: Context): Promise<number> {
 
 async function refuseBrokenDevices(context: Context, configuration: Configuration): Promise<void> {
   if (context.options.isForced) return;
-  const { troubles = [] } = await context.client.status();
-  const broken = troubles
+  const { troubles: findings = [] } = await context.client.status();
+  const broken = findings
     .filter(({ code }) => code === 'node.watchdog')
     .map(({ text, advice }) => `${text}; ${advice}`);
   for (const device of devicesIn(configuration)) {

@@ -71,8 +71,8 @@ export class WitnessArea {
     if (mailboxes.ok && slotsEnd(mailboxes.value) > AREA_OFFSET) {
       const { slots, sectorBytes } = mailboxes.value;
       const what = `${slots} slots of two sectors of ${sectorBytes} bytes, which overlap the witness area`;
-      const cure = 'stop all daemons, zero its first sector, and recreate the slots with "systole sbd device add"';
-      throw new Error(`this disk fences nodes with ${what}; use another disk, or ${cure}`);
+      const remedy = 'stop all daemons, zero its first sector, and recreate the slots with "systole sbd device add"';
+      throw new Error(`this disk fences nodes with ${what}; use another disk, or ${remedy}`);
     }
     const area = this.#file.read(AREA_OFFSET, AREA_BYTES);
     const header = decodeHeader(area.slice(0, SLOT_BYTES));

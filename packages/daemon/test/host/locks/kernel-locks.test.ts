@@ -75,7 +75,7 @@ describe('the kernel', () => {
   const peers = (): readonly string[] => readdirSync(sys('config/dlm/cluster/comms')).toSorted();
 
   const open = (): KernelLocks => {
-    const [inputs, troubles] = [given, problems]; // captured, so that late callbacks cannot reach another test
+    const [inputs, reported] = [given, problems]; // captured, so that late callbacks cannot reach another test
     return new KernelLocks({
       self: 'n1',
       clusterName: 'web',
@@ -85,7 +85,7 @@ describe('the kernel', () => {
       events: undefined,
       device: join(root, 'dlm_plock'),
       give: (input) => void inputs.push(input),
-      problem: (text) => void troubles.push(text),
+      problem: (text) => void reported.push(text),
     });
   };
   /** Simulates a kernel request, which arrives through the helper program. */
