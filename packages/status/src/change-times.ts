@@ -2,9 +2,9 @@
  * Tracks when nodes departed, resources stopped and quorum was lost. Updated with each event, so that the status need
  * not search the event log.
  */
+import { resourceIdOf } from '@systole/cib';
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { baseOf } from '@systole/diagnostics/findings/names';
 import { confirmedManually } from '@systole/kernel';
 import type { EventRow, FailureRow } from '@systole/api';
 
@@ -104,7 +104,7 @@ export class ChangeTimes {
   }
 
   #ended({ resource }: EventRow['fields'], at: number): void {
-    const name = baseOf(word(resource));
+    const name = resourceIdOf(word(resource));
     this.#endings.delete(name);
     this.#endings.set(name, at);
     const [oldest] = this.#endings.keys();
@@ -125,4 +125,4 @@ const outputKey = ({
   node,
   operation,
 }: Partial<Record<'resource' | 'node' | 'operation', unknown>>): string =>
-  `${baseOf(word(resource))} ${word(node)} ${word(operation)}`;
+  `${resourceIdOf(word(resource))} ${word(node)} ${word(operation)}`;

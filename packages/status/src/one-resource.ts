@@ -1,6 +1,5 @@
 /** Reduces a CIB to the part that determines where one resource runs, which is about 100 times faster to evaluate. */
-import { baseOf } from '@systole/diagnostics/findings/names';
-import { type Cib, membersOf, type Resource } from '@systole/cib';
+import { type Cib, membersOf, type Resource, resourceIdOf } from '@systole/cib';
 import { resourceIds } from './configured-resources.ts';
 
 /** Returns undefined if there is no such resource, or if it is part of a bundle, whose instance names are generated. */
@@ -18,7 +17,10 @@ export function onlyWith({ configuration, status, ...header }: Cib, name: string
     },
     status: {
       ...status,
-      nodes: status.nodes.map((node) => ({ ...node, history: node.history.filter(({ id }) => ids.has(baseOf(id))) })),
+      nodes: status.nodes.map((node) => ({
+        ...node,
+        history: node.history.filter(({ id }) => ids.has(resourceIdOf(id))),
+      })),
     },
   };
 }

@@ -1,6 +1,6 @@
 /** Health checks for load balancers: whether a resource runs on the queried node. */
-import { baseOf } from '@systole/diagnostics/findings/names';
 import type { ResourceRow, StatusReport } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 
 /** Maps the `role` parameter to the roles in the status that satisfy it. */
@@ -31,12 +31,12 @@ export function placeOf(
   known: readonly string[],
   wanted: readonly string[],
 ): Place {
-  const own = resources.filter(({ id }) => baseOf(id) === name);
+  const own = resources.filter(({ id }) => resourceIdOf(id) === name);
   const rows = own.length > 0 ? own : resources.filter(({ within }) => within === name);
   if (rows.length === 0 && !known.includes(name)) return { status: 404, text: `resource ${name} does not exist` };
   const isHere = ({ role, nodes, failed }: ResourceRow): boolean =>
     nodes.includes(node) && wanted.includes(role) && !failed;
-  const members = Map.groupBy(rows, ({ id }) => baseOf(id));
+  const members = Map.groupBy(rows, ({ id }) => resourceIdOf(id));
   if (rows.length > 0 && [...members.values()].every((instances) => instances.some(isHere))) {
     return { status: 200, text: `${name} runs on ${node}` };
   }

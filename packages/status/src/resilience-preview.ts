@@ -113,7 +113,7 @@ function reread(facts: LossFacts, cib: Cib): LossFacts {
 
 /** The nodes that run these resources. One may be stranded by the loss of its own node, or displaced after the loss of another. */
 function hostsOf({ report }: LossFacts, resources: ReadonlySet<string>): ReadonlySet<string> {
-  const rows = report.resources.filter(({ rsc }) => resources.has(rsc.replace(/:\d+$/, '')));
+  const rows = report.resources.filter(({ rsc }) => resources.has(resourceIdOf(rsc)));
   const own = rows.flatMap(({ nodes }) => nodes);
   return new Set([
     ...own,

@@ -3,7 +3,7 @@
  * promoted, demoted, migrated or fenced, and where. Ordering, monitors and scores are ignored, because they do not
  * affect the decision to migrate. Clone instances are interchangeable.
  */
-import { type Element, parseTree } from '@systole/cib';
+import { type Element, parseTree, resourceIdOf } from '@systole/cib';
 import { byCodeUnit, fail, ok, type Result } from '@systole/kernel';
 import type { Transition } from '@systole/pe';
 
@@ -29,9 +29,7 @@ export const actionsOfTransition = ({ actions }: Transition): readonly PlannedAc
   unique(
     actions.flatMap(({ kind, operation, node = '', resource = '' }): readonly PlannedAction[] => {
       if (kind === 'fence') return operation === 'on' ? [] : [{ operation: 'fence', subject: node, node }];
-      return kind === 'rsc' && counted.has(operation)
-        ? [{ operation, subject: resource.replace(/:\d+$/, ''), node }]
-        : [];
+      return kind === 'rsc' && counted.has(operation) ? [{ operation, subject: resourceIdOf(resource), node }] : [];
     }),
   );
 
@@ -53,7 +51,7 @@ function actionOf({ name, attributes, children }: Element): readonly PlannedActi
     return way === 'on' ? [] : [{ operation: 'fence', subject: node, node }];
   }
   const id = children.find((child) => child.name === 'primitive')?.attributes['id'] ?? '';
-  return name === 'rsc_op' && counted.has(operation) ? [{ operation, subject: id.replace(/:\d+$/, ''), node }] : [];
+  return name === 'rsc_op' && counted.has(operation) ? [{ operation, subject: resourceIdOf(id), node }] : [];
 }
 
 export interface Difference {

@@ -1,5 +1,6 @@
 /** `systole availability`: calculates resource uptime and outages from the nodes' event history. */
 import { monthOf } from '@systole/api/console';
+import { resourceIdOf } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import { measure } from '@systole/diagnostics/history/availability';
@@ -34,9 +35,7 @@ export async function availability(context: Context, args: readonly string[]): P
     throw new SystoleError('notFound', `the history has no resource that ran in ${values.month ?? ''}`);
   const [wanted] = positionals;
   // For a group or clone, report on its members.
-  const inside = new Set(
-    status.resources.filter(({ within }) => within === wanted).map(({ id }) => id.replace(/:\d+$/, '')),
-  );
+  const inside = new Set(status.resources.filter(({ within }) => within === wanted).map(({ id }) => resourceIdOf(id)));
   const rows = measured.filter(({ resource }) => wanted === undefined || resource === wanted || inside.has(resource));
   if (rows.length === 0 && wanted !== undefined)
     throw new SystoleError(

@@ -3,6 +3,7 @@
  * necessarily reached it: a stop may have failed, a node may be offline, or a resource may be unmanaged.
  */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft';
 import { membersOf } from '@systole/language/items';
 
@@ -37,11 +38,8 @@ function isInClone(draft: Draft, id: string): boolean {
   return outer !== undefined && (outer.kind === 'clone' || isInClone(draft, outer.id));
 }
 
-/** Strips the instance number from an ID. */
-const baseOf = (id: string): string => id.replace(/:\d+$/, '');
-
 const isOf = (row: ResourceRow, subject: Subject): boolean =>
-  subject.kind === 'bundle' ? row.within === subject.id : [baseOf(row.id), row.inside].includes(subject.id);
+  subject.kind === 'bundle' ? row.within === subject.id : [resourceIdOf(row.id), row.inside].includes(subject.id);
 
 const isActive = ({ role, nodes }: ResourceRow): boolean => role !== 'Stopped' && nodes.length > 0;
 
@@ -107,7 +105,7 @@ export function withoutFailures(subjects: readonly Subject[], node: string | und
   };
 }
 
-const isFailureOf = ({ resource }: FailureRow, id: string): boolean => baseOf(resource) === baseOf(id);
+const isFailureOf = ({ resource }: FailureRow, id: string): boolean => resourceIdOf(resource) === resourceIdOf(id);
 
 const describeFailure = ({ resource, node, operation, reason }: FailureRow): string =>
   `${operation} of ${resource} on ${node} failed${reason === undefined ? '' : `: ${reason}`}`;

@@ -15,6 +15,7 @@ import {
   membersOf,
   type OperationRecord,
   type Resource,
+  resourceIdOf,
   startCallsName,
   whyNotFenced,
 } from '@systole/cib';
@@ -131,7 +132,7 @@ function causeOf({ configuration }: Cib, resource: string, record: OperationReco
  * resources.
  */
 function lineageOf(resources: readonly Resource[], name: string): readonly Resource[] {
-  const id = name.replace(/:\d+$/, '');
+  const id = resourceIdOf(name);
   for (const resource of resources) {
     const inner = lineageOf(membersOf(resource), name);
     const isImplied = resource.kind === 'bundle' && id.startsWith(`${resource.id}-`);

@@ -3,7 +3,7 @@
  * `on-fail=ignore`, for example, the engine treats a failed operation as a success, and so considers a dead service
  * started.
  */
-import { type Cib, isLapsed, isTicketHeld } from '@systole/cib';
+import { type Cib, isLapsed, isTicketHeld, resourceIdOf } from '@systole/cib';
 import { type ClusterState, readConstraints, type ResourceStatusRow, ticketDependents } from '@systole/pe';
 import { newestOf } from './may-run.ts';
 import { nodeState } from './node-state.ts';
@@ -19,8 +19,6 @@ export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
 export const isMeantToRun = (flags: readonly string[]): boolean =>
   !['disabled', 'removed', 'awaits-ticket'].some((flag) => flags.includes(flag));
 
-const baseOf = (id: string): string => id.replace(/:\d+$/, '');
-
 /** `now` is in seconds since the Unix epoch. */
 export function observedRows(
   rows: readonly ResourceStatusRow[],
@@ -30,7 +28,7 @@ export function observedRows(
   const tickets = hasTickets ? ticketDependents(readConstraints(clusterState)) : undefined;
   return rows.map((row) => {
     if (row.flags.includes('failure-ignored') && isFailing(cib, row)) return { ...row, failed: true };
-    const ticket = row.role === 'Stopped' ? tickets?.get(row.inside ?? baseOf(row.id)) : undefined;
+    const ticket = row.role === 'Stopped' ? tickets?.get(row.inside ?? resourceIdOf(row.id)) : undefined;
     if (ticket === undefined) return row;
     return { ...row, ticket, flags: isElsewhere(cib, ticket, now) ? [...row.flags, 'awaits-ticket'] : row.flags };
   });
@@ -41,7 +39,7 @@ function isFailing(cib: Cib, { id, inside, nodes }: ResourceStatusRow): boolean 
   const [name, places] = inside === undefined ? [id, nodes] : [inside, [id]];
   return places.some((node) =>
     (nodeState(cib, node)?.history ?? []).some(({ id: own, operations }) => {
-      if (own !== name && baseOf(own) !== name) return false;
+      if (own !== name && resourceIdOf(own) !== name) return false;
       const failure = operations.find((record) => record.id === lastFailureId(own));
       return failure !== undefined && newestOf(operations)?.callId === failure.callId;
     }),

@@ -6,7 +6,14 @@
  * may be in progress. The pending record has its own id, so the last known result remains alongside it. Stops and
  * demotions are recorded the same way, so that the next DC holds back whatever depends on them.
  */
-import type { AgentName, Cib, OperationRecord, OperationResult, ResourceHistory } from '@systole/cib';
+import {
+  type AgentName,
+  type Cib,
+  type OperationRecord,
+  type OperationResult,
+  type ResourceHistory,
+  resourceIdOf,
+} from '@systole/cib';
 import { formatScore, INFINITY, operationDigest, parseScore } from '@systole/cib';
 import { featureSet, keepsMigrationsOpen } from '../contract/feature-set.ts';
 import { replicatedOption } from '../contract/replicated-options.ts';
@@ -215,7 +222,7 @@ export function failureAttributes(cib: Cib, node: string, selection: FailureSele
     if (match === null) return false;
     const [, of = '', kind, interval] = match;
     return (
-      (resource === undefined || of === resource || of.replace(/:\d+$/, '') === resource) &&
+      (resource === undefined || of === resource || resourceIdOf(of) === resource) &&
       (operation === undefined || kind === operation) &&
       (intervalMs === undefined || Number(interval) === intervalMs)
     );

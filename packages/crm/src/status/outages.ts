@@ -2,7 +2,7 @@
  * Finds resources that should be running but are not running anywhere, for alerts. The DC sends the whole list each
  * time, so that the next DC knows what has already been reported.
  */
-import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, resourceIdOf, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
 import type { AlertEvent } from '../contract/alert-event.ts';
@@ -30,7 +30,7 @@ function stateOf({ role, failed, managed, flags }: ObservedRow): State {
 export function outagesIn(cib: Cib, known: readonly string[], at: Epoch, timeZone: string): Outages | undefined {
   const clusterState = readClusterState(withClusterFacts(withQuorum(cib, true)), at, { timeZone });
   const rows = observedRows(resourceRows(clusterState, { isComplete: true }), { clusterState, cib, now: at / 1000 });
-  const byName = Map.groupBy(rows, ({ id, inside }) => inside ?? id.replace(/:\d+$/, ''));
+  const byName = Map.groupBy(rows, ({ id, inside }) => inside ?? resourceIdOf(id));
   const states = new Map(
     [...byName].map(([name, own]) => [name, precedence.find((state) => own.some((row) => stateOf(row) === state))]),
   );

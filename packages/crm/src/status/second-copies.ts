@@ -4,7 +4,7 @@
  * stops one copy, and a minute later no trace would remain. The resource and its nodes are therefore recorded in the
  * status until an operator cleans up.
  */
-import { allPrimitives, type Cib, type ResourceHistory } from '@systole/cib';
+import { allPrimitives, type Cib, type ResourceHistory, resourceIdOf } from '@systole/cib';
 import { by, byCodeUnit, byNumber, inTurn } from '@systole/kernel';
 import { isPending, newestOf, runsNothing } from './may-run.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
@@ -92,5 +92,5 @@ export const notesOn = (cib: Cib, node: string, resource: string | undefined): r
   [...transientAttributes(nodeState(cib, node)).keys()].filter(
     (name) =>
       name.startsWith(prefix) &&
-      (resource === undefined || name.slice(prefix.length).replace(/:\d+$/, '') === resource.replace(/:\d+$/, '')),
+      (resource === undefined || resourceIdOf(name.slice(prefix.length)) === resourceIdOf(resource)),
   );

@@ -11,6 +11,7 @@ import {
   type Operation,
   type Primitive,
   type ResourceHistory,
+  resourceIdOf,
 } from '@systole/cib';
 import { readDuration } from '@systole/kernel';
 import { isPending, mayRun, newestOf } from './may-run.ts';
@@ -34,9 +35,7 @@ export function stoppingTime(cib: Cib): StoppingTime | undefined {
   if (policy === 'ignore' || policy === 'freeze') return undefined;
   const { resources } = cib.configuration;
   const times = cib.status.nodes.filter(isLost).flatMap(({ id, name = id, history }) => {
-    const running = new Set(
-      [...history.filter(mayRun), ...movedTo(cib, name)].map(({ id: of }) => of.replace(/:\d+$/, '')),
-    );
+    const running = new Set([...history.filter(mayRun), ...movedTo(cib, name)].map(({ id: of }) => resourceIdOf(of)));
     return resources.flatMap((resource): readonly StoppingTime[] => {
       const stops = allPrimitives([resource]).filter(
         (primitive) => running.has(primitive.id) && !allowsDuplicates(cib.configuration, primitive.id),

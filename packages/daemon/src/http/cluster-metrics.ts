@@ -3,9 +3,9 @@
  * cluster-wide metrics. Otherwise each series would appear once per node, with stale values next to current ones. All
  * metrics have a `cluster` label.
  */
+import { resourceIdOf } from '@systole/cib';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
-import { baseOf } from '@systole/diagnostics/findings/names';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
 import { isMeantToRun } from '@systole/crm';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
@@ -79,7 +79,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
         wanted.set({ resource }, Number(!stopsAll && rows.some(({ flags }) => isMeantToRun(flags))));
       }
       for (const { resource, node, count } of report.failures)
-        failures.inc({ resource: baseOf(resource), node }, count);
+        failures.inc({ resource: resourceIdOf(resource), node }, count);
     }
     registry.setDefaultLabels({ cluster: sources.cluster() });
     return await registry.metrics();
@@ -123,5 +123,5 @@ const isRunning = (row: ResourceRow): boolean => row.role !== 'Stopped' && !isFa
 const byName = (rows: readonly ResourceRow[]): ReadonlyMap<string, readonly ResourceRow[]> =>
   Map.groupBy(
     [...rows, ...rows.flatMap((row) => (row.inside === undefined ? [] : { ...row, id: row.inside }))],
-    ({ id }) => baseOf(id),
+    ({ id }) => resourceIdOf(id),
   );

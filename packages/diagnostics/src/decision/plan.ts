@@ -66,7 +66,7 @@ export interface DescribedChange {
 
 export const describeChange = (change: Change, cib: Cib): DescribedChange => ({
   kind: change.change,
-  resource: change.rsc?.replace(/:\d+$/, ''),
+  resource: change.rsc === undefined ? undefined : resourceIdOf(change.rsc),
   node: change.node,
   text: changeText(change, cib),
 });

@@ -16,6 +16,3 @@ const ALONE = 3;
 /** Groups names into those that share a finding. */
 export const groupNames = (names: readonly string[]): readonly (readonly string[])[] =>
   names.length <= ALONE ? names.map((name) => [name]) : [names];
-
-/** Strips the instance number from an ID. */
-export const baseOf = (id: string): string => id.replace(/:\d+$/, '');

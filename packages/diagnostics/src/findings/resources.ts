@@ -1,9 +1,10 @@
 /** Findings about resources: failures, and temporary states such as unmanaged that should not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
-import { baseOf, listed, groupNames } from './names.ts';
+import { listed, groupNames } from './names.ts';
 import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored, isKnownToRun } from './running.ts';
 
@@ -12,14 +13,14 @@ export const failCountInfinity = 1_000_000;
 
 export function resourceFindings(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const failures = Map.groupBy(report.failures, ({ resource }) => resource);
-  const instances = Map.groupBy(report.resources, ({ id }) => baseOf(id));
+  const instances = Map.groupBy(report.resources, ({ id }) => resourceIdOf(id));
   const seen = new Set<string>();
   return [
     ...report.resources.flatMap((resource) => {
       const { id, parts = [], inside = '' } = resource;
       const withheld = report.withheldFencing?.filter((row) => row.resource === id || parts.includes(row.resource));
       const own = [
-        ...[...new Set([id, baseOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
+        ...[...new Set([id, resourceIdOf(id), ...parts])].flatMap((name) => failures.get(name) ?? []),
         ...(failures.get(inside) ?? []).filter(({ node }) => node === id),
       ];
       if (withheld !== undefined && withheld.length > 0)
@@ -28,7 +29,7 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
           ...outputOf(own.filter(({ node }) => node === row.node).toSorted((a, b) => b.last - a.last)[0], facts),
         }));
       // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
-      const found = findingsForResource(resource, own, instances.get(baseOf(id)) ?? [], facts).filter(
+      const found = findingsForResource(resource, own, instances.get(resourceIdOf(id)) ?? [], facts).filter(
         ({ text }) => !seen.has(text),
       );
       for (const { text } of found) seen.add(text);
@@ -50,7 +51,7 @@ function withheldFinding(
   { resource, node, reason }: NonNullable<StatusReport['withheldFencing']>[number],
   failures: readonly FailureRow[],
 ): StatusFinding {
-  const name = baseOf(resource);
+  const name = resourceIdOf(resource);
   const failure = failures.filter((one) => one.node === node).toSorted((a, b) => b.last - a.last)[0];
   const failed = failure?.reason === undefined ? '' : `${failure.operation} failed: ${failure.reason}; `;
   return {
@@ -73,7 +74,7 @@ function findingsForResource(
   facts: FindingFacts,
 ): readonly StatusFinding[] {
   const { id, flags, nodes, role } = resource;
-  const name = baseOf(id);
+  const name = resourceIdOf(id);
   const at = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
   // A fence device is only monitored, not run, so being active on two nodes is harmless.
   const isDevice = resource.agent?.startsWith('stonith:') === true;
@@ -128,7 +129,7 @@ function logAdvice({ id, agent = '' }: ResourceRow, node: string | undefined): s
   const there = node === undefined ? '' : ` on ${node}`;
   const unit = /^(?:systemd|service|lsb):(.+)$/.exec(agent)?.[1];
   return unit === undefined
-    ? `fix the cause${there} first; for details: ${sh`systole history resource ${baseOf(id)}`}`
+    ? `fix the cause${there} first; for details: ${sh`systole history resource ${resourceIdOf(id)}`}`
     : `fix the cause${there} first; check the log: ${sh`journalctl -u ${unit}`}`;
 }
 
@@ -172,7 +173,7 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
       resource.inside !== undefined && id === resource.id && operation === 'start'
         ? executorAdvice
         : logAdvice({ ...resource, id }, node),
-    about: { resource: baseOf(resource.id), node },
+    about: { resource: resourceIdOf(resource.id), node },
     cures: [cleanUp(id, node)],
   };
 }
@@ -187,7 +188,7 @@ function unplacedFindings(report: StatusReport, { endings, leftovers }: FindingF
     ({ id, role, flags, failed }) =>
       role === 'Stopped' && !failed && !running.has(id) && !flags.includes('disabled') && !flags.includes('blocked'),
   );
-  const rows = new Map(idle.filter((row) => !awaitsTicket(row)).map((row) => [baseOf(row.id), row]));
+  const rows = new Map(idle.filter((row) => !awaitsTicket(row)).map((row) => [resourceIdOf(row.id), row]));
   const nowhere = groupNames([...rows.keys()]).map((names): StatusFinding => {
     const [name = ''] = names;
     const isAlone = names.length === 1;
@@ -228,7 +229,7 @@ const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits
 /** Waiting for a ticket is only a note, because it is the normal state at all sites but one. */
 const ticketNotes = (waiting: readonly ResourceRow[]): readonly StatusFinding[] =>
   [...Map.groupBy(waiting, ({ ticket }) => ticket)].map(([ticket, rows]) => {
-    const names = [...new Set(rows.map(({ id }) => baseOf(id)))];
+    const names = [...new Set(rows.map(({ id }) => resourceIdOf(id)))];
     const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} waiting for ticket ${ticket}, which is not active at this site`;
     return { code: 'ticket.awaited', level: 'note', text, about: {}, cures: [] };
   });
@@ -279,8 +280,8 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
     return {
       ...rest,
       level: 'note',
-      ...(isAlone ? requestedBy(facts.authorOf(baseOf(name), setting)) : {}),
-      about: isAlone ? { resource: baseOf(name) } : {},
+      ...(isAlone ? requestedBy(facts.authorOf(resourceIdOf(name), setting)) : {}),
+      about: isAlone ? { resource: resourceIdOf(name) } : {},
     };
   };
   const are = (names: readonly string[]): string => `${listed(names)} ${names.length === 1 ? 'is' : 'are'}`;

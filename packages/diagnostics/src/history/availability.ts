@@ -4,6 +4,7 @@
  * see no difference. The time before the oldest event is not counted.
  */
 import type { Availability, EventRow, Outage, ResourceRow } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 export interface MeasureInput {
@@ -18,15 +19,13 @@ export interface MeasureInput {
 
 const word = (field: unknown): string => (typeof field === 'string' ? field : '');
 
-const base = (id: string): string => id.replace(/:\d+$/, '');
-
 export function measure({ events, resources, now, since, until = Infinity }: MeasureInput): readonly Availability[] {
-  const names = [...new Set(resources.map(({ id }) => base(id)))];
+  const names = [...new Set(resources.map(({ id }) => resourceIdOf(id)))];
   const all = withUnreportedLosses(withoutOneSidedLosses(events)).filter(({ at }) => at < until);
   // Index the events by resource: a large cluster has many events, and few concern any one resource.
   const places = Map.groupBy(all.keys(), (place) => {
     const row = all[place] as EventRow;
-    return isOfNode(row) ? nodes : base(word(row.fields['resource']));
+    return isOfNode(row) ? nodes : resourceIdOf(word(row.fields['resource']));
   });
   return names.flatMap((name) => {
     const own = [...(places.get(nodes) ?? []), ...(places.get(name) ?? [])].toSorted((a, b) => a - b);

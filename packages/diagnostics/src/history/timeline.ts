@@ -4,6 +4,7 @@
  * often the key to a problem.
  */
 import type { EventRow, GatheredPart, TimelineRow } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 
 export type { TimelineRow };
 
@@ -37,7 +38,7 @@ export function concerns(row: EventRow, word: string): boolean {
   const values = Object.values(row.fields).flatMap((value) =>
     Array.isArray(value) ? value.map(String) : [String(value)],
   );
-  if (values.some((value) => value === word || value.replace(/:\d+$/, '') === word)) return true;
+  if (values.some((value) => value === word || resourceIdOf(value) === word)) return true;
   return row.event.includes(word) || row.text.split(/[\s,:()]+/).includes(word);
 }
 

@@ -1,8 +1,8 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
-import { baseOf } from '../findings/names.ts';
 import { failCountInfinity } from '../findings/resources.ts';
 import { firstCause } from './first-cause.ts';
 import { are, distinct, instruction, inWords, they } from './phrases.ts';
@@ -28,7 +28,7 @@ export function failedResources(situation: Situation): readonly Incident[] {
   const found = situation.claimFindings(
     ({ code, about: { resource = '' } }) => failureCodes.has(code) && services.named(resource) !== undefined,
   );
-  const rows = Map.groupBy(report.failures, ({ resource }) => baseOf(resource));
+  const rows = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
   const failed = [...Map.groupBy(found, ({ about }) => about.resource ?? '')].flatMap(
     ([name, findings]): readonly Failed[] => {
       const service = services.named(name);
@@ -160,7 +160,7 @@ function consequencesOf(
   const stop = failures.find(({ operation }) => operation === 'stop');
   const isIgnored = rows.some(({ flags }) => flags.includes('failure-ignored'));
   if (stop !== undefined && (blocked.length > 0 || isIgnored)) {
-    const isWithheld = report.withheldFencing?.some(({ resource }) => baseOf(resource) === name) === true;
+    const isWithheld = report.withheldFencing?.some(({ resource }) => resourceIdOf(resource) === name) === true;
     const what = stop === failures[0] ? 'It' : 'Its stop failed too, so it';
     return [`${what} may still be running on ${stop.node}${isWithheld ? '; fencing would not fix this' : ''}.`];
   }

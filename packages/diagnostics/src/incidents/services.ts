@@ -1,7 +1,7 @@
 /** What each resource means for its users: whether it is available, and on which other resources that depends. */
 import type { ResourceRow, StatusReport } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import type { FindingFacts } from '../findings/facts.ts';
-import { baseOf } from '../findings/names.ts';
 import { isKnownToRun } from '../findings/running.ts';
 import { distinct } from './phrases.ts';
 
@@ -35,7 +35,7 @@ export class Services {
   readonly #needs: FindingFacts['needs'];
 
   constructor({ resources, modes = [] }: StatusReport, { needs }: FindingFacts) {
-    this.all = [...Map.groupBy(resources, ({ id }) => baseOf(id))].map(([name, rows]): Service => {
+    this.all = [...Map.groupBy(resources, ({ id }) => resourceIdOf(id))].map(([name, rows]): Service => {
       const states = new Set(rows.map(stateOf));
       const state = precedence.find((one) => states.has(one)) ?? 'unwanted';
       return {

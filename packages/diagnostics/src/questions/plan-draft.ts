@@ -10,6 +10,7 @@ import {
   diff,
   pendingOperations,
   readableCib,
+  resourceIdOf,
   withClusterFacts,
 } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
@@ -37,7 +38,6 @@ import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
 import type { AgentLookup } from '../lint/parameters.ts';
 import { lintTimeouts } from '../lint/timeouts.ts';
-import { baseOf } from '../findings/names.ts';
 import type { AgentCatalog } from './agent-forms.ts';
 
 export interface PlanInput {
@@ -209,7 +209,7 @@ function injected(cib: Cib, injections: Parameters<typeof inject>[1], { now }: P
 
 /** Simulates a cleanup: removes the resource's fail counts and failed operations. */
 function withoutFailures(cib: Cib, { resource, node }: CleanUpTarget): Cib {
-  const isOf = (name: string): boolean => name === resource || baseOf(name) === resource;
+  const isOf = (name: string): boolean => name === resource || resourceIdOf(name) === resource;
   const nodes = cib.status.nodes.map((state) => {
     if (node !== undefined && state.name !== node) return state;
     return {
@@ -233,7 +233,7 @@ function withoutFailures(cib: Cib, { resource, node }: CleanUpTarget): Cib {
 function durationsIn({ status }: Cib): (resource: string, operation: string) => number | undefined {
   const histories = Map.groupBy(
     status.nodes.flatMap(({ history }) => history),
-    ({ id }) => baseOf(id),
+    ({ id }) => resourceIdOf(id),
   );
   return (resource, operation) =>
     histories
@@ -254,7 +254,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
   return summarize(decision).map((planned): PlanStep => {
     const change = isRestart ? asRestart(planned) : planned;
     const text = changeText(change, after);
-    const resource = (change.rsc ?? '').replace(/:\d+$/, '');
+    const resource = resourceIdOf(change.rsc ?? '');
     const isInterrupted = ['move', 'restart', 'recover'].includes(change.change);
     const why =
       isRestart || anyway.has(text) || explained++ >= explainedMax

@@ -3,7 +3,7 @@
  * and the last operation requested. The Pacemaker-compatible programs need both to answer an agent that is stopping a
  * changed or deleted resource.
  */
-import type { Configuration } from '@systole/cib';
+import { type Configuration, resourceIdOf } from '@systole/cib';
 import type { CrmEffect } from '@systole/crm';
 
 export interface StartedConfiguration {
@@ -15,7 +15,7 @@ export interface StartedConfiguration {
 const starts: ReadonlySet<string> = new Set(['start', 'migrate_from', 'reload', 'reload-agent']);
 
 /** Strips the instance number, which agents see but the history omits for anonymous clones. */
-const keyOf = (node: string, resource: string): string => `${node} ${resource.replace(/:\d+$/, '')}`;
+const keyOf = (node: string, resource: string): string => `${node} ${resourceIdOf(resource)}`;
 
 export class StartedConfigurations {
   readonly #known = new Map<string, StartedConfiguration>();

@@ -2,6 +2,7 @@
  * L4: if the resilience analysis says that the loss of a node is survived, and that node loses power, the services return.
  * The prediction comes from the production analysis, and the outcome from the true state of the machines.
  */
+import { resourceIdOf } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { Epoch, Instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
@@ -38,7 +39,7 @@ export function activeRoles(world: World): ReadonlySet<string> {
   const services = [...world.machines, ...world.remotes].flatMap(({ id }) => world.running(id));
   return new Set(
     services.flatMap(({ instance, state }) => {
-      const resource = instance.replace(/:\d+$/, '');
+      const resource = resourceIdOf(instance);
       if (state === 'promoted') return [`${resource} started`, `${resource} promoted`];
       return state === 'started' ? [`${resource} started`] : [];
     }),

@@ -1,12 +1,13 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, ResourceRow, StatusReport } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { isMeantToRun } from '@systole/crm';
 import { sh } from '@systole/kernel';
 import { listed } from './loss-facts.ts';
 
 /** The name that commands accept: the bundle's for a replica, and without an instance number. */
 const nameOf = ({ id, parts, within }: ResourceRow): string =>
-  (parts === undefined ? undefined : within) ?? id.replace(/:\d+$/, '');
+  (parts === undefined ? undefined : within) ?? resourceIdOf(id);
 
 const isUp = ({ role, failed }: ResourceRow): boolean => role !== 'Stopped' && !failed;
 

@@ -1,6 +1,6 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
 import type { WeakPoint } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, resourceIdOf } from '@systole/cib';
 import { standbyProblems } from '../standby/published-problems.ts';
 import type { LossFacts } from './loss-facts.ts';
 import { bundleProblem } from './unready-bundles.ts';
@@ -24,9 +24,9 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
   const reported = [...readiness].flatMap(([node, { missing = [] }]) =>
     missing.flatMap(({ what, agent, resource }) => {
       const rows = report.resources.filter((row) =>
-        agent === undefined ? primitiveOf(row.rsc) === resource : row.agent === agent,
+        agent === undefined ? resourceIdOf(row.rsc) === resource : row.agent === agent,
       );
-      return rows.map(({ rsc }) => ({ resource: primitiveOf(rsc), node, what }));
+      return rows.map(({ rsc }) => ({ resource: resourceIdOf(rsc), node, what }));
     }),
   );
   const failed = standbyProblems(cib, report.nodes)
@@ -50,8 +50,6 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
   return [...merged.values()];
 }
 
-const primitiveOf = (instance: string): string => instance.replace(/:\d+$/, '');
-
 const failedProbes = ({ status }: Cib): readonly Missing[] =>
   status.nodes.flatMap(({ id, name: node = id, history }) =>
     history
@@ -60,5 +58,5 @@ const failedProbes = ({ status }: Cib): readonly Missing[] =>
           operations.length > 0 &&
           operations.every((record) => record.status === statusNotInstalled || record.exitCode === exitNotInstalled),
       )
-      .map(({ id: resource }) => ({ resource: primitiveOf(resource), node, isProbed: true }) as const),
+      .map(({ id: resource }) => ({ resource: resourceIdOf(resource), node, isProbed: true }) as const),
   );

@@ -1,12 +1,12 @@
 /** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
-import { namedResources, type OperationRecord } from '@systole/cib';
+import { namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
 import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
 import { fromConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 import { didYouMean } from '@systole/language/suggest';
-import { baseOf, rowsNamed } from '@systole/diagnostics/findings/names';
+import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import {
@@ -99,7 +99,7 @@ export async function operations(context: Context, args: readonly string[]): Pro
     .filter((state) => node === undefined || state.name === node)
     .flatMap((state) =>
       state.history
-        .filter((history) => id === undefined || history.id === id || history.id.replace(/:\d+$/, '') === id)
+        .filter((history) => id === undefined || history.id === id || resourceIdOf(history.id) === id)
         .flatMap((history) =>
           history.operations.map((record) => ({ resource: history.id, node: state.name ?? state.id, record })),
         ),
@@ -246,7 +246,7 @@ async function clearHistory(context: Context, args: readonly string[], isWhole: 
     );
   }
   const subjects = [...new Set(rows.map((row) => row.id))].map((id): Subject => ({
-    id: id.replace(/:\d+$/, ''),
+    id: resourceIdOf(id),
     kind: 'primitive',
     isCloned: false,
   }));
@@ -263,14 +263,17 @@ export async function failCount(context: Context, args: readonly string[]): Prom
       id,
       ...rowsOf(report.resources, id)
         .filter(({ within, group }) => [within, group].includes(id))
-        .map((row) => baseOf(row.id)),
+        .map((row) => resourceIdOf(row.id)),
     ]);
     const failures = report.failures.filter(
-      ({ resource, node: where }) => (names.has(resource) || names.has(baseOf(resource))) && (node ?? where) === where,
+      ({ resource, node: where }) =>
+        (names.has(resource) || names.has(resourceIdOf(resource))) && (node ?? where) === where,
     );
     const rows = failures.map((failure) => [
       failure.node,
-      baseOf(failure.resource) === baseOf(id) ? failure.operation : `${failure.operation} of ${failure.resource}`,
+      resourceIdOf(failure.resource) === resourceIdOf(id)
+        ? failure.operation
+        : `${failure.operation} of ${failure.resource}`,
       failure.count >= 1_000_000 ? 'INFINITY' : String(failure.count),
     ]);
     context.answer(failures, rows.length === 0 ? `${id} has no failures` : table(rows));

@@ -1,5 +1,5 @@
 /** `systole resource scores`: shows the policy engine's placement scores. */
-import { formatScore, withClusterFacts } from '@systole/cib';
+import { formatScore, resourceIdOf, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
@@ -13,7 +13,7 @@ export async function scores(context: Context, args: readonly string[]): Promise
   const cib = withClusterFacts(await liveCib(context));
   const { placement } = schedule(cib, { now: Date.now(), timeZone: clusterTimeZone() });
   const rows = placement.scores.filter(
-    ({ rsc }) => wanted === undefined || rsc === wanted || rsc.replace(/:\d+$/, '') === wanted,
+    ({ rsc }) => wanted === undefined || rsc === wanted || resourceIdOf(rsc) === wanted,
   );
   if (rows.length === 0 && wanted !== undefined)
     throw new SystoleError(

@@ -1,5 +1,5 @@
 /** Explains why a move would stop and start a resource instead of live-migrating it. */
-import { type Cib, withClusterFacts } from '@systole/cib';
+import { type Cib, resourceIdOf, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
@@ -17,7 +17,7 @@ export function whyNoMigration(after: Cib, describe: Describe): readonly string[
     if (instance?.kind !== 'primitive') return [];
     const hasAction = describe(instance.agent)?.actions.some(({ name }) => name === 'migrate_to');
     if (hasAction !== true && !instance.allowsMigration) return [];
-    const base = rsc.replace(/:\d+$/, '');
+    const base = resourceIdOf(rsc);
     const failedOn = decision.clusterState.nodes.filter((node) =>
       node.failures.get(base)?.some(({ operation, count }) => operation.startsWith('migrate_') && count > 0),
     );

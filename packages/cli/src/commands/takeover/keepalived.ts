@@ -2,7 +2,7 @@
  * `systole takeover keepalived`. It derives its remaining work from the state of the nodes, so it can be repeated after an
  * interruption.
  */
-import type { Cib, Configuration } from '@systole/cib';
+import { type Cib, type Configuration, resourceIdOf } from '@systole/cib';
 import { describeChange, plannedChanges } from '@systole/diagnostics/decision/plan';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { Session } from '@systole/language/session';
@@ -212,7 +212,7 @@ async function reportResult(context: Context, resources: readonly string[]): Pro
   const primitives = resourcesOn(live, status.node, Date.now()).filter(({ root }) => resources.includes(root));
   const rows = primitives.map(({ id }) => ({
     id,
-    nodes: status.resources.filter((row) => row.id.replace(/:\d+$/u, '') === id).flatMap(({ nodes }) => nodes),
+    nodes: status.resources.filter((row) => resourceIdOf(row.id) === id).flatMap(({ nodes }) => nodes),
   }));
   const lines = rows.map(
     ({ id, nodes }) => `  ${id}: ${nodes.join(', ') || `not running; see systole explain ${id}`}\n`,

@@ -4,7 +4,6 @@
  * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
-import { baseOf } from '@systole/diagnostics/findings/names';
 import { type NetworkChange, type StatusReport } from '@systole/api';
 import {
   type AccessRequest,
@@ -16,6 +15,7 @@ import {
   isAclEnabled,
   readableCib,
   refusalText,
+  resourceIdOf,
   withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
@@ -64,7 +64,7 @@ export class CallerAccess {
   hiddenNames(): ReadonlySet<string> {
     if (this.readsAll) return new Set();
     const { resources, nodes } = visibleNames(this.#backend.node.cib, this.caller);
-    const all = this.#backend.status.report().resources.map(({ id }) => baseOf(id));
+    const all = this.#backend.status.report().resources.map(({ id }) => resourceIdOf(id));
     return new Set(all).difference(resources).difference(nodes);
   }
 
@@ -108,7 +108,7 @@ export class CallerAccess {
     const { cib } = this.#backend.node;
     if (this.readsAll) return this.#backend.status.report();
     const { resources, nodes } = visibleNames(cib, this.caller);
-    const isKnown = (id: string): boolean => resources.has(baseOf(id));
+    const isKnown = (id: string): boolean => resources.has(resourceIdOf(id));
     const text = `${this.caller.user} is shown only what the roles allow; there may be more`;
     return this.#backend.status.part(
       (report) => ({

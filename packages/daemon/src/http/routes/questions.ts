@@ -1,6 +1,6 @@
 /** The console's routes that need the whole CIB: explanations, the configuration and node details. */
-import { baseOf } from '@systole/diagnostics/findings/names';
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { networkReport } from '@systole/status/network-report';
 import type { Backend } from '../request/backend.ts';
@@ -21,7 +21,7 @@ export function questionRoutes(app: App, backend: Backend): void {
     const isVisible = (wanted: string): boolean =>
       report.nodes.some(({ name }) => name === wanted) || visibleNames(node.cib, access.caller).resources.has(wanted);
     // A hidden resource gets the same response as one that does not exist.
-    if (!access.readsAll && !isVisible(baseOf(about)))
+    if (!access.readsAll && !isVisible(resourceIdOf(about)))
       throw new SystoleError('notFound', `there is no resource and no node "${about}"`);
     const question = { type: 'why', about, ...(only === undefined ? {} : { node: only }) } as const;
     const { cib, present } = presentOf(backend);
