@@ -87,6 +87,7 @@ export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from 
 export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
 export { type Cib, type CibHeader, withQuorum } from './model/cib.ts';
+export { failCountName, lastFailureName } from './model/failure-attributes.ts';
 export { resourceIdOf } from './model/instance-name.ts';
 export type {
   AclPermission,

@@ -5,7 +5,7 @@
  * member, whether any member can reach the node. The probe is repeated while the failure is on record. A probe opens its own
  * link and does not take the node over.
  */
-import { type Cib, configuredRemotes, type RemoteAddress } from '@systole/cib';
+import { type Cib, configuredRemotes, failCountName, type RemoteAddress } from '@systole/cib';
 import { holderOf, transientAttributes } from '@systole/crm';
 import { elapsed, type Instant, later, type StepContext } from '@systole/kernel';
 import { probeIntervalMs, connectTimeoutMs, refusedRetryMs, refusedTimeoutMs } from './link-timing.ts';
@@ -154,6 +154,6 @@ export class Reachability {
   #isSuspect(cib: Cib, node: string): boolean {
     if (holderOf(cib, node) === undefined) return true;
     const own = cib.status.nodes.find(({ id, name = id }) => name === this.#parts.self);
-    return transientAttributes(own).has(`fail-count-${node}#start_0`);
+    return transientAttributes(own).has(failCountName(node, 'start', 0));
   }
 }

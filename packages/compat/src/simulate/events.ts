@@ -1,5 +1,13 @@
 /** The synthetic events of `crm_simulate`: node and ticket changes, quorum, and injected operation results. */
-import { type Cib, type ConfiguredNode, nodesOutside, parseBoolean, type ResourceHistory } from '@systole/cib';
+import {
+  type Cib,
+  type ConfiguredNode,
+  failCountName,
+  lastFailureName,
+  nodesOutside,
+  parseBoolean,
+  type ResourceHistory,
+} from '@systole/cib';
 import { defined, fail, ok, type Result } from '@systole/kernel';
 import { expectedExitCode, inject, parseResultSpec } from '@systole/pe';
 import type { Arguments } from '../call/arguments.ts';
@@ -120,10 +128,9 @@ function failCountEntries(cib: Cib, spec: string, now: number): readonly Entry[]
   if (!parsed.ok) return [];
   const { resource, operation, intervalMs, node, exitCode } = parsed.value;
   if (exitCode === 0 || (exitCode === 7 && intervalMs === 0)) return [];
-  const suffix = `${resource}#${operation}_${intervalMs}`;
   const attributes = {
-    [`fail-count-${suffix}`]: 'value++',
-    [`last-failure-${suffix}`]: String(Math.floor(now / 1000)),
+    [failCountName(resource, operation, intervalMs)]: 'value++',
+    [lastFailureName(resource, operation, intervalMs)]: String(Math.floor(now / 1000)),
   };
   const id = cib.status.nodes.find(({ name }) => name === node)?.id ?? node;
   return Object.entries(attributes).map(([name, value]) => [

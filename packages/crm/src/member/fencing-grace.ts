@@ -6,7 +6,15 @@
  * fenced, when a fence device reports that it is off, or when the time is up. `dc/grace-plan.ts` decides what the DC does
  * in the meantime.
  */
-import { type Cib, clusterOption, fencingGraceMs, machineName, type NodeState, watchdogTimeoutMs } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  failCountName,
+  fencingGraceMs,
+  machineName,
+  type NodeState,
+  watchdogTimeoutMs,
+} from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -254,7 +262,7 @@ export class FencingGrace {
 }
 
 /** The attribute that a member sets on itself while it cannot reach a remote node. */
-export const unreachableMark = (remote: string): string => `fail-count-${remote}#start_0`;
+export const unreachableMark = (remote: string): string => failCountName(remote, 'start', 0);
 
 /** A remote node is absent once a member has failed to reach it. Guest nodes are timed by their host's connection. */
 function isAbsent({ status }: Cib, state: NodeState): boolean {

@@ -1,5 +1,5 @@
 /** Handles changes to the connections of remote nodes. Their replicated state is in `status/remote-nodes.ts`. */
-import type { Cib } from '@systole/cib';
+import { type Cib, failCountName, lastFailureName } from '@systole/cib';
 import type { CrmInput, CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { connectsRemoteNodes } from '../contract/feature-set.ts';
@@ -57,7 +57,7 @@ export class RemoteConnections {
    */
   reachabilityChanged({ node, isReached, reason }: Extract<CrmInput, { type: 'remoteReached' }>): void {
     const { self } = this.#deps.options;
-    const names = [`fail-count-${node}#start_0`, `last-failure-${node}#start_0`] as const;
+    const names = [failCountName(node, 'start', 0), lastFailureName(node, 'start', 0)] as const;
     const known = transientAttributes(nodeState(this.#context.cib(), self)).get(names[0]) !== undefined;
     if (known === !isReached) return;
     const at = String(Math.floor(this.#deps.options.wallClock() / 1000));

@@ -9,6 +9,8 @@
 import {
   type AgentName,
   type Cib,
+  failCountName,
+  lastFailureName,
   type OperationRecord,
   type OperationResult,
   type ResourceHistory,
@@ -199,12 +201,15 @@ function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, feature
   const counts =
     isFatal || isMigration || intervalMs > 0 || ['start', 'promote', 'demote', 'asyncmon'].includes(operation);
   if (!counts) return cib;
-  const suffix = `${resource}#${operation}_${intervalMs}`;
-  const before = parseScore(transientAttributes(nodeState(cib, node)).get(`fail-count-${suffix}`) ?? '0') ?? 0;
+  const before =
+    parseScore(transientAttributes(nodeState(cib, node)).get(failCountName(resource, operation, intervalMs)) ?? '0') ??
+    0;
   const count = isFatal ? INFINITY : Math.min(INFINITY, before + 1);
   return withAttributes(cib, node, {
-    [`fail-count-${suffix}`]: formatScore(count),
-    ...(record.lastChange === undefined ? {} : { [`last-failure-${suffix}`]: String(record.lastChange) }),
+    [failCountName(resource, operation, intervalMs)]: formatScore(count),
+    ...(record.lastChange === undefined
+      ? {}
+      : { [lastFailureName(resource, operation, intervalMs)]: String(record.lastChange) }),
   });
 }
 

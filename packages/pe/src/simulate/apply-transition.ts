@@ -3,7 +3,7 @@
  * in `failures`. After a failure, the failed action's successors are skipped, and of the other actions only
  * pseudo-actions and those with INFINITY priority run.
  */
-import { type Cib, INFINITY, resourceIdOf } from '@systole/cib';
+import { type Cib, failCountName, INFINITY, lastFailureName, resourceIdOf } from '@systole/cib';
 import type { Transition, TransitionAction } from '../graph/transition.ts';
 import { StatusDraft } from './records.ts';
 
@@ -173,14 +173,16 @@ function countFailure(
 ): void {
   const intervalMs = action.intervalMs ?? 0;
   if (exitCode === 0 || (exitCode === 7 && intervalMs === 0)) return;
-  const suffix = `${resource}#${action.operation}_${intervalMs}`;
   const offset =
     action.operation === 'start'
       ? settings.failedStartOffset
       : action.operation === 'stop'
         ? settings.failedStopOffset
         : 1;
-  const before = Number(draft.transient(node, `fail-count-${suffix}`) ?? 0);
+  const before = Number(draft.transient(node, failCountName(resource, action.operation, intervalMs)) ?? 0);
   const count = offset >= INFINITY ? 'INFINITY' : String((Number.isNaN(before) ? 0 : before) + 1);
-  draft.setTransient(node, nodeId, { [`fail-count-${suffix}`]: count, [`last-failure-${suffix}`]: String(at) });
+  draft.setTransient(node, nodeId, {
+    [failCountName(resource, action.operation, intervalMs)]: count,
+    [lastFailureName(resource, action.operation, intervalMs)]: String(at),
+  });
 }

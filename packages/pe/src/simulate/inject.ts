@@ -6,6 +6,8 @@ import {
   type AgentName,
   type Cib,
   type CibHeader,
+  failCountName,
+  lastFailureName,
   resourceIdOf,
   type TicketState,
   withoutTicketExpiry,
@@ -129,12 +131,13 @@ function injectResults(
     const nodeId = idOf(node);
     const agent: AgentName = instance.agent;
     if (exitCode !== 0 && !(exitCode === 7 && intervalMs === 0)) {
-      const suffix = `${resource}#${operation}_${intervalMs}`;
       const isFatal = operation === 'stop' || (operation === 'start' && clusterState.options.isStartFailureFatal);
-      const before = Number(draft.transient(node, `fail-count-${suffix}`) ?? 0);
+      const before = Number(draft.transient(node, failCountName(resource, operation, intervalMs)) ?? 0);
       draft.setTransient(node, nodeId, {
-        [`fail-count-${suffix}`]: isFatal ? 'INFINITY' : String((Number.isNaN(before) ? 0 : before) + 1),
-        [`last-failure-${suffix}`]: String(clusterState.now),
+        [failCountName(resource, operation, intervalMs)]: isFatal
+          ? 'INFINITY'
+          : String((Number.isNaN(before) ? 0 : before) + 1),
+        [lastFailureName(resource, operation, intervalMs)]: String(clusterState.now),
       });
     }
     draft.record({

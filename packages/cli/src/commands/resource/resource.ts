@@ -1,6 +1,6 @@
 /** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
-import { namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
+import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
 import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
 import { fromConfiguration } from '@systole/language/items';
@@ -283,6 +283,6 @@ export async function failCount(context: Context, args: readonly string[]): Prom
   if (node === undefined || value === undefined) throw new UsageError('failcount set requires a node and a count');
   const count = /^(?:INFINITY|\d+)$/i.test(value) ? value.toUpperCase() : undefined;
   if (count === undefined) throw new UsageError(`invalid fail count "${value}"; expected a number or INFINITY`);
-  await context.client.setAttributes({ node, values: { [`fail-count-${id}#monitor_0`]: count } });
+  await context.client.setAttributes({ node, values: { [failCountName(id, 'monitor', 0)]: count } });
   await waitIfAsked(context);
 }
