@@ -3,6 +3,7 @@
  * Without promotion scores, the first transition would demote a running primary. Without its tickets, a site would stop
  * or fence the dependent resources.
  */
+import { isFenceDevice } from '@systole/api/resource-rows';
 import type { AttributeSet, Cib, Configuration, NodeState, TicketState } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
@@ -69,7 +70,7 @@ export interface Running {
  */
 export function runningIn(cib: Cib, now: number): readonly Running[] {
   return resourceRows(readClusterState(cib, now))
-    .filter(({ agent, role }) => agent?.startsWith('stonith:') !== true && role !== 'Stopped')
+    .filter((row) => !isFenceDevice(row) && row.role !== 'Stopped')
     .flatMap(({ rsc, role, nodes }) => nodes.map((node) => ({ resource: rsc, node, role })))
     .toSorted((a, b) => byCodeUnit(keyOf(a), keyOf(b)));
 }

@@ -1,5 +1,6 @@
 /** Classifies resources and nodes into the few states that the console counts, filters and colours. */
 import type { NodeRow, ResourceRow } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 
 /** A status colour, with its own icon. */
 export type Tone = 'ok' | 'warning' | 'error' | 'busy' | 'neutral';
@@ -60,7 +61,7 @@ function labelOf({ role, failed, flags }: ResourceRow, state: ResourceState): st
 export const isProblem = ({ tone }: Instance): boolean => tone === 'error';
 
 /** Fence devices are resources, but nobody uses them as a service. */
-export const isService = ({ row }: Instance): boolean => row.agent?.startsWith('stonith:') !== true;
+export const isService = ({ row }: Instance): boolean => !isFenceDevice(row);
 
 export const isUp = ({ state }: Instance): boolean => state === 'running' || state === 'unmanaged';
 

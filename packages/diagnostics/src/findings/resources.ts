@@ -1,5 +1,6 @@
 /** Findings about resources: failures, and temporary states such as unmanaged that should not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
@@ -77,7 +78,7 @@ function findingsForResource(
   const name = resourceIdOf(id);
   const at = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
   // A fence device is only monitored, not run, so being active on two nodes is harmless.
-  const isDevice = resource.agent?.startsWith('stonith:') === true;
+  const isDevice = isFenceDevice(resource);
   const isSeveral = nodes.length > 1 && !flags.includes('migrating') && role !== 'Stopped';
   if (isSeveral && !isDevice && !isCopy(resource, instances)) {
     const text = `${id} is active on multiple nodes: ${nodes.join(', ')}`;

@@ -1,5 +1,6 @@
 /** What each resource means for its users: whether it is available, and on which other resources that depends. */
 import type { ResourceRow, StatusReport } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
 import type { FindingFacts } from '../findings/facts.ts';
 import { isKnownToRun } from '../findings/running.ts';
@@ -42,7 +43,7 @@ export class Services {
         name,
         top: rows[0]?.within ?? name,
         state: state === 'stopped' && modes.includes('stop-all') ? 'unwanted' : state,
-        isFenceDevice: rows[0]?.agent?.startsWith('stonith:') === true,
+        isFenceDevice: rows.some(isFenceDevice),
         runsOn: distinct(rows.filter(isKnownToRun).flatMap(({ nodes }) => nodes)),
         rows,
       };

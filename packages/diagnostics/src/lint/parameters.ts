@@ -3,6 +3,7 @@
  * stop, and a failed stop leads to fencing. An unknown parameter is usually a typo. Two resources with the same unique
  * value, such as an IP address, would run it twice.
  */
+import { isFenceDevice } from '@systole/api/resource-rows';
 import {
   type AgentName,
   type AttributeSet,
@@ -136,12 +137,11 @@ export function lintParameters(
     const hasRules = sets.some(({ rule }) => rule !== undefined);
     return [{ id, agent: formatAgentName(agent), description, given, hasRules, operations }];
   });
-  const isDevice = ({ agent }: Described): boolean => agent.startsWith('stonith:');
   return [
     ...described
       .filter(({ id }) => only?.has(id) ?? true)
-      .flatMap((one) => (isDevice(one) ? unknownDeviceParameters(one) : ocfViolations(one))),
-    ...twins(described.filter((one) => !isDevice(one))),
+      .flatMap((one) => (isFenceDevice(one) ? unknownDeviceParameters(one) : ocfViolations(one))),
+    ...twins(described.filter((one) => !isFenceDevice(one))),
   ];
 }
 

@@ -3,6 +3,7 @@
  * member, so the outage is that of a planned move.
  */
 import { type Loss, type ResourceRow, witnessTest } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 import { parseBoolean } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '../draft.ts';
@@ -115,7 +116,7 @@ export function* drain(run: Run, node: string): Steps {
 function* moveResources(run: Run, node: string): Steps {
   const before = yield* run.observe();
   // A fence device may be allowed to run only on this node.
-  const services = runningOn(before, node).filter(({ agent }) => agent?.startsWith('stonith:') !== true);
+  const services = runningOn(before, node).filter((row) => !isFenceDevice(row));
   const watched = services.slice(0, watchedMax).map(({ rsc }) => rsc);
   // The node's daemon watches these too, in case this command is killed (`failed-drain.ts` in `crm`).
   const data = {

@@ -1,4 +1,5 @@
 /** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
+import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, describeProcedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { call, type Observation, type Steps } from './host.ts';
@@ -53,7 +54,7 @@ const hasOtherMembers = ({ node, nodes }: Observation['status']): boolean =>
   nodes.some(({ name, kind, state }) => name !== node && kind === 'member' && state === 'online');
 
 const servicesIn = ({ resources }: Observation['status']): Observation['status']['resources'] =>
-  resources.filter(({ nodes, agent }) => nodes.length > 0 && agent?.startsWith('stonith:') !== true);
+  resources.filter((row) => row.nodes.length > 0 && !isFenceDevice(row));
 
 /** Without fencing, the policy engine ignores what an offline node has left running in its own maintenance. */
 export function secondCopyProblem({

@@ -1,5 +1,6 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, ResourceRow, StatusReport } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
 import { isMeantToRun } from '@systole/crm';
 import { sh } from '@systole/kernel';
@@ -13,7 +14,7 @@ const isUp = ({ role, failed }: ResourceRow): boolean => role !== 'Stopped' && !
 
 /** The services that should run but run nowhere, have no promoted instance, or are blocked. */
 function outages({ resources, modes = [], troubles: findings = [] }: StatusReport): ReadonlyMap<string, string> {
-  const services = resources.filter(({ agent = '' }) => !agent.startsWith('stonith:'));
+  const services = resources.filter((row) => !isFenceDevice(row));
   const found = new Map<string, string>();
   for (const [name, rows] of Map.groupBy(services, nameOf)) {
     const isWanted = !modes.includes('stop-all') && rows.some(({ flags }) => isMeantToRun(flags));

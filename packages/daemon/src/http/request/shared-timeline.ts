@@ -1,4 +1,5 @@
 /** The history of all members, fetched once for all clients and extended with this node's newer events. */
+import { isFenceDevice } from '@systole/api/resource-rows';
 import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { TimelineAnswerTo, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { EventRow } from '@systole/api';
@@ -52,7 +53,7 @@ export class SharedTimeline {
   ): Promise<QuestionOutcome> {
     const { answers, node, status, wall } = this.#backend;
     // A stopped fence device is no outage.
-    const services = (await status.current()).resources.filter(({ agent = '' }) => !agent.startsWith('stonith:'));
+    const services = (await status.current()).resources.filter((row) => !isFenceDevice(row));
     const resources = [...new Set(services.map(({ id }) => id))];
     return await answers.askHistory(question, history, { self: node.self, newer, now: wall(), resources }, shell);
   }
