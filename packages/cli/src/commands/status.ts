@@ -58,7 +58,7 @@ export async function status(context: Context, args: readonly string[]): Promise
 }
 
 /** The JSON output: the status report plus the findings that the text output shows at the top. */
-const withFindings = (report: StatusReport): object => ({ ...report, troubles: statusFindings(report) });
+const withFindings = (report: StatusReport): object => ({ ...report, troubles: statusFindings(report, Date.now()) });
 
 function readDuration(text: string): number {
   const duration = parseDuration(text);
@@ -68,7 +68,7 @@ function readDuration(text: string): number {
 
 /** Exit status by the monitoring plugin convention: 0 OK, 1 warning, 2 critical. */
 function simpleExit(report: StatusReport): number {
-  const [worst] = statusFindings(report);
+  const [worst] = statusFindings(report, Date.now());
   return worst === undefined || worst.level === 'note' ? 0 : worst.level === 'warning' ? 1 : 2;
 }
 
@@ -78,7 +78,7 @@ async function show(
   words: readonly string[],
   resilience: Resilience | undefined,
 ): Promise<void> {
-  if (words.includes('simple')) context.out(simpleStatus(report));
+  if (words.includes('simple')) context.out(simpleStatus(report, Date.now()));
   else if (words.includes('xml')) {
     const { statusXml } = await import('../render/status-xml.ts');
     context.out(statusXml(report));

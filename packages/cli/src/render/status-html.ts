@@ -8,7 +8,7 @@ const REFRESH_SECONDS = 10;
 
 export function statusHtml(rawReport: StatusReport, text: string): string {
   const report = printableValues(rawReport);
-  const [worst] = statusFindings(report);
+  const [worst] = statusFindings(report, Date.now());
   const colour = worst === undefined ? '#2e7d32' : worst.level === 'error' ? '#c62828' : '#ef6c00';
   const lines = printableLines(text)
     .split('\n')

@@ -32,7 +32,7 @@ async function printErrors(context: Context): Promise<void> {
     import('@systole/diagnostics/findings/findings'),
     import('@systole/diagnostics/findings/format'),
   ]);
-  const errors = statusFindings(report).filter(({ level }) => level === 'error');
+  const errors = statusFindings(report, Date.now()).filter(({ level }) => level === 'error');
   for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
     context.remark(`the cluster is idle but has an error: ${findingText(error)}`);
 }
@@ -107,7 +107,7 @@ async function failure(
   const { statusFindings } = await import('@systole/diagnostics/findings/findings');
   const message = unmet.length === 0 ? text : `${text}: ${unmet.slice(0, MAX_UNMET_SHOWN).join('; ')}`;
   return new SystoleError(code, message, {
-    details: { unmet, troubles: statusFindings(report).slice(0, MAX_FINDINGS_SHOWN) },
+    details: { unmet, troubles: statusFindings(report, Date.now()).slice(0, MAX_FINDINGS_SHOWN) },
   });
 }
 

@@ -45,7 +45,7 @@ const view = { hasColours: false, now: 0, showsFailures: true };
 test.each([
   ['status', () => renderStatus(report, view)],
   ['status bynode', () => renderStatus(report, { ...view, isByNode: true })],
-  ['status simple', () => simpleStatus(report).slice('OK'.length)],
+  ['status simple', () => simpleStatus(report, 0).slice('OK'.length)],
   ['status html', () => statusHtml(report, renderStatus(report, view))],
   ['status xml', () => statusXml(report)],
   ['a table', () => table([[evil, evil]])],

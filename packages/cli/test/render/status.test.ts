@@ -11,7 +11,7 @@ const view = { hasColours: false, now };
 describe('the status', () => {
   test('reports a healthy cluster in one line', () => {
     expect(renderStatus(report(), view)).toContain('Cluster is healthy.');
-    expect(simpleStatus(report())).toMatch(/^OK: 2 of 2 nodes online/);
+    expect(simpleStatus(report(), now)).toMatch(/^OK: 2 of 2 nodes online/);
   });
 
   test('lists findings first, errors before warnings, each with a remedy', () => {
@@ -22,6 +22,7 @@ describe('the status', () => {
         nodes: [node('n1'), node('n2', { state: 'offline' }), node('n3', { state: 'offline', unclean: true })],
         resources: [resource('web', { failed: true, flags: ['failed'] })],
       }),
+      now,
     );
     expect(found.map(({ level }) => level)).toEqual(['error', 'error', 'error', 'warning']);
     expect(found[0]).toMatchObject({ text: 'no quorum: 1 of 3 votes' });
@@ -30,17 +31,17 @@ describe('the status', () => {
 
   test('reports a resource that is active twice, but not anonymous clone instances or fence devices', () => {
     const twice = { nodes: ['n1', 'n2'] };
-    expect(collectFindings(report({ resources: [resource('web', twice)] }))[0]?.text).toBe(
+    expect(collectFindings(report({ resources: [resource('web', twice)] }), now)[0]?.text).toBe(
       'web is active on multiple nodes: n1, n2',
     );
-    expect(collectFindings(report({ resources: [resource('dlm', { ...twice, within: 'cl-dlm' })] }))).toEqual([]);
+    expect(collectFindings(report({ resources: [resource('dlm', { ...twice, within: 'cl-dlm' })] }), now)).toEqual([]);
     expect(
-      collectFindings(report({ resources: [resource('power', { ...twice, agent: 'stonith:fence_ipmilan' })] })),
+      collectFindings(report({ resources: [resource('power', { ...twice, agent: 'stonith:fence_ipmilan' })] }), now),
     ).toEqual([]);
   });
 
   test('reports a resource that ran twice until it is acknowledged', () => {
-    const [found] = collectFindings(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }));
+    const [found] = collectFindings(report({ ranTwice: [{ resource: 'web', nodes: ['n1', 'n2'], at: 0 }] }), now);
     expect(found).toMatchObject({
       level: 'error',
       text: expect.stringMatching(/^web ran on n1 and n2 at the same time/),
@@ -58,20 +59,20 @@ describe('the status', () => {
 
   test('reports full disks, and whether they block all changes', () => {
     const nodes = [node('n1'), node('n2', { diskProblem: 'full' })];
-    expect(collectFindings(report({ nodes })).map(({ level }) => level)).toEqual(['warning']);
-    const [found, ...others] = collectFindings(report({ nodes, changesRefused: 'too few disks: n2: full' }));
+    expect(collectFindings(report({ nodes }), now).map(({ level }) => level)).toEqual(['warning']);
+    const [found, ...others] = collectFindings(report({ nodes, changesRefused: 'too few disks: n2: full' }), now);
     expect(found).toMatchObject({ level: 'error', text: expect.stringContaining('n2: full') });
     expect(others).toEqual([]);
   });
 
   test('describes standby accurately', () => {
     const nodes = [node('n1', { standby: true }), node('n2')];
-    expect(collectFindings(report({ nodes }))[0]).toMatchObject({
+    expect(collectFindings(report({ nodes }), now)[0]).toMatchObject({
       level: 'warning',
       text: 'node n1 is in standby, but web is still running there',
     });
     const busy = { state: 'busy', controller: 'dc.executing' } as const;
-    expect(collectFindings(report({ nodes, transition: busy }))[0]?.text).toBe(
+    expect(collectFindings(report({ nodes, transition: busy }), now)[0]?.text).toBe(
       'node n1 is in standby: moving web away',
     );
   });
@@ -80,7 +81,7 @@ describe('the status', () => {
     const instance = (name: string): StatusReport['resources'][number] =>
       resource('db', { nodes: [name], within: 'dbs' });
     const failure = { resource: 'db', node: 'n2', operation: 'monitor', intervalMs: 0, count: 1, last: 0 };
-    const found = collectFindings(report({ resources: [instance('n1'), instance('n2')], failures: [failure] }));
+    const found = collectFindings(report({ resources: [instance('n1'), instance('n2')], failures: [failure] }), now);
     expect(found.map(({ text }) => text)).toEqual(['monitor of db failed on n2 once']);
   });
 
@@ -94,25 +95,27 @@ describe('the status', () => {
 describe('a deliberate state', () => {
   test('is reported without raising an alarm', () => {
     const standby = report({ nodes: [node('n1'), node('n2', { standby: true })] });
-    expect(collectFindings(standby)).toMatchObject([
+    expect(collectFindings(standby, now)).toMatchObject([
       {
         level: 'note',
         text: 'node n2 is in standby: it runs no resources',
         cures: [{ label: 'Take n2 out of standby', command: 'systole node online n2' }],
       },
     ]);
-    expect(simpleStatus(standby)).toMatch(/^OK/);
+    expect(simpleStatus(standby, now)).toMatch(/^OK/);
   });
 
   test('raises an alarm if it disables recovery for the whole cluster', () => {
     const maintained = report({ modes: ['maintenance'], resources: [resource('web', { flags: ['maintenance'] })] });
-    expect(collectFindings(maintained).map(({ level }) => level)).toEqual(['warning']);
-    expect(simpleStatus(maintained)).toMatch(/^WARNING: the cluster is in maintenance/);
+    expect(collectFindings(maintained, now).map(({ level }) => level)).toEqual(['warning']);
+    expect(simpleStatus(maintained, now)).toMatch(/^WARNING: the cluster is in maintenance/);
   });
 
   test('does not include a resource that cannot run anywhere, unless it is disabled', () => {
     const stopped = { role: 'Stopped', nodes: [] };
-    expect(collectFindings(report({ resources: [resource('web', stopped)] }))[0]?.text).toBe('web is not running');
-    expect(collectFindings(report({ resources: [resource('web', { ...stopped, flags: ['disabled'] })] }))).toEqual([]);
+    expect(collectFindings(report({ resources: [resource('web', stopped)] }), now)[0]?.text).toBe('web is not running');
+    expect(collectFindings(report({ resources: [resource('web', { ...stopped, flags: ['disabled'] })] }), now)).toEqual(
+      [],
+    );
   });
 });

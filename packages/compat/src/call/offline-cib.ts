@@ -37,7 +37,7 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
   const imported = importCib(text);
   if (!imported.ok) return fail(`cannot parse the CIB file: ${imported.error.message}`);
   const { cib } = imported.value;
-  const clusterState = (): ClusterState => readClusterState(cib, Date.now(), live);
+  const clusterState = (): ClusterState => readClusterState(cib, live.wall, live);
   return ok({
     ...live,
     cib,

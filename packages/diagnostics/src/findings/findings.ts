@@ -22,7 +22,7 @@ import { quorumDeviceFindings } from './quorum-device.ts';
 import { waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
-export function statusFindings(report: StatusReport, now = Date.now()): readonly StatusFinding[] {
+export function statusFindings(report: StatusReport, now: number): readonly StatusFinding[] {
   const found = report.troubles ?? collectFindings(report, now);
   // A daemon before 0.4.0 does not know that it is outdated, but the newly installed shell does.
   if (report.version !== undefined || !isBuiltVersion()) return found;
@@ -32,7 +32,7 @@ export function statusFindings(report: StatusReport, now = Date.now()): readonly
 /** Returns all findings, most severe first. `now` is Unix time in milliseconds. */
 export function collectFindings(
   report: StatusReport,
-  now = Date.now(),
+  now: number,
   facts: FindingFacts = noFacts,
 ): readonly StatusFinding[] {
   const found: readonly StatusFinding[] = [

@@ -5,9 +5,9 @@ import { findingText } from './format.ts';
 import { isFailureIgnored } from './running.ts';
 import { statusFindings } from './findings.ts';
 
-export function simpleStatus(rawReport: StatusReport): string {
+export function simpleStatus(rawReport: StatusReport, now: number): string {
   const report = printableValues(rawReport);
-  const found = statusFindings(report).filter(({ level }) => level !== 'note');
+  const found = statusFindings(report, now).filter(({ level }) => level !== 'note');
   const online = report.nodes.filter((node) => node.state === 'online').length;
   const running = report.resources.filter(
     (resource) => resource.nodes.length > 0 && !isFailureIgnored(resource),

@@ -91,7 +91,7 @@ export async function waitForStartup(context: Context, args: readonly string[]):
     try {
       const report = await context.client.status();
       if (report.dc !== undefined && report.quorate) return;
-      problems = statusFindings(report).map(formatStatusFinding);
+      problems = statusFindings(report, Date.now()).map(formatStatusFinding);
     } catch (error) {
       if (!(error instanceof SystoleError) || error.code !== 'unavailable') throw error;
     }
@@ -117,7 +117,7 @@ export async function status(context: Context): Promise<void> {
 /** Checks the cluster status, the configuration and this machine. Other machines are not inspected. */
 export async function health(context: Context): Promise<number> {
   const report = await context.client.status();
-  const found = statusFindings(report);
+  const found = statusFindings(report, Date.now());
   const [{ verifyFindings }, { quorumFacts }, { bootConflicts }] = await Promise.all([
     import('../../editing/verify-findings.ts'),
     import('@systole/diagnostics/lint/split'),

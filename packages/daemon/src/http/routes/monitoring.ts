@@ -12,7 +12,7 @@ export function monitoringRoutes(app: App, backend: Backend): void {
     return context.body(await backend.clusterMetrics());
   });
   app.get(paths.health, async (context) => {
-    const line = simpleStatus(await backend.status.current());
+    const line = simpleStatus(await backend.status.current(), backend.wall());
     return context.text(`${line}\n`, line.startsWith('CRITICAL') ? 503 : 200);
   });
   app.get(`${paths.here}/:resource`, async (context) => {
