@@ -3,10 +3,10 @@
  * tickets between sites.
  */
 export { ArbiterClient, type ArbiterClientInput } from './arbiter/client.ts';
+export { decodeReport } from './arbiter/decode-report.ts';
 export {
   type ArbiterReport,
   type ArbiterVerdict,
-  decodeReport,
   decodeVerdict,
   encodeReport,
   encodeVerdict,

@@ -302,6 +302,12 @@ describe('the codec', () => {
     expect(decodeVerdict(encodeVerdict(verdict))).toEqual(verdict);
   });
 
+  test('ignores fields that a newer member adds to a report', () => {
+    const fields = report({ node: 1, members: [1, 2], view: 5 });
+    const newer = { ...fields, added: 1, view: { ...fields.view, added: 2 } };
+    expect(decodeReport(encodeReport(newer))).toEqual(fields);
+  });
+
   test('rejects anything else', () => {
     const fields = report({ node: 1, members: [1, 2], view: 5 });
     for (const change of [
@@ -311,6 +317,9 @@ describe('the codec', () => {
       { view: 5 },
       { number: -1 },
       { heuristics: 'perhaps' },
+      { storedOn: [3] },
+      { base: { ...fields.base, voters: fields.base.voters.toReversed() } },
+      { base: { ...fields.base, voters: [], deviceVotes: 0 } },
     ]) {
       expect(decodeReport(new TextEncoder().encode(JSON.stringify({ ...fields, ...change })))).toBeUndefined();
     }

@@ -1,12 +1,11 @@
 /**
- * Messages between members and the arbiter: JSON inside encrypted datagrams. Both decoders accept arbitrary input
- * safely.
+ * Messages between members and the arbiter: JSON inside encrypted datagrams. `decodeVerdict` and
+ * `decode-report.ts` handle arbitrary input safely.
  *
  * A report carries everything that the arbiter needs to know about the cluster, including the algorithm. The arbiter
  * therefore holds one derived key per cluster and no cluster configuration.
  */
-import type { Base, NodeId, Voter } from '@systole/kernel';
-import { totalVotes } from '../base/base.ts';
+import type { Base, NodeId } from '@systole/kernel';
 import type { TieBreaker } from '../base/options.ts';
 import type { ViewName } from '../base/view-name.ts';
 
@@ -66,52 +65,18 @@ export interface ArbiterVerdict {
 }
 
 const BYTES_MAX = 4096; // a report with 32 voters and members takes under 2000 bytes
-const NODES_MAX = 64;
+export const NODES_MAX = 64;
+export const NODE_ID_MAX = 65535;
 
 export const encodeReport = (report: ArbiterReport): Uint8Array => new TextEncoder().encode(JSON.stringify(report));
 export const encodeVerdict = (verdict: ArbiterVerdict): Uint8Array => new TextEncoder().encode(JSON.stringify(verdict));
 
-/** Returns undefined unless the input is a complete and consistent report. */
-export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
-  const given = parsed(bytes);
-  if (given === undefined) return undefined;
-  const { node, number, active, lineage, heuristics, algorithm, keepsLineage } = given;
-  const { acknowledgesAlone, goesOnWithout } = given;
-  const view = viewIn(given['view']);
-  const members = nodesIn(given['members']);
-  const base = baseIn(given['base']);
-  const tieBreaker = tieBreakerIn(given['tieBreaker']);
-  if (view === undefined || members === undefined || base === undefined || tieBreaker === undefined) return undefined;
-  if (!isNode(node) || !isCount(number) || !isCount(lineage)) return undefined;
-  if (typeof active !== 'boolean' || typeof keepsLineage !== 'boolean') return undefined;
-  if (heuristics !== 'pass' && heuristics !== 'fail' && heuristics !== 'none') return undefined;
-  if (algorithm !== 'ffsplit' && algorithm !== 'lastManStanding') return undefined;
-  if (!members.includes(node)) return undefined;
-  const storedOn = given.storedOn === undefined ? undefined : nodesIn(given.storedOn);
-  if (given.storedOn !== undefined && storedOn?.every((one) => members.includes(one)) !== true) return undefined;
-  return {
-    node,
-    number,
-    view,
-    members,
-    active,
-    base,
-    lineage,
-    heuristics,
-    algorithm,
-    tieBreaker,
-    keepsLineage,
-    ...(storedOn === undefined ? {} : { storedOn }),
-    ...(acknowledgesAlone === true ? { acknowledgesAlone } : {}),
-    ...(goesOnWithout === true ? { goesOnWithout } : {}),
-  };
-}
-
+/** Validates without a schema, because the schema libraries would add megabytes to the messaging thread of every member. */
 export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
-  const given = parsed(bytes);
+  const given = parseFields(bytes);
   if (given === undefined) return undefined;
   const { number, vote, leaseMs, exclusiveAfterMs, grantNumber, reason, isNoted, mustExceed, problem } = given;
-  const newestOn = given.newestOn === undefined ? undefined : nodesIn(given.newestOn);
+  const newestOn = given['newestOn'] === undefined ? undefined : nodesIn(given['newestOn']);
   const view = viewIn(given['view']);
   if (view === undefined || !isCount(number) || !isCount(leaseMs) || !isCount(exclusiveAfterMs)) return undefined;
   if (!isCount(grantNumber) || typeof reason !== 'string') return undefined;
@@ -131,30 +96,10 @@ export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
   };
 }
 
-interface Fields {
-  readonly [name: string]: unknown;
-  readonly node?: unknown;
-  readonly number?: unknown;
-  readonly active?: unknown;
-  readonly lineage?: unknown;
-  readonly heuristics?: unknown;
-  readonly algorithm?: unknown;
-  readonly keepsLineage?: unknown;
-  readonly acknowledgesAlone?: unknown;
-  readonly goesOnWithout?: unknown;
-  readonly storedOn?: unknown;
-  readonly mustExceed?: unknown;
-  readonly isNoted?: unknown;
-  readonly newestOn?: unknown;
-  readonly vote?: unknown;
-  readonly leaseMs?: unknown;
-  readonly exclusiveAfterMs?: unknown;
-  readonly grantNumber?: unknown;
-  readonly reason?: unknown;
-  readonly problem?: unknown;
-}
+type Fields = Readonly<Record<string, unknown>>;
 
-function parsed(bytes: Uint8Array): Fields | undefined {
+/** Returns undefined unless the input is a JSON object of acceptable size. */
+export function parseFields(bytes: Uint8Array): Fields | undefined {
   if (bytes.byteLength > BYTES_MAX) return undefined;
   try {
     return fieldsIn(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)));
@@ -167,7 +112,7 @@ const fieldsIn = (value: unknown): Fields | undefined =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : undefined;
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
-const isNode = (value: unknown): value is NodeId => isCount(value) && value >= 1 && value <= 65535;
+const isNode = (value: unknown): value is NodeId => isCount(value) && value >= 1 && value <= NODE_ID_MAX;
 
 function viewIn(value: unknown): ViewName | undefined {
   const { number, hash } = fieldsIn(value) ?? {};
@@ -177,22 +122,4 @@ function viewIn(value: unknown): ViewName | undefined {
 function nodesIn(value: unknown): readonly NodeId[] | undefined {
   if (!Array.isArray(value) || value.length > NODES_MAX || !value.every(isNode)) return undefined;
   return new Set(value).size === value.length ? value : undefined;
-}
-
-function tieBreakerIn(value: unknown): TieBreaker | undefined {
-  return value === 'lowest' || value === 'highest' ? value : nodesIn(value);
-}
-
-function baseIn(value: unknown): Base | undefined {
-  const { generation, revision, voters, deviceVotes } = fieldsIn(value) ?? {};
-  if (!isCount(generation) || !isCount(revision) || !isCount(deviceVotes)) return undefined;
-  if (!Array.isArray(voters) || voters.length > NODES_MAX) return undefined;
-  const read: Voter[] = [];
-  for (const each of voters) {
-    const { node, votes } = fieldsIn(each) ?? {};
-    if (!isNode(node) || !isCount(votes) || votes > 255 || node <= (read.at(-1)?.node ?? 0)) return undefined;
-    read.push({ node, votes });
-  }
-  const base = { generation, revision, voters: read, deviceVotes };
-  return totalVotes(base) === 0 ? undefined : base;
 }
