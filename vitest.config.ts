@@ -8,7 +8,7 @@ const seconds = 1000;
  * Only tests that need root are retried, once, and only in CI: they run in real time on a shared machine. The report names each
  * test that needed the retry. Everywhere else a retry could only hide nondeterminism or state shared between tests.
  */
-const rootedRetry = process.env['CI'] === 'true' ? 1 : 0;
+const rootRetry = process.env['CI'] === 'true' ? 1 : 0;
 
 /** One more than the number of CPUs, because tests of disks, agents and terminals mostly wait. */
 const maxWorkers = availableParallelism() + 1;
@@ -61,14 +61,14 @@ const alone = [
   'starvation',
 ].map((name) => `test/netns/${name}.test.ts`);
 
-const rooted = (name: string, include: readonly string[], more: object) => ({
+const rootProject = (name: string, include: readonly string[], more: object) => ({
   test: {
     name,
     include: [...include],
     globalSetup: ['test/netns/programs.ts'],
     testTimeout: 180 * seconds,
     hookTimeout: 120 * seconds,
-    retry: rootedRetry,
+    retry: rootRetry,
     ...more,
   },
 });
@@ -86,8 +86,8 @@ export default defineConfig({
       project('terminal', ['test/terminal/**/*.test.ts'], 120 * seconds),
       project('tidy', ['test/tidy/**/*.test.ts'], 60 * seconds),
       project('released', ['test/released/**/*.test.ts'], 60 * seconds),
-      rooted('netns', ['test/netns/**/*.test.ts'], { exclude: alone, maxWorkers: 3, sequence: { groupOrder: 1 } }),
-      rooted('netns-alone', alone, { maxWorkers: 1, sequence: { groupOrder: 2 } }),
+      rootProject('netns', ['test/netns/**/*.test.ts'], { exclude: alone, maxWorkers: 3, sequence: { groupOrder: 1 } }),
+      rootProject('netns-alone', alone, { maxWorkers: 1, sequence: { groupOrder: 2 } }),
     ],
   },
 });

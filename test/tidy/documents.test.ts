@@ -13,7 +13,7 @@ const pages = [
   ...filesBelow('examples', ['.md']),
 ];
 
-const sources = ['packages', 'test', 'packaging', 'tools'].flatMap((folder) => filesBelow(folder, ['.ts']));
+const sources = ['packages', 'test', 'packaging', 'tools'].flatMap((directory) => filesBelow(directory, ['.ts']));
 
 const withoutCode = (text: string): string => text.replaceAll(/```[\s\S]*?```/gu, '').replaceAll(/`[^`\n]*`/gu, '');
 
@@ -43,17 +43,17 @@ describe('the documents', () => {
 
   test('refer only to source files that exist, and so do comments', () => {
     const known = `/${sources.join('\n/')}\n`;
-    const gone = [...sources, ...pages].flatMap((file) =>
+    const missing = [...sources, ...pages].flatMap((file) =>
       [...read(file).matchAll(/`([\w./-]+\.ts)`/gu)]
         .map((match) => (match[1] ?? '').replace(/^(\.\.?\/)+/u, ''))
         .filter((name) => !known.includes(`/${name}\n`))
         .map((name) => `${file}: ${name}`),
     );
-    expect(gone).toEqual([]);
+    expect(missing).toEqual([]);
   });
 
   test('do not depend on directories outside the repository', () => {
-    const leaning = pages.filter((page) => /\]\([^)]*\.\.\/shared/u.test(read(page)));
-    expect(leaning).toEqual([]);
+    const dependent = pages.filter((page) => /\]\([^)]*\.\.\/shared/u.test(read(page)));
+    expect(dependent).toEqual([]);
   });
 });

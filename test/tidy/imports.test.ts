@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { filesBelow, read } from '../support/repository.ts';
-import { folders, layers, mayCalculate, mayTouchNode } from './layers.ts';
+import { directories, layers, mayCalculate, mayTouchNode } from './layers.ts';
 
 interface Import {
   readonly file: string;
@@ -61,22 +61,22 @@ function reachableFrom(file: string): ReadonlySet<string> {
 }
 
 /** A file's directory within its package; `.` for `src` itself. */
-const folderOf = (file: string): string => file.split('/').slice(3, -1).join('/') || '.';
+const directoryOf = (file: string): string => file.split('/').slice(3, -1).join('/') || '.';
 
 /** An index file re-exports from any directory of its package. */
 const isIndex = (file: string): boolean => file.endsWith('/src/index.ts');
 
 /** The layer of a file's directory in the table, or undefined if it is not listed. */
 function depthOf(file: string): number | undefined {
-  const lines = folders[file.split('/')[1] ?? ''] ?? ['.'];
-  const depth = lines.findIndex((line) => line.split(' ').includes(folderOf(file)));
+  const lines = directories[file.split('/')[1] ?? ''] ?? ['.'];
+  const depth = lines.findIndex((line) => line.split(' ').includes(directoryOf(file)));
   return depth === -1 ? undefined : depth;
 }
 
 describe('the source', () => {
   test('is in packages that the layer table lists', () => {
-    const folders = new Set(filesBelow('packages', ['package.json']).map((path) => path.split('/')[1]));
-    expect(folders).toEqual(new Set(Object.keys(layers)));
+    const packages = new Set(filesBelow('packages', ['package.json']).map((path) => path.split('/')[1]));
+    expect(packages).toEqual(new Set(Object.keys(layers)));
   });
 
   test('imports only packages that the layer table allows', () => {
@@ -120,21 +120,21 @@ describe('the source', () => {
 
   test('is in directories that the directory table lists', () => {
     const missing = sources.filter((file) => !isIndex(file) && depthOf(file) === undefined);
-    const unknown = new Set(missing.map((file) => `${file.split('/')[1]}: ${folderOf(file)}`));
-    expect([...unknown], 'Put them into `folders` in layers.ts, above all folders that they import').toEqual([]);
-    const empty = Object.entries(folders).flatMap(([name, lines]) =>
+    const unknown = new Set(missing.map((file) => `${file.split('/')[1]}: ${directoryOf(file)}`));
+    expect([...unknown], 'Add them to `directories` in layers.ts, above the directories that they import').toEqual([]);
+    const empty = Object.entries(directories).flatMap(([name, lines]) =>
       lines
         .flatMap((line) => line.split(' '))
-        .filter((folder) => !sources.some((file) => file.split('/')[1] === name && folderOf(file) === folder))
-        .map((folder) => `${name}: ${folder}`),
+        .filter((directory) => !sources.some((file) => file.split('/')[1] === name && directoryOf(file) === directory))
+        .map((directory) => `${name}: ${directory}`),
     );
-    expect(empty, 'Take them out of `folders` in layers.ts: there are no files in them').toEqual([]);
+    expect(empty, 'Remove these empty directories from `directories` in layers.ts').toEqual([]);
   });
 
   test('imports only from lower directory layers', () => {
     const upward = imports.flatMap((one) => {
       const to = fileOf(one);
-      if (to === undefined || isIndex(one.file) || folderOf(one.file) === folderOf(to)) return [];
+      if (to === undefined || isIndex(one.file) || directoryOf(one.file) === directoryOf(to)) return [];
       const [from = 0, under = 0] = [depthOf(one.file), depthOf(to)];
       return from < under ? [] : [`${one.file} → ${to.split('/').slice(3).join('/')}`];
     });

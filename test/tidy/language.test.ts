@@ -31,7 +31,7 @@ const allowed: readonly RegExp[] = [
 const isSample = (file: string): boolean => file.endsWith('/examples.ts') || file.startsWith('test/tidy/');
 
 const sources = ['packages', 'test', 'examples', 'packaging']
-  .flatMap((folder) => filesBelow(folder, ['.ts']))
+  .flatMap((directory) => filesBelow(directory, ['.ts']))
   .filter((file) => !isSample(file));
 
 /** `packages/crm/src`, `test/lab`, … */
@@ -58,7 +58,7 @@ test.for([...new Set(sources.map(partOf))])('%s uses standard terms', (part) => 
   expect(sources.filter((file) => partOf(file) === part).flatMap(findings)).toEqual([]);
 });
 
-test('comments cite no section of a text that is not here', () => {
+test('comments do not cite sections of external documents', () => {
   const citing = sources.filter((file) => /§\s?\d|\bSpec:|\bthe specification\b/.test(read(file)));
-  expect(citing, 'Say in the comment what the section says, or cite a page of this repository').toEqual([]);
+  expect(citing, 'State the rule in the comment, or cite a page in this repository').toEqual([]);
 });

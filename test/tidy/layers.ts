@@ -33,7 +33,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  * The directories of each package, from top to bottom. A file may import from its own directory and from lower lines, but not from
  * other directories on its line. `.` is `src` itself. A package that is not listed has no subdirectories.
  */
-export const folders: Readonly<Record<string, readonly string[]>> = {
+export const directories: Readonly<Record<string, readonly string[]>> = {
   cib: ['acl schema', 'xml', 'changes', 'configuration', 'options', 'rules', 'model'],
   cli: [
     '.',

@@ -72,10 +72,10 @@ const limits: Readonly<Record<string, unknown>> = {
 
 test('docs/reference/limits.md states the limits of the code', () => {
   const rows = [...read('docs/reference/limits.md').matchAll(/^\| ([^|]+) \| ([^|]+) \|/gmu)]
-    .map(([, what = '', most = '']) => [what, most] as const)
+    .map(([, what = '', limit = '']) => [what, limit] as const)
     .filter(([what]) => what !== 'Item' && what !== '---');
   expect(Object.fromEntries(rows)).toEqual(
-    Object.fromEntries(Object.entries(limits).map(([what, most]) => [what, String(most)])),
+    Object.fromEntries(Object.entries(limits).map(([what, limit]) => [what, String(limit)])),
   );
 });
 
