@@ -41,7 +41,7 @@ class Member {
   readonly #engine: Engine;
   readonly #alarm = new Alarm(() => this.#turn());
   readonly #inbox: EngineInput[] = [];
-  #link: { readonly send: (datagrams: readonly Outgoing[]) => void } | undefined;
+  #link: (Pick<Link, 'readAside'> & { readonly send: (datagrams: readonly Outgoing[]) => void }) | undefined;
   #isScheduled = false;
   /** The datagrams to send at the end of this step. */
   readonly #datagrams: Outgoing[] = [];
@@ -114,7 +114,10 @@ class Member {
     );
     const refusal = await link.open();
     if (refusal !== undefined) throw new Error(refusal);
-    this.#link = { send: (datagrams) => (datagrams.length === 0 ? undefined : link.send(0, datagrams)) };
+    this.#link = {
+      send: (datagrams) => (datagrams.length === 0 ? undefined : link.send(0, datagrams)),
+      readAside: () => [],
+    };
     this.#schedule();
   }
 
@@ -147,7 +150,8 @@ class Member {
 
   #turn(): void {
     this.#isScheduled = false;
-    for (const input of this.#inbox.splice(0)) this.#step(input);
+    // Routine heartbeats wait in a second socket, and wake nobody.
+    for (const input of [...(this.#link?.readAside() ?? []), ...this.#inbox.splice(0)]) this.#step(input);
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) this.#step({ type: 'tick' });
     this.#alarm.set(this.#engine.wakeAt() - systemClock.now());
   }
