@@ -8,6 +8,7 @@ import {
   type Cib,
   emptyCib,
   exportCib,
+  isBoothTicket,
   isTicketHeld,
   parseBoolean,
   selectXml,
@@ -60,7 +61,7 @@ type TicketArguments = Arguments<keyof typeof options>;
 
 const queries = ['info', 'details', 'raw', 'state', 'constraints', 'get', 'cleanup'] as const;
 
-function run({ args }: Call<keyof typeof options>, live: CommandContext): CommandOutput | Promise<CommandOutput> {
+async function run({ args }: Call<keyof typeof options>, live: CommandContext): Promise<CommandOutput> {
   const file = withCibFile(live, args.value('cibFile'));
   if (!file.ok) return failure(exitCodes.invalidConfiguration, file.error);
   const context = file.value;
@@ -73,16 +74,14 @@ function run({ args }: Call<keyof typeof options>, live: CommandContext): Comman
     return failure(exitCodes.usage, 'specify a command, such as --grant or --info; see --help');
   }
   if (id === undefined || id === '') return failure(exitCodes.usage, 'specify the ticket with --ticket');
-  // Two sites with the same ticket run its services twice, and losing a ticket can fence nodes.
-  if (!args.has('force') && (query === 'cleanup' || edits.value.some(({ name }) => name === 'granted'))) {
-    const at = Math.floor(context.wall / 1000);
-    const isHeldIn = ({ status }: Cib): boolean => status.tickets.some((one) => one.id === id && isTicketHeld(one, at));
-    const wasHeld = isHeldIn(context.cib);
-    if (wasHeld !== (query !== 'cleanup' && isHeldIn(withTicketEdits(context.cib, id, edits.value, at))))
-      return failure(exitCodes.denied, ...(wasHeld ? revokeNeedsForce : grantNeedsForce)(id));
-  }
-  if (query === 'cleanup') return forget(context, id, args.has('force'));
-  return change(context, id, edits.value);
+  const risk = args.has('force') ? undefined : riskOf(context, id, query === 'cleanup' ? undefined : edits.value);
+  if (risk !== undefined && (query === 'cleanup' || !isManual(context, id)))
+    return failure(exitCodes.denied, ...risk, 'To do it anyway, add --force.');
+  if (query === 'cleanup') return await forget(context, id, args.has('force'));
+  const output = await change(context, id, edits.value);
+  return output.code === exitCodes.ok && risk !== undefined
+    ? { ...output, errors: [`warning: ${risk[0]}`, ...output.errors] }
+    : output;
 }
 
 export const crmTicket = defineProgram({
@@ -190,18 +189,35 @@ function readEdits(args: TicketArguments): Result<readonly TicketEdit[], string>
   return ok(edits);
 }
 
-type Warning = (id: string) => readonly string[];
+/** What can go wrong if the edits, or without them a cleanup, change whether this site holds the ticket. */
+function riskOf(
+  { cib, wall }: CommandContext,
+  id: string,
+  edits: readonly TicketEdit[] | undefined,
+): readonly [string, ...string[]] | undefined {
+  if (edits?.some(({ name }) => name === 'granted') === false) return undefined;
+  const at = Math.floor(wall / 1000);
+  const isHeldIn = ({ status }: Cib): boolean => status.tickets.some((one) => one.id === id && isTicketHeld(one, at));
+  const wasHeld = isHeldIn(cib);
+  if (wasHeld === (edits !== undefined && isHeldIn(withTicketEdits(cib, id, edits, at)))) return undefined;
+  return wasHeld
+    ? [
+        `revoking ${id} stops, demotes or fences the resources that depend on it, according to their loss-policy.`,
+        `To list them: crm_ticket --ticket ${id} --constraints. To stop them gracefully first: crm_ticket --ticket ${id} --standby.`,
+      ]
+    : [
+        `cannot verify that no other site holds ${id}. If one does, the services that depend on the ticket will run at both sites.`,
+      ];
+}
 
-const grantNeedsForce: Warning = (id) => [
-  `cannot verify that no other site holds ${id}. If one does, the services that depend on the ticket will run at both sites.`,
-  'To grant it to this site anyway, add --force.',
-];
+/** boothd grants this ticket without `--force` when it starts, and uses atomic updates only if that is denied. */
+const boothProbe = 'any-ticket-name';
 
-const revokeNeedsForce: Warning = (id) => [
-  `revoking ${id} stops, demotes or fences the resources that depend on it, according to their loss-policy.`,
-  `To list them: crm_ticket --ticket ${id} --constraints. To stop them gracefully first: crm_ticket --ticket ${id} --standby.`,
-  'To revoke it anyway, add --force.',
-];
+/** Whether only the operator decides which site holds the ticket, rather than booth or a vote of the sites. */
+const isManual = ({ cib, status }: CommandContext, id: string): boolean =>
+  id !== boothProbe &&
+  !cib.status.tickets.some((one) => one.id === id && isBoothTicket(one)) &&
+  status().site === undefined;
 
 function change(context: CommandContext, id: string, edits: readonly TicketEdit[]): Promise<CommandOutput> {
   const at = Math.floor(context.wall / 1000);

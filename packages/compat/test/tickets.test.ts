@@ -64,11 +64,12 @@ describe('boothd', () => {
 });
 
 describe('an operator', () => {
-  test('needs --force for grant, revoke and cleanup, but not for standby and activate', async () => {
+  test('needs --force to revoke or clean up a ticket that booth manages, but not for standby and activate', async () => {
     const context = new VirtualContext();
     expect((await words(context, '--ticket gold --standby')).code).toBe(0);
     expect(ticket(context, 'gold')).toEqual({ id: 'gold', isGranted: true, isStandby: true });
     expect((await words(context, '--ticket gold --activate')).code).toBe(0);
+    await words(context, '-t gold -S owner -v 4');
     for (const refused of ['-t gold -r', '-t gold -C', '-t gold -D granted', '-t gold -S granted -v false']) {
       expect(await words(context, refused)).toMatchObject({ code: 4 });
     }
@@ -78,11 +79,29 @@ describe('an operator', () => {
     expect((await words(context, '-t gold -C')).code).toBe(105);
   });
 
-  test('needs no --force to grant a ticket that is held, or to revoke one that is not', async () => {
+  test('grants and revokes a manually managed ticket without --force, and is warned if that changes anything', async () => {
     const context = withConstraint();
-    expect(await words(context, '-t gold --grant')).toMatchObject({ code: 0 });
-    expect(await words(context, '-t T --revoke')).toMatchObject({ code: 0 });
+    expect(await words(context, '-t gold --grant')).toMatchObject({ code: 0, errors: [] });
+    expect(await words(context, '-t T --revoke')).toMatchObject({ code: 0, errors: [] });
+    expect(await words(context, '-t T --grant')).toMatchObject({
+      code: 0,
+      errors: [expect.stringContaining('warning: cannot verify that no other site holds T')],
+    });
+    expect(ticket(context, 'T')).toMatchObject({ isGranted: true });
+    expect(await words(context, '-t T --cleanup')).toMatchObject({ code: 4 });
+    expect(await words(context, '-t T --revoke')).toMatchObject({
+      code: 0,
+      errors: [expect.stringContaining('warning: revoking T stops')],
+    });
+    expect(ticket(context, 'T')).toMatchObject({ isGranted: false });
+  });
+
+  test('needs --force to bypass the vote of the other sites', async () => {
+    const context = withConstraint();
+    const report = context.status();
+    context.status = () => ({ ...report, site: { name: 'east' } }) as typeof report;
     expect(await words(context, '-t T --grant')).toMatchObject({ code: 4 });
+    expect(context.requests).toEqual([]);
   });
 
   test('lists tickets, including those that only a constraint names', async () => {

@@ -264,7 +264,7 @@ const crmTicket: Tool = {
   // The order of XML attributes has no meaning.
   normalize: (line) => line.replace('/>', '').split(' ').toSorted().join(' '),
   deliberate: {
-    'A grant or revocation that changes nothing': ({ argv, pacemaker, systole }) =>
+    'A grant or revocation of a manually managed ticket': ({ argv, pacemaker, systole }) =>
       hasAny(argv, '-g', '-r', 'granted') && !hasAny(argv, '--force') && pacemaker.code === 4 && systole.code === 0,
   },
 };
