@@ -316,7 +316,7 @@ const verdict = {
   leaseMs: 1e3,
   exclusiveAfterMs: 0,
   grantNumber: 1,
-  reason: 'this view has the vote',
+  reason: 'this partition has the vote',
 };
 
 /** An arbiter that receives arbitrary reports. It must never grant its vote to two views at the same time. */

@@ -29,7 +29,7 @@ test('a node that left a service running is neither removed nor deleted from the
     [8, operator({ type: 'removeNode', node: 2 })],
   );
   expect(text).toContain('cluster remove n2 --drain: n2 may still be running web0');
-  expect(text).not.toContain('enter n2\n');
+  expect(text).not.toContain('register new node n2\n');
 });
 
 test('a pair whose arbiter is down refuses a drain, and the loss of a vote', () => {

@@ -13,7 +13,7 @@ test('a node that loses power is fenced before its service starts elsewhere', ()
       /^n1 web: started → stopped \(power off\)/,
       /^node\.lost: n1 is lost/,
       /^quorum\.held/,
-      /^transition\.started: .* because of n1 is lost/,
+      /^transition\.started: .*; cause: n1 is lost/,
       /^fencing\.requested: fencing n1/,
       /^node\.fenced: n1 was fenced/,
       /^n[23] agent start of web .*begins/,
@@ -27,7 +27,7 @@ test('a node that loses power is fenced before its service starts elsewhere', ()
 
 test.for([1, 2, 3])('the loss of n%d is the cause of the next transition, even if it was the DC', (node) => {
   const { lines } = scenario({ kind: 'power', node, forMs: 8000 });
-  expect(lines.find((line) => line.startsWith('transition.started'))).toContain(`because of n${node} is lost`);
+  expect(lines.find((line) => line.startsWith('transition.started'))).toContain(`cause: n${node} is lost`);
 });
 
 test("standby moves a node's service without fencing", () => {
@@ -37,7 +37,7 @@ test("standby moves a node's service without fencing", () => {
     missing(
       result,
       /cib\.changed/,
-      /^transition\.started: .* because of a configuration change/,
+      /^transition\.started: .*; cause: a configuration change/,
       /^n1 agent stop of web .*begins/,
       /^operation\.done: stop of web on n1/,
       /^n[23] agent start of web .*begins/,
@@ -98,7 +98,7 @@ test('a graceful shutdown moves services first, without fencing', () => {
     missing(
       result,
       /^node\.leaving/,
-      /^transition\.started: .* because of attributes of n1: shutdown/,
+      /^transition\.started: .*; cause: attributes of n1: shutdown/,
       /^operation\.done: stop of web on n1/,
       /^node\.left: n1 has left/,
     ),

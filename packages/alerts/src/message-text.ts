@@ -5,7 +5,7 @@
 import { diskHealthAttribute, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { leadsToFencing, notedCause } from '@systole/crm';
-import { defined, describeOutcome, printable, sh } from '@systole/kernel';
+import { confirmedManually, defined, describeOutcome, printable, sh } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
 import { describeEvent } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
@@ -181,7 +181,9 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
         const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
         return {
           level: 'warning',
-          text: `${node} was fenced (${action})${by}${because}`,
+          text: devices.includes(confirmedManually)
+            ? `an operator confirmed that ${node} is down`
+            : `${node} was fenced (${action})${by}${because}`,
           advice: 'if it does not rejoin, check its console, then run systole cluster start on it',
         };
       }

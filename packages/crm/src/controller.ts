@@ -8,7 +8,7 @@
  * - `dc/dc-loop.ts` and `dc/dc-transitions.ts` plan and run transitions while this node is the DC.
  */
 import { type Cib, clusterOption, copiedMachineAttribute, Replica, requestsClusterStop } from '@systole/cib';
-import { type QueueUsage, type Instant, StepContext, type Subsystem, unreachable } from '@systole/kernel';
+import { byCodeUnit, type Instant, type QueueUsage, StepContext, type Subsystem, unreachable } from '@systole/kernel';
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
@@ -411,7 +411,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#context.emit({ type: 'integrated', number: view.number, dc });
     if (this.#quorum.state === 'held') this.#context.emit({ type: 'confirmed' });
     const members = view.members.map(({ name }) => name);
-    const text = `${dc} is the DC of ${members.join(' ')} (view ${view.number})`;
+    const text = `${dc} is the DC; members: ${members.toSorted(byCodeUnit).join(', ')}`;
     this.#report('info', 'dc.elected', text, { dc, members, view: view.number });
     for (const { name: node, incarnation } of view.members) {
       if (isJoined(this.cib, node, incarnation))

@@ -357,7 +357,10 @@ describe('a change acknowledged by one partition alone', () => {
     const forming = half([1, 2], 7, { nodes: 2, active: false }).slice(0, 1);
     const { verdicts } = play(new ArbiterServer(record, 0), [alone(2, 6), forming], 0, 1000);
     expect(verdicts.get(2)).toMatchObject({ vote: 'deny', newestOn: [1] });
-    expect(verdicts.get(1)).toMatchObject({ vote: 'wait', reason: 'this view is not active yet' });
+    expect(verdicts.get(1)).toMatchObject({
+      vote: 'wait',
+      reason: 'the membership of this partition is still changing',
+    });
     expect(verdicts.get(1)).not.toHaveProperty('newestOn');
   });
 

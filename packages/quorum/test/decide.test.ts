@@ -259,7 +259,7 @@ describe('while the base may be changing', () => {
     const result = verdict({ options, members: range(4, 8), change });
 
     expect(result.ok).toBe(false);
-    expect(result.reason).toContain('a change to base 0.1 {1, 2, 3, 4, 5} may be in progress');
+    expect(result.reason).toContain('the voters may be changing to 1, 2, 3, 4, 5, among which');
   });
 
   test('members that have adopted the new base count by it', () => {

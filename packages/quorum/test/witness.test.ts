@@ -33,7 +33,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     world.run(10_000);
     expect(new Set(world.grants.map(({ node }) => node))).toEqual(new Set([3]));
     expect(
-      world.verdicts.some(({ node, vote, reason }) => node === 1 && vote === 'deny' && reason.includes('view 7')),
+      world.verdicts.some(({ node, vote, reason }) => node === 1 && vote === 'deny' && reason.endsWith('node 3, 4')),
     ).toBe(true);
   });
 

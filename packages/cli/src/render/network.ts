@@ -5,10 +5,7 @@ import { table } from './table.ts';
 interface Facts {
   readonly node?: number;
   readonly mode?: string;
-  readonly view?: {
-    readonly tag?: { readonly number?: number };
-    readonly members?: readonly { readonly node: number }[];
-  };
+  readonly view?: { readonly members?: readonly { readonly node: number }[] };
   readonly peers?: readonly Peer[];
   readonly names?: Readonly<Record<string, string>>;
   readonly active?: boolean;
@@ -51,10 +48,18 @@ interface LinkState {
 /** Clock skew worth reporting: it affects time-based rules and the order of events from different nodes. */
 const SKEW_MS = 1000;
 
+/** The other modes are the phases of a membership change. */
+const modes: Readonly<Record<string, string>> = {
+  starting: 'is starting',
+  joining: 'is joining',
+  operational: 'is operational',
+  left: 'has left the cluster',
+};
+
 export function renderNetwork(facts: Facts): string {
   const nameOf = (node: number): string => facts.names?.[String(node)] ?? `#${node}`;
   const members = (facts.view?.members ?? []).map(({ node }) => nameOf(node));
-  const head = `${nameOf(facts.node ?? 0)} is ${facts.mode ?? 'unknown'}; ${facts.active === false ? 'the view is NOT ACTIVE; ' : ''}members of view ${facts.view?.tag?.number ?? '-'}: ${members.join(', ') || 'none'}`;
+  const head = `${nameOf(facts.node ?? 0)} ${modes[facts.mode ?? ''] ?? 'is in a membership change'}; ${facts.active === false ? 'the membership is NOT ACTIVE; ' : ''}members: ${members.join(', ') || 'none'}`;
   const rows = (facts.peers ?? []).flatMap((peer) => peerRows(peer, nameOf(peer.node)));
   const peers =
     rows.length === 0
@@ -80,32 +85,34 @@ function traffic({ order, counters = {}, stallMs = 0 }: Facts): readonly string[
   const lines = [
     `messages: ${count('messagesDelivered')} delivered, ${order.pendingEntries} awaiting ordering (${order.pendingBytes} bytes), ` +
       `${order.highest - order.stable} not yet received by all members; ${order.logEntries} in the log (${order.logBytes} bytes)`,
-    `retransmissions: ${count('submissionsRepeated')} submissions, ${count('gapsAnswered')} of ${count('gapsReported')} reported gaps, ${count('tailsSent')} tails`,
-    `views: ${count('viewsActivated')} since startup, ${count('attemptsAbandoned')} attempts abandoned; longest stall in the last minute: ${stallMs} ms`,
+    `retransmissions: ${count('submissionsRepeated')} unacknowledged, ${count('gapsAnswered')} requested by peers, ${count('gapsReported')} requested by this node; ${count('tailsSent')} progress announcements`,
+    `membership changes: ${count('viewsActivated')} since startup, ${count('attemptsAbandoned')} attempts abandoned; longest stall in the last minute: ${stallMs} ms`,
   ];
-  const refused = refusals.filter((name) => count(name) > 0).map((name) => `${name} ${count(name)}`);
+  const refused = Object.entries(refusals).flatMap(([name, label]) =>
+    count(name) > 0 ? [`${count(name)} ${label}`] : [],
+  );
   return refused.length === 0 ? lines : [...lines, `rejected datagrams: ${refused.join(', ')}`];
 }
 
 /** Counters of rejected datagrams, in the order in which the checks run. */
-const refusals = [
-  'datagramsShort',
-  'datagramsForeign',
-  'datagramsVersion',
-  'datagramsReserved',
-  'datagramsOtherCluster',
-  'datagramsUnknownNode',
-  'datagramsUnknownLink',
-  'datagramsUnknownKey',
-  'duplicateNode',
-  'sessionFlood',
-  'replayed',
-  'unauthenticated',
-  'staleIncarnation',
-  'staleSession',
-  'malformed',
-  'protocolMismatch',
-];
+const refusals: Readonly<Record<string, string>> = {
+  datagramsShort: 'too short',
+  datagramsForeign: 'from another program',
+  datagramsVersion: 'with an unknown format version',
+  datagramsReserved: 'with an invalid header',
+  datagramsOtherCluster: 'from another cluster',
+  datagramsUnknownNode: 'from an unknown node',
+  datagramsUnknownLink: 'for an unknown link',
+  datagramsUnknownKey: 'with an unknown key',
+  duplicateNode: "under this node's name",
+  sessionFlood: 'from too many new sessions',
+  replayed: 'replayed',
+  unauthenticated: 'with failed authentication',
+  staleIncarnation: 'from before a peer restarted',
+  staleSession: 'from an old session',
+  malformed: 'malformed',
+  protocolMismatch: 'from an incompatible release',
+};
 
 /** A link and the state of each peer on it. */
 export interface LinkRow {

@@ -44,14 +44,14 @@ describe('the messaging status', () => {
   const text = renderNetwork(facts);
 
   test.for([
-    ['members and view', /n1 is operational; members of view 41: n1, n2/],
+    ['members', /n1 is operational; members: n1, n2/],
     ['links with loss and latency', /n2\s+0\s+up, multicast\s+0\.4 ms\s+1\.3 %\s+30 ms ago \(timeout 350 ms\)/],
     ['a clock offset of one second', /clock skew -1000 ms/],
     ['failed local links', /link 1 of this node is DOWN, 12 sends failed/],
     ['queue depths', /88 delivered, 3 awaiting ordering \(400 bytes\), 5 not yet received by all members/],
-    ['retransmissions', /2 submissions, 1 of 4 reported gaps, 9 tails/],
+    ['retransmissions', /2 unacknowledged, 1 requested by peers, 4 requested by this node; 9 progress announcements/],
     ['stalls', /longest stall in the last minute: 17 ms/],
-    ['only non-zero rejection counters', /rejected datagrams: replayed 7$/],
+    ['only non-zero rejection counters', /rejected datagrams: 7 replayed$/],
   ] as const)('shows %s', ([, pattern]) => {
     expect(text).toMatch(pattern);
   });
@@ -61,7 +61,7 @@ describe('the messaging status', () => {
     expect(renderNetwork({ ...facts, peers })).toMatch(/quarantined for 30 s .*systole node readmit n2/);
   });
 
-  test('reports an inactive view, and that no peer is reachable', () => {
+  test('reports an inactive membership, and that no peer is reachable', () => {
     expect(renderNetwork({ ...facts, active: false })).toContain('NOT ACTIVE');
     expect(renderNetwork({ node: 1, names: { 1: 'n1' } })).toContain('no other node is reachable');
   });

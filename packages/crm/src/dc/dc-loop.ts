@@ -4,6 +4,7 @@
  */
 import type { TransitionAction } from '@systole/pe';
 import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
+import { membershipCause } from './transition-history.ts';
 import type { CrmInput, CrmOptions } from '../contract/contract.ts';
 import { type ControllerEvent, controllerMachine } from './controller.machine.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -150,7 +151,7 @@ export class DcLoop {
           dc.lead();
           break;
         case 'stepDown':
-          dc.abort('the view ended');
+          dc.abort(membershipCause);
           break;
         case 'checkReadiness':
           this.checkReadiness();
@@ -281,7 +282,7 @@ export class DcLoop {
     else if (id === replanTimer) this.#isReplanTimerRunning = false;
     else if (id === progressTimer) this.#checkProgress();
     else if (id === recheckTimer) {
-      this.#parts.dc.noteCause('the recheck timer');
+      this.#parts.dc.noteCause('a scheduled recheck');
       this.take({ type: 'recheck' });
     } else return false;
     return true;

@@ -22,7 +22,7 @@ import { withGuestsFenced } from './guest-fencing.ts';
 import type { Ordered } from './in-flight.ts';
 import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
-import { TransitionHistory, type TransitionRecord } from './transition-history.ts';
+import { membershipCause, TransitionHistory, type TransitionRecord } from './transition-history.ts';
 
 interface Running extends Ordered {
   readonly transitionId: string;
@@ -312,7 +312,7 @@ export class DcTransitions {
 
   /** Called when this node becomes the DC of a new view. Clears any backoff, so that it plans immediately. */
   lead(): void {
-    this.noteCause('a new view');
+    this.noteCause(membershipCause);
     this.backoff.cancel();
   }
 

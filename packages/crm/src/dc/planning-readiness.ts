@@ -133,7 +133,7 @@ export class PlanningReadiness {
     });
     const edits = [...nodes, ...this.#initialSettings(cib)];
     const at = Math.floor(this.#options.wallClock() / 1000);
-    const command = `enter ${missing.join(' ')}`;
+    const command = `register new ${missing.length === 1 ? 'node' : 'nodes'} ${missing.join(', ')}`;
     const ask = { type: 'change', change: { base: cib.version, edits }, user: clusterAuthor, command, at } as const;
     return { type: 'announced', ask };
   }

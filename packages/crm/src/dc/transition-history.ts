@@ -26,15 +26,17 @@ export interface TransitionRecord {
 const transitionsMax = 100;
 
 /** The causes of a transition that only follows up on what the previous one cleared. */
-export const clearedCauses = { failures: 'cleared failures', history: 'a deleted history' } as const;
+export const clearedCauses = { failures: 'cleared failures', history: 'cleared operation history' } as const;
+
+/** The cause of a transition, or of its abort, if no more is known than that the membership has changed. */
+export const membershipCause = 'a membership change';
 
 /** Uninformative causes, which the next recorded cause replaces. */
 const weakCauses: ReadonlySet<string> = new Set([
   '',
   'start',
   'a new DC',
-  'a new view',
-  'the view ended',
+  membershipCause,
   'quorum held',
   ...Object.values(clearedCauses),
 ]);
@@ -82,7 +84,7 @@ export class TransitionHistory {
     this.#records = [...this.#records.slice(1 - transitionsMax), record];
     const real = actions.filter(({ kind }) => kind !== 'pseudo').length;
     this.#context.emit({ type: 'keepInput', scheduleId, transitionId: id, number, cause });
-    const text = `transition ${number}: ${counted(real, 'action')}, because of ${cause}`;
+    const text = `transition ${number}: ${counted(real, 'action')}; cause: ${cause}`;
     this.#context.emit(report('info', 'transition.started', text, { transition: id, actions: real, cause }));
   }
 

@@ -10,7 +10,7 @@ import type { QuorumState } from '../contract/crm-context.ts';
 export class LocalQuorum {
   readonly #options: Pick<CrmOptions, 'isQuorumHeldNow'>;
   #state: QuorumState = 'unknown';
-  #reason = 'no view yet';
+  #reason = 'this node has not joined the cluster yet';
   #exclusiveAt: Instant | undefined;
   #firstHeldAt: Instant | undefined;
 

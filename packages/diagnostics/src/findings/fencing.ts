@@ -1,6 +1,6 @@
 /** Findings about fencing that is pending, has failed or has recently completed. */
 import type { FencingRow, NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { confirmedManually, sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -192,7 +192,9 @@ export function fencingFindings(report: StatusReport, now: number): readonly Sta
           ...rest,
           code: 'fencing.setback',
           level: 'warning',
-          text: `${target} was fenced by ${devices.join(', ')}`,
+          text: devices.includes(confirmedManually)
+            ? `an operator confirmed that ${target} is down`
+            : `${target} was fenced by ${devices.join(', ')}`,
           cause: `${cause === undefined ? '' : `${cause}; `}after failed attempts: ${setbacks.join('; ')}`,
           advice: 'repair the failed device; the next fencing operation may depend on it',
           cures: [...(failed === undefined ? [] : [testDevice(failed)]), forgetFencing(target)],

@@ -32,7 +32,7 @@ test('keeps transitions after their DC is lost', () => {
       {
         node: 'n2',
         events: [
-          row(1, 100, 'transition.started', 'transition 4: 6 actions, because of x', {
+          row(1, 100, 'transition.started', 'transition 4: 6 actions; cause: x', {
             transition: 'tr_1',
             actions: 6,
             cause: 'x',

@@ -21,7 +21,7 @@ export function* restartNode(run: Run): Steps {
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
     if (error.code !== 'unavailable' && error.code !== 'noQuorum')
-      yield* call('remark', `warning: restarting without the cluster-wide turn: ${error.message}`);
+      yield* call('remark', `warning: restarting without checking for procedures on other nodes: ${error.message}`);
   }
   if (obstacle !== undefined) throw refused(`${obstacle}. To restart the daemon anyway, use --force`);
   try {

@@ -77,7 +77,7 @@ export class QuorumTracker {
       state: 'lost',
       view: noView,
       since: context.now,
-      reason: 'no view is active',
+      reason: 'this node has not joined the cluster yet',
     };
   }
 

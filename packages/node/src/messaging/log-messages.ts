@@ -98,7 +98,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
       );
     case 'viewNumberTooLow':
       return info(
-        `the quorum device has already voted for view ${String(fields['mustExceed'])}: forming a view with the same members and a higher number`,
+        'the quorum device has voted for a more recent membership: forming the membership again to get its vote',
       );
     case 'membershipTimedOut':
       return {

@@ -148,7 +148,7 @@ export class MessagingRouter {
         if (this.#parts.isLocal) persistence.saveMembershipLast(effect.record);
         stop(
           75,
-          'peers know a newer incarnation of this node (the clock was set back, or the disk was copied): restarting with a higher one',
+          'the other nodes have seen a later start of this node (the clock was set back, or the disk was copied): restarting the daemon',
         );
         break;
       case 'report': {

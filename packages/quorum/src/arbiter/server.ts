@@ -147,8 +147,8 @@ export class ArbiterServer {
       newestOn !== undefined
         ? newestElsewhere(newestOn)
         : asking.active
-          ? 'this view has fewer than half of the votes'
-          : 'this view is not active yet';
+          ? 'this partition has fewer than half of the votes'
+          : 'the membership of this partition is still changing';
     const verdict = verdictFor(asking, asking.active ? 'deny' : 'wait', reason, this.#grant?.grantNumber ?? 0);
     return [
       { type: 'verdict', to: asking.node, verdict: { ...verdict, ...(newestOn === undefined ? {} : { newestOn }) } },
@@ -185,7 +185,7 @@ export class ArbiterServer {
       return verdictFor(
         report,
         'deny',
-        `view ${best.view.number} with ${best.report.members.join(', ')} is preferred`,
+        `the partition with node ${best.report.members.join(', ')} is preferred`,
         grantNumber,
       );
     }
@@ -195,7 +195,7 @@ export class ArbiterServer {
     }
     const exclusiveAfterMs = Math.max(0, (this.#grant?.othersUntil ?? now) - now);
     return {
-      ...verdictFor(report, 'grant', 'this view has the vote', grantNumber),
+      ...verdictFor(report, 'grant', 'this partition has the vote', grantNumber),
       leaseMs: GRANT_LEASE_MS,
       exclusiveAfterMs,
       isNoted: isNotedAlone(this.#grant ?? {}, report),
@@ -217,7 +217,7 @@ export class ArbiterServer {
     }
     const holders = fresh.filter((report) => grant !== undefined && viewKey(report.view) === viewKey(grant.view));
     if (grant !== undefined && holders.length > 0 && now < grant.until)
-      return 'the view that holds the vote is still reporting; waiting for its lease to expire';
+      return 'the partition that holds the vote is still reporting; waiting for its lease to expire';
     const mustExceed = this.#numberToExceed(best);
     return mustExceed === undefined ? undefined : numberTooLow(mustExceed);
   }

@@ -58,9 +58,10 @@ export function bindingPending(base: Base, pendings: readonly (PendingBase | und
   return binding;
 }
 
-/** Formats a base for status output and reasons: `base 0.2 {1, 2, 3×2} + device 1`. */
+/** Lists the voters of a base for operators: `n1, n2, n3 (2 votes), the quorum device`. */
 export function describeBase(base: Base, nameOf: (node: NodeId) => string = String): string {
-  const voters = base.voters.map(({ node, votes }) => (votes === 1 ? nameOf(node) : `${nameOf(node)}×${votes}`));
-  const device = base.deviceVotes === 0 ? '' : ` + device ${base.deviceVotes}`;
-  return `base ${base.generation}.${base.revision} {${voters.join(', ')}}${device}`;
+  const voters = base.voters.map(({ node, votes }) =>
+    votes === 1 ? nameOf(node) : `${nameOf(node)} (${votes} votes)`,
+  );
+  return [...voters, ...(base.deviceVotes === 0 ? [] : ['the quorum device'])].join(', ');
 }

@@ -124,4 +124,4 @@ export function numberToExceed(
 
 /** The reason given when a view must be renumbered. */
 export const numberTooLow = (mustExceed: number): string =>
-  `view ${mustExceed} has already held the vote; forming a new view with a higher number`;
+  `a more recent membership (number ${mustExceed}) has held the vote; forming the membership again`;

@@ -212,7 +212,7 @@ function reasonFor(now: Tally, next: Tally | undefined, deviceGranted: boolean, 
   const device = now.base.deviceVotes === 0 ? '' : ofDevice;
   if (!now.enough) return `${votes}, ${now.needed} needed${device}`;
   if (next !== undefined && !next.enough) {
-    return `${votes} of the current voters, but a change to ${describeBase(next.base, options.nameOf)} may be in progress, of which this partition has ${next.got} of ${next.total}, ${next.needed} needed`;
+    return `${votes} of the current voters, but the voters may be changing to ${describeBase(next.base, options.nameOf)}, among which this partition has ${next.got} of ${next.total} votes, ${next.needed} needed`;
   }
   if (now.by === 'twoNode') return `${votes}: one is enough with two_node`;
   if (now.by === 'tieBreaker') return `${votes}: exactly half, and the tie breaker is among the members`;

@@ -411,7 +411,7 @@ export class DiskWitness {
     this.#held = { view, until: this.#began + DISK_LEASE_MS };
     const exclusiveAfterMs = Math.ceil(Math.max(left * CLOCK_MARGIN, this.#reliedOnUntil - now));
     this.#checks.passed(now);
-    const verdict = verdictFor(view, 'grant', `the disk's vote is held for view ${view.view.number}`);
+    const verdict = verdictFor(view, 'grant', 'the witness disk votes for this partition');
     const noted = this.#newest;
     const isNoted = isNotedAlone(noted, view);
     // The note may have become outdated while the disk operation was in progress.
@@ -439,11 +439,11 @@ export class DiskWitness {
         verdictFor(view, 'wait', 'a slot on the witness disk is corrupt (torn write); its lease may still be valid'),
       ];
     if (live !== undefined) {
-      const reason = `the disk's vote is held for view ${live.view.number} of nodes ${live.members.join(', ')}`;
+      const reason = `the witness disk votes for the partition with node ${live.members.join(', ')}`;
       return [verdictFor(view, 'deny', reason)];
     }
     if (startAfterMs(view, this.#options.device) === undefined)
-      return [verdictFor(view, 'deny', 'this view has fewer than half of the votes')];
+      return [verdictFor(view, 'deny', 'this partition has fewer than half of the votes')];
     if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
     return [verdictFor(view, 'wait', "requesting the disk's vote")];
   }

@@ -316,7 +316,7 @@ export class HttpWitness {
     const isNoted = isNotedAlone(this.#newest, view);
     // The note may have become outdated while the request was in progress.
     this.#pollAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
-    const verdict = verdictFor(view, 'grant', `the witness's vote is held for view ${view.view.number}`);
+    const verdict = verdictFor(view, 'grant', 'the witness votes for this partition');
     const exclusiveAfterMs = Math.ceil(Math.max(left * CLOCK_MARGIN, this.#reliedOnUntil - now));
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
   }
@@ -336,13 +336,11 @@ export class HttpWitness {
     const unusable = this.problem === undefined ? undefined : `the witness is unusable: ${this.problem}`;
     if (!view.isNeeded) return [verdictFor(view, 'wait', unusable ?? notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
-      return [verdictFor(view, 'deny', 'this view has fewer than half of the votes')];
+      return [verdictFor(view, 'deny', 'this partition has fewer than half of the votes')];
     if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
     if (unusable !== undefined) return [verdictFor(view, 'wait', unusable)];
     if (this.#takenMs === 0) return [verdictFor(view, 'wait', "requesting the witness's vote")];
-    const { view: other, members } = this.#seen?.record ?? { view: { number: 0 }, members: [] };
-    return [
-      verdictFor(view, 'deny', `the witness's vote is held for view ${other.number} of nodes ${members.join(', ')}`),
-    ];
+    const members = this.#seen?.record?.members ?? [];
+    return [verdictFor(view, 'deny', `the witness votes for the partition with node ${members.join(', ')}`)];
   }
 }

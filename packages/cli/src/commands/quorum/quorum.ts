@@ -2,19 +2,14 @@
 import type { StatusReport } from '@systole/api';
 import { defined } from '@systole/kernel';
 import { describeDeviceProblems } from '@systole/diagnostics/findings/quorum-device';
-import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 
 export async function status(context: Context): Promise<void> {
   const [report, facts] = await Promise.all([context.client.status(), context.client.quorum()]);
-  const rows = Object.entries(facts)
-    .filter(([name, value]) => !['names', 'memory', 'reason', 'since'].includes(name) && typeof value !== 'object')
-    .map(([name, value]) => [name, String(value)]);
   const missing = await missingNodes(context, report);
   const { device } = report.quorum;
   const lines = [
     `${report.quorate ? 'partition has quorum' : 'NO QUORUM'}: ${report.quorum.reason}`,
-    table(rows, '  '),
     device === undefined ? '' : describeDevice(device),
     missing.length === 0 ? 'all nodes are online' : `missing: ${missing.join(', ')}`,
   ];

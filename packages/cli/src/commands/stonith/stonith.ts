@@ -1,6 +1,6 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
 import type { WeakPoint } from '@systole/api';
-import { sh, SystoleError } from '@systole/kernel';
+import { confirmedManually, sh, SystoleError } from '@systole/kernel';
 import { isDevice } from '@systole/diagnostics/lint/finding';
 import { fromConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
@@ -21,7 +21,7 @@ export async function showFencing(context: Context): Promise<void> {
             row.action,
             row.target,
             row.outcome === 'refused' ? 'skipped' : row.state, // cancelled, or a duplicate of another request
-            row.devices.join(', '),
+            row.devices.includes(confirmedManually) ? 'manual confirmation' : row.devices.join(', '),
             row.endedAt === undefined ? '' : formatSpan(row.endedAt - row.startedAt),
             [row.cause, row.reason, ...(row.setbacks ?? []).map((setback) => `failed attempt: ${setback}`)]
               .filter((part) => part !== undefined && part !== '')

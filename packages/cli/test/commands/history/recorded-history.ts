@@ -62,7 +62,7 @@ const recorded = (number: number): readonly EventRow[] => {
   const id = `tr_${number}`;
   const cause = 'the weather';
   return [
-    event(at, 'transition.started', `transition ${number}: 1 actions, because of ${cause}`, {
+    event(at, 'transition.started', `transition ${number}: 1 actions; cause: ${cause}`, {
       transition: id,
       actions: 1,
       cause,

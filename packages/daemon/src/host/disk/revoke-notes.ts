@@ -41,8 +41,8 @@ export async function revokeNotes({ notes, node, watched, ...options }: RevokeNo
   for (const { note, disk, found, problem } of outcomes) {
     if (found === undefined) {
       const text =
-        `${disk} still says that this node has a watchdog, as noted by its previous run; a reset message there would count as ` +
-        `successful fencing, but this node does not read that disk. The note cannot be revoked: ${problem}. ${remedyFor(disk)}`;
+        `${disk} still has a watchdog record from this node's previous run; a reset message there would count as ` +
+        `successful fencing, but this node does not read that disk. The record cannot be removed: ${problem}. ${remedyFor(disk)}`;
       throw new SystoleError('refused', text);
     }
     // The mailbox was read after the note was revoked, so any later sender sees that its message confirms nothing.
@@ -56,6 +56,6 @@ export async function revokeNotes({ notes, node, watched, ...options }: RevokeNo
       );
     }
     await notes.hasNoted(note.disk, note.uuid, undefined);
-    log.info({ event: 'disk.note', disk }, `${disk} is no longer watched: its watchdog note has been revoked`);
+    log.info({ event: 'disk.note', disk }, `${disk} is no longer watched: its watchdog record has been removed`);
   }
 }

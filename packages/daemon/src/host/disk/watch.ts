@@ -213,10 +213,7 @@ export class DiskWatch {
     this.#notes.willNote(disk, uuid, this.#promised(note)).then(
       () => worker.postMessage({ note, uuid } satisfies ToWatchThread),
       (error: unknown) =>
-        this.#events.problem(
-          disk,
-          `watchdog note not written, because it cannot be recorded locally: ${String(error)}`,
-        ),
+        this.#events.problem(disk, `watchdog record not written, because it cannot be saved locally: ${String(error)}`),
     );
   }
 
@@ -235,7 +232,7 @@ export class DiskWatch {
     this.#entering = Promise.all([
       this.#entering,
       this.#notes.hasNoted(disk, uuid, promised).catch((error: unknown) => {
-        this.#events.problem(disk, `its watchdog note was written, but cannot be recorded locally: ${String(error)}`);
+        this.#events.problem(disk, `its watchdog record was written, but cannot be saved locally: ${String(error)}`);
       }),
     ]).then(() => undefined);
   }

@@ -165,7 +165,7 @@ export class ArbiterService {
       await store.save(recordOf(cluster), JSON.stringify(effect.record));
       this.#unsaved = undefined;
       const { view, members } = effect.record;
-      log('arbiter.granted', `${cluster}: the vote goes to view ${view.number}`, {
+      log('arbiter.granted', `${cluster}: the vote goes to the partition with node ${members.join(', ')}`, {
         cluster,
         members,
         view: view.number,

@@ -200,8 +200,8 @@ export class SelfFencing {
     const [disk] = left;
     if (disk !== undefined) {
       return (
-        `${left.join(' and ')} may still say that a watchdog resets this node in time, as noted by its previous run; that is no ` +
-        `longer true, and the note cannot be replaced. ${remedyFor(disk)}; or restore the node's watchdog`
+        `${left.join(' and ')} may still have a watchdog record from this node's previous run; the record is no ` +
+        `longer valid, and cannot be replaced. ${remedyFor(disk)}; or restore the node's watchdog`
       );
     }
     return this.#exchanged();
@@ -242,7 +242,7 @@ export class SelfFencing {
         noteWithinMs,
       );
       for (const disk of left) {
-        const text = `${disk} still says that this node has a watchdog; it is corrected at the next start`;
+        const text = `${disk} still has this node's watchdog record; it is corrected at the next start`;
         this.#settings.log.warn({ event: 'disk.unnoted', disk }, text);
       }
     }
@@ -257,7 +257,7 @@ export class SelfFencing {
 function exchanged(inherited: readonly WatchdogNote[], disk: string, uuid: string): string | undefined {
   if (!inherited.some((left) => left.disk === disk && left.uuid !== uuid)) return undefined;
   return (
-    `the disk at ${disk} is not the one on which the previous run of this node noted its watchdog, or it was ` +
+    `the disk at ${disk} is not the one on which the previous run of this node wrote its watchdog record, or it was ` +
     `reinitialized; a reset message on the old one would count as fencing, but this node would not read it. ${remedyFor('the old one')}`
   );
 }

@@ -95,7 +95,7 @@ describe('a disk witness', () => {
     open[1]?.update(status(8, [2]));
     await vi.waitFor(() => expect(two.votes).toContain('deny'), 20_000);
     expect(two.votes).not.toContain('grant');
-    expect(two.reasons.at(-1)).toContain('view 7');
+    expect(two.reasons.at(-1)).toMatch(/the partition with node 1$/);
   });
 
   test('leaves the start of the device untouched, and adds slots without modifying those in use', async () => {

@@ -145,7 +145,7 @@ describe('a watchdog note on a disk', () => {
     const machine = new Machine();
     const run = await machine.start({ disks: [disk], countdownS: 3, save: () => Promise.reject(new Error('ENOSPC')) });
     await vi.waitFor(
-      () => expect(machine.said.join()).toContain('watchdog note not written, because it cannot be recorded'),
+      () => expect(machine.said.join()).toContain('watchdog record not written, because it cannot be saved'),
       20_000,
     );
     await run.end(true);
@@ -162,7 +162,7 @@ describe('a watchdog note on a disk', () => {
     await run.end(true);
     writeFileSync(disk, whole);
     expect(await machine.entered()).toHaveLength(1);
-    expect(machine.said.join()).toContain('still says that this node has a watchdog');
+    expect(machine.said.join()).toContain("still has this node's watchdog record");
     await machine.start({});
     expect(noteOn(disk)?.isArmed).toBe(false);
   }, 30_000);
@@ -209,8 +209,8 @@ describe('after a crash, the next daemon', () => {
     const machine = new Machine();
     await machine.breakOff(disk);
     renameSync(disk, `${disk}.away`);
-    await expect(machine.start({})).rejects.toThrow(/cannot be revoked: .*restore access to/);
-    await expect(machine.start({ disks: [newDisk()], countdownS: 3 })).rejects.toThrow('cannot be revoked');
+    await expect(machine.start({})).rejects.toThrow(/cannot be removed: .*restore access to/);
+    await expect(machine.start({ disks: [newDisk()], countdownS: 3 })).rejects.toThrow('cannot be removed');
     renameSync(`${disk}.away`, disk);
     await machine.start({});
     expect(noteOn(disk)?.isArmed).toBe(false);
@@ -284,9 +284,7 @@ describe('after a crash, the next daemon', () => {
       const machine = new Machine();
       await machine.breakOff(disk, 3);
       renameSync(disk, `${disk}.away`);
-      await expect(machine.start({ disks: [disk], ...options })).rejects.toThrow(
-        'may still say that a watchdog resets this node',
-      );
+      await expect(machine.start({ disks: [disk], ...options })).rejects.toThrow('may still have a watchdog record');
       // Nothing has run since boot, so the machine need not be reset.
       expect(machine.disarmed).toBe('countdownS' in options ? 1 : 0);
       expect(await machine.entered()).toMatchObject([{ deathS: 5 }]);
@@ -299,7 +297,7 @@ describe('after a crash, the next daemon', () => {
     await machine.breakOff(disk, 3);
     renameSync(disk, `${disk}.away`);
     const started = machine.start({ disks: [disk], countdownS: 30, hasBooted: false });
-    await expect(started).rejects.toThrow('may still say');
+    await expect(started).rejects.toThrow('may still have a watchdog record');
     expect(machine.disarmed).toBe(0);
   }, 30_000);
 
@@ -345,7 +343,7 @@ describe('after a crash, the next daemon', () => {
     await machine.breakOff(disk);
     for (const file of ['disk-notes', 'disk-notes.copy'])
       writeFileSync(join(machine.state, file), readFileSync(join(machine.state, file), 'utf8').slice(0, -4));
-    await expect(machine.start({})).rejects.toThrow('no longer knows on which disks');
+    await expect(machine.start({})).rejects.toThrow('no longer knows which disks');
   });
 });
 
