@@ -3,6 +3,7 @@
  * one line for the first part.
  */
 import type { Incident, NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 import { counted, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { table } from './table.ts';
@@ -184,9 +185,12 @@ function roleText(resource: ResourceRow, paint: Paint): string {
 }
 
 const notes = (resource: ResourceRow, paint: Paint): string =>
-  resource.flags
-    .map((flag) => (flag === 'failed' || flag === 'blocked' ? paint('red', flag) : paint('yellow', flag)))
-    .join(', ');
+  [
+    ...resource.flags.map((flag) => paint(flag === 'failed' || flag === 'blocked' ? 'red' : 'yellow', flag)),
+    ...(isFenceDevice(resource) && resource.nodes.length > 1
+      ? [paint('dim', 'a fence device may be on several nodes')]
+      : []),
+  ].join(', ');
 
 function byNode(report: StatusReport, view: StatusView, paint: Paint): string {
   const blocks = report.nodes.map((node) => {

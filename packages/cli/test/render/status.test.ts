@@ -14,6 +14,13 @@ describe('the status', () => {
     expect(simpleStatus(report(), now)).toMatch(/^OK: 2 of 2 nodes online/);
   });
 
+  test('explains that a fence device on two nodes is not a fault', () => {
+    const status = (agent: string): string =>
+      renderStatus(report({ resources: [resource('power', { agent, role: 'Starting', nodes: ['n1', 'n2'] })] }), view);
+    expect(status('stonith:fence_ipmilan')).toMatch(/power +Starting +n1, n2 +a fence device may be on several nodes/);
+    expect(status('lsb:nginx')).not.toContain('fence device');
+  });
+
   test('lists findings first, errors before warnings, each with a remedy', () => {
     const found = collectFindings(
       report({
