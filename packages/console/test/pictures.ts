@@ -15,7 +15,7 @@ const screenshots = [
     options: { viewport: { width: 1280, height: 700 } },
     text: 'start of nfs',
   },
-  { name: 'phone', path: '/', isBroken: true, options: { deviceScaleFactor: 1.5 }, text: 'Last output' },
+  { name: 'phone', path: '/', isBroken: true, options: { deviceScaleFactor: 1.5 }, text: 'Full output' },
   {
     name: 'dependencies',
     path: '/dependencies?selected=web',
