@@ -1,5 +1,11 @@
 /** Extracts what the checks of this machine need to know about each primitive. */
-import { allPrimitives, type Configuration, type ResourceHistory, unconditionalValues } from '@systole/cib';
+import {
+  allPrimitives,
+  type Configuration,
+  isRemoteAgent,
+  type ResourceHistory,
+  unconditionalValues,
+} from '@systole/cib';
 import { type AgentName, formatAgentName } from '@systole/ra';
 
 export interface ConfiguredService {
@@ -11,7 +17,10 @@ export interface ConfiguredService {
   readonly isSingle: boolean;
 }
 
-/** The primitives inside bundles are left out, because their software is in the container. */
+/**
+ * The primitives inside bundles are left out, because their software is in the container. So are the connections to remote nodes,
+ * whose agent is built into the daemon.
+ */
 export function configuredServices({ resources }: Configuration): readonly ConfiguredService[] {
   const templates = new Map(resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one] as const] : [])));
   return resources
@@ -20,7 +29,7 @@ export function configuredServices({ resources }: Configuration): readonly Confi
       allPrimitives([top]).flatMap((primitive) => {
         const template = templates.get(primitive.template ?? '');
         const agent = primitive.agent ?? template?.agent;
-        if (agent === undefined) return [];
+        if (agent === undefined || isRemoteAgent(agent)) return [];
         const parameters = new Map([
           ...unconditionalValues(template?.parameters ?? []),
           ...unconditionalValues(primitive.parameters),

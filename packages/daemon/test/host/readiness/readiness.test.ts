@@ -1,11 +1,12 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { ResourceHistory } from '@systole/cib';
+import { emptyConfiguration, type ResourceHistory } from '@systole/cib';
+import { Session } from '@systole/language/session';
 import { type AgentName, formatAgentName, searchedFirst, standardPlaces } from '@systole/ra';
 import type { FenceDevice } from '@systole/stonith';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { ConfiguredService } from '../../../src/host/readiness/configured-services.ts';
+import { type ConfiguredService, configuredServices } from '../../../src/host/readiness/configured-services.ts';
 import { FenceHostWatch } from '../../../src/host/readiness/fence-hosts.ts';
 import { programsIn, SoftwareWatch } from '../../../src/host/readiness/software.ts';
 import { parseUnits } from '../../../src/host/readiness/units.ts';
@@ -44,6 +45,13 @@ describe('the software check', () => {
     expect(await check()).toEqual([]);
     chmodSync(agent, 0o644);
     expect(await check()).toEqual([{ what: 'ocf:lab:web', agent: 'ocf:lab:web' }]);
+  });
+
+  test('needs no agent for the connection to a remote node', async () => {
+    const session = new Session(emptyConfiguration, { readFile: () => '' });
+    session.run('primitive r1 ocf:pacemaker:remote\nprimitive db ocf:lab:db', 'test.crm');
+    const missing = await watch.check(configuredServices(session.draft.finish()), [], new Map());
+    expect(missing).toEqual([{ what: 'ocf:lab:db', agent: 'ocf:lab:db' }]);
   });
 
   test('reports a program that was removed, until the resource is probed again', async () => {
