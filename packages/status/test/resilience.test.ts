@@ -275,3 +275,15 @@ test('an offline node that cannot be fenced is named before it blocks a restart 
   expect(await offlineNotes(fence)).toEqual([]);
   expect(await offlineNotes(withoutN3, 'property startup-fencing=false')).toEqual([]);
 });
+
+test("the loss of a remote node strands only the services that cannot leave it, and not the node's connection", () => {
+  const remote = [
+    fence,
+    'primitive r1 ocf:pacemaker:remote',
+    'primitive web ocf:heartbeat:Dummy',
+    'location home web 100: r1',
+  ];
+  const banned = names.map((name) => `location not-${name} web -inf: ${name}`);
+  expect(strandedServices(cluster(remote), 'r1', present).resources).toEqual([]);
+  expect(strandedServices(cluster([...remote, ...banned]), 'r1', present).resources).toEqual(['web']);
+});

@@ -49,7 +49,8 @@ const banScore = -1_000_000;
 export function strandedServices(given: Cib, lostNode: string, present: Present): StrandedServices {
   const cib = withClusterFacts(given);
   const state = readClusterState(cib, present.now, present);
-  const before = servicesIn(state, undefined);
+  // A remote node's connection has the node's name, and is not a service that could run elsewhere.
+  const before = new Map([...servicesIn(state, undefined)].filter(([id]) => id !== lostNode));
   const isMember = state.nodeByName.get(lostNode)?.kind === 'member';
   const failed = inject(
     isMember ? cib : withBans(cib, [{ node: lostNode }]),
@@ -59,7 +60,7 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
   invariant(failed.ok, 'the lost node is part of the cluster');
 
   let resources: readonly string[] = [];
-  let left = before;
+  let left: ReadonlyMap<string, string> = before;
   for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
     const next = afterTransition(after, present);
     const roles = (left = servicesIn(readClusterState(next, present.now, present), lostNode));
@@ -100,7 +101,7 @@ function servicesIn(state: ClusterState, lostNode: string | undefined): Readonly
   for (const instance of state.instances.filter(isPrimitive)) {
     const { configId, role, agent, activeNodes, isFailed, isRemoved } = instance;
     const isUp = !isFailed && activeNodes.some(({ name }) => name !== lostNode);
-    if (!isUp || isRemoved || agent.class === 'stonith' || configId === lostNode) continue;
+    if (!isUp || isRemoved || agent.class === 'stonith') continue;
     if (roles.get(configId) !== 'promoted') roles.set(configId, role === 'Promoted' ? 'promoted' : 'started');
   }
   return roles;
