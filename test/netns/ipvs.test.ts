@@ -115,6 +115,13 @@ describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on
         0,
         7,
       ]);
+      expect(found.get('table by ipvsadm')).toHaveLength(80);
+      expect(found.get('table by netlink')).toEqual(found.get('table by ipvsadm'));
+      expect(found.get('left to ipvsadm')).toEqual([
+        '-d -t 10.0.0.1:80 -r 10.1.0.99:80',
+        '-a -t 10.0.0.1:80 -r 10.1.0.100:80 -g -w 1 -x 50',
+        '-d -t 10.0.0.1:80 -r 10.1.0.4:8080',
+      ]);
       expect(found.get('end')).toBe(true);
     },
     7 * minutes,

@@ -170,9 +170,12 @@ describe('the source', () => {
   });
 
   test('uses what it declares', () => {
+    const agentImports = filesBelow('packages/ra/agents', ['.ts']).flatMap(importsOf);
     const unused = Object.keys(layers).flatMap((owner) => {
       const used = new Set(
-        [...imports, ...pageImports].filter((one) => one.package === owner).map(({ target }) => packageOf(target)),
+        [...imports, ...pageImports, ...agentImports]
+          .filter((one) => one.package === owner)
+          .map(({ target }) => packageOf(target)),
       );
       const { dependencies, optionalDependencies } = manifest(owner);
       return Object.keys({ ...dependencies, ...optionalDependencies })

@@ -3,6 +3,7 @@
  * `ipvs.test.ts` runs it in a guest and checks the JSON line that it prints for each ruleset.
  */
 import { join } from 'node:path';
+import { IpvsSocket } from '../../../packages/ra/agents/ipvs/checker/netlink.ts';
 import { run, tryRun } from '../../lab/command.ts';
 import { root } from '../../support/repository.ts';
 import { hostile, rulesets } from './rulesets-list.ts';
@@ -134,4 +135,33 @@ await run(['ipvsadm', '--stop-daemon', 'backup']);
 steps.push((await act('ipvs-sync', 'sync', sync, 'monitor')).said);
 for (const action of ['stop', 'stop', 'monitor']) steps.push((await act('ipvs-sync', 'sync', sync, action)).code);
 found('connection sync', steps);
+
+// Netlink must have the same effect as ipvsadm. The commands exceed one batch, and the last three are left to ipvsadm.
+const services = ['-t 10.0.0.1:80', '-u [fd00::1]:53', '--sctp-service 10.0.0.1:9', '-f 70000', '-f 7 -6'];
+const commands = [
+  ...Array.from({ length: 70 }, (_, index) => `-a -t 10.0.0.1:80 -r 10.1.0.${index + 1}:8080 -m -w ${index * 900}`),
+  '-e -t 10.0.0.1:80 -r 10.1.0.2:8080 -m -w 0',
+  '-d -t 10.0.0.1:80 -r 10.1.0.3:8080',
+  '-a -t 10.0.0.1:80 -r [fd00::2]:80 -i -w 2',
+  '-a -u [fd00::1]:53 -r [fd00:0:0:1:2:3:4:5]:5353 -g -w 3',
+  '-a -u [fd00::1]:53 -r [fd00::a:b]:5353 -m',
+  '-a --sctp-service 10.0.0.1:9 -r 10.1.0.1',
+  '-a -f 70000 -r 10.1.0.1 -i -w 4',
+  '-a -f 70000 -r 10.1.0.2:80 -g -w 4',
+  '-d -f 70000 -r 10.1.0.2:80',
+  '-a -f 7 -6 -r [fd00::3]:0 -g -w 5',
+  '-d -t 10.0.0.1:80 -r 10.1.0.99:80',
+  '-a -t 10.0.0.1:80 -r 10.1.0.100:80 -g -w 1 -x 50',
+  '-d -t 10.0.0.1:80 -r 10.1.0.4:8080',
+];
+async function tableAfter(apply: () => readonly string[]): Promise<readonly string[]> {
+  await run(['ipvsadm', '-R'], { input: `-C\n${services.map((name) => `-A ${name} -s rr\n`).join('')}` });
+  await tryRun(['ipvsadm', '-R'], { input: `${apply().join('\n')}\n` });
+  return (await run(['ipvsadm', '-S', '-n'])).trim().split('\n').toSorted();
+}
+const socket = await IpvsSocket.open();
+let left: readonly string[] = commands;
+found('table by netlink', await tableAfter(() => (left = socket?.apply(commands) ?? commands)));
+found('table by ipvsadm', await tableAfter(() => commands));
+found('left to ipvsadm', left);
 found('end', true);

@@ -1,5 +1,6 @@
 /** Keeps the kernel's table in line with the pools. All changes that are pending are applied in one batch. */
 import { applyCommands, describeRefusal, readTable, type Refusal, Restorer } from './ipvsadm.ts';
+import type { IpvsSocket } from './netlink.ts';
 import { commands, type Pool, type WantedServer } from './pool.ts';
 import type { StateFiles } from './state-files.ts';
 import { partOf, tableLines } from './table.ts';
@@ -20,6 +21,7 @@ export class TableWriter {
   readonly #names: ReadonlySet<string>;
   readonly #files: StateFiles;
   readonly #restorer: Restorer;
+  readonly #socket: IpvsSocket | undefined;
   readonly #ownsTable: boolean;
   readonly #pending = new Set<Pool>();
   readonly #refusals = new Map<Pool, readonly Refusal[]>();
@@ -29,7 +31,13 @@ export class TableWriter {
   #generation = 0;
 
   /** With `program`, the commands are piped to it instead of ipvsadm, and the kernel's table is not read. */
-  constructor(present: Map<Pool, readonly WantedServer[]>, files: StateFiles, program?: readonly string[]) {
+  constructor(
+    present: Map<Pool, readonly WantedServer[]>,
+    files: StateFiles,
+    program?: readonly string[],
+    socket?: IpvsSocket,
+  ) {
+    this.#socket = socket;
     this.#present = present;
     this.#names = new Set(files.read('names'));
     this.#files = files;
@@ -71,8 +79,8 @@ export class TableWriter {
     this.#pending.clear();
     if (batch.length === 0) return false;
     if (this.#ownsTable) this.#files.write('generation', ['changing']);
-    const all = batch.flatMap(({ lines }) => lines);
-    const refusals = new Map((await applyCommands(all, this.#restorer.run)).map((one) => [one.command, one]));
+    const left = this.#applyByNetlink(batch.flatMap(({ lines }) => lines));
+    const refusals = new Map((await applyCommands(left, this.#restorer.run)).map((one) => [one.command, one]));
     for (const { pool, wanted, lines } of batch) {
       const refused = lines.flatMap((line) => refusals.get(line) ?? []);
       const unchanged = new Set(refused.map(({ command }) => pool.serverOf(command)));
@@ -85,6 +93,16 @@ export class TableWriter {
       else this.#refusals.delete(pool);
     }
     return true;
+  }
+
+  /** Returns the commands that are left to ipvsadm, which also words the reason for a refusal. */
+  #applyByNetlink(all: readonly string[]): readonly string[] {
+    try {
+      return this.#socket?.apply(all) ?? all;
+    } catch (error) {
+      log([`netlink failed, so ipvsadm applies the changes: ${(error as Error).message}`]);
+      return all;
+    }
   }
 
   async #saveTable(): Promise<void> {

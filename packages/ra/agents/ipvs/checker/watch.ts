@@ -5,6 +5,7 @@ import { readHealth } from './changes.ts';
 import { perform, targetOf } from './checks.ts';
 import { withDeadline } from './deadline.ts';
 import { readTable } from './ipvsadm.ts';
+import { IpvsSocket } from './netlink.ts';
 import { Pool, type PoolEvent, wantedAs, type WantedServer } from './pool.ts';
 import { type Probe, probesOf } from './probes.ts';
 import { killPrograms } from './program.ts';
@@ -35,13 +36,19 @@ function loadedServers(
   });
 }
 
+const openSocket = (): Promise<IpvsSocket | undefined> =>
+  IpvsSocket.open().catch((error: Error) => {
+    log([`netlink is unavailable, so ipvsadm applies all changes: ${error.message}`]);
+    return undefined;
+  });
+
 /** With `program`, the commands are piped to it instead of ipvsadm. */
 export async function watch({ services }: Rules, files: StateFiles, program?: readonly string[]): Promise<void> {
   process.on('SIGTERM', () => {
     killPrograms();
     process.exit(0);
   });
-  const table = program === undefined ? await readTable() : undefined;
+  const [table, socket] = program === undefined ? await Promise.all([readTable(), openSocket()]) : [];
   // The health file exists after a reload or an adoption, and the table then reflects it.
   const downIn = files.has('health') ? readHealth(files.read('health')) : undefined;
   const pools = services.map((one) => new Pool(one, downIn?.(one.name), table?.get(one.name)?.servers));
@@ -49,7 +56,7 @@ export async function watch({ services }: Rules, files: StateFiles, program?: re
     const servers = loadedServers(pool, table, downIn !== undefined);
     return servers === undefined ? [] : [[pool, servers] as const];
   });
-  const writer = new TableWriter(new Map(present), files, program);
+  const writer = new TableWriter(new Map(present), files, program, socket);
   const saveHealth = (): void =>
     files.write(
       'health',
