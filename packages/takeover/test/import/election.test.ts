@@ -3,17 +3,22 @@ import { emptyCib, exportCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { placed } from '../../../pe/test/support/cluster.ts';
 import { configured } from '../../../diagnostics/test/support.ts';
+import { decided } from '../../../pe/test/support/decided.ts';
 import { imported, instance } from './support.ts';
+
+function sectionsOf(files: Readonly<Record<string, string>>): { resources: string; constraints: string } {
+  const xml = exportCib({ ...emptyCib, configuration: configured(imported(files).configuration) });
+  const section = (name: string): string => new RegExp(`<${name}>([^]*)</${name}>`).exec(xml)?.[1] ?? '';
+  return { resources: section('resources'), constraints: section('constraints') };
+}
 
 /** Returns a function that places `web`, given `NODE ATTRIBUTE=VALUE` entries and its current node. */
 function cluster(files: Readonly<Record<string, string>>) {
-  const xml = exportCib({ ...emptyCib, configuration: configured(imported(files).configuration) });
-  const section = (name: string): string => new RegExp(`<${name}>([^]*)</${name}>`).exec(xml)?.[1] ?? '';
+  const sections = sectionsOf(files);
   return (attributes: readonly string[], holder?: string, nodes = ['a', 'b']): string | undefined =>
     placed({
       nodes,
-      resources: section('resources'),
-      constraints: section('constraints'),
+      ...sections,
       attributes,
       running: holder === undefined ? [] : [`web@${holder}`],
     }).nodeOf('web');
@@ -109,4 +114,14 @@ test('with one file, the assumed partner takes over and is subject to the same c
     place(['a ok=0', 'b ok=1'], 'a'),
     place(['a ok=0', 'b ok=0'], 'b'),
   ]).toEqual(['a', 'b', 'a']);
+});
+
+test('a director that is put in standby keeps its IPVS rules until the address has left', () => {
+  const file = `${instance()}virtual_server 10.0.0.7 80 {\nreal_server 10.1.0.1 80 {\n}\n}`;
+  const { isBefore } = decided({
+    ...sectionsOf({ a: file, b: file }),
+    nodes: ['a?', 'b'],
+    running: ['web@a', 'ipvs@a', 'ipvs@b'],
+  });
+  expect(isBefore('stop web a', 'stop ipvs:0 a')).toBe(true);
 });

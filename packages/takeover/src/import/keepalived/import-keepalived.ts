@@ -85,7 +85,8 @@ function writeLoadBalancer(
   const directors = writeDirectors(byNode(readVirtualServers), output);
   for (const clone of directors) {
     for (const { id } of resources) {
-      output.statement(`order ${output.id(`ipvs-before-${id}`)} Optional: ${clone} ${id} symmetrical=false`);
+      // The reverse order matters too: a director that has the address but no rules resets its clients' connections.
+      output.statement(`order ${output.id(`ipvs-before-${id}`)} Optional: ${clone} ${id}`);
     }
   }
   const sync = byNode((node) =>
