@@ -106,9 +106,13 @@ export function run(
 }
 
 /** Returns a function that validates the parameters of one change. All its calls together have one timeout. */
-export function parameterValidator(places: AgentPlaces, now: () => number): (validation: Validation) => Verdict {
+export function parameterValidator(
+  places: AgentPlaces,
+  now: () => number,
+  timeoutMs = validationTimeoutMs,
+): (validation: Validation) => Verdict {
   const verdicts = new Map<string, Verdict>();
-  let leftMs = validationTimeoutMs;
+  let leftMs = timeoutMs;
   const validate = (validation: Validation): Verdict => {
     const command = validationCommand(validation, places, (paths) => paths.find((path) => existsSync(path)));
     if (command === undefined || leftMs <= 0) return { type: command === undefined ? 'accepted' : 'unknown' };

@@ -115,6 +115,9 @@ export function agentMetadata(agent: AgentName): AgentMetadata {
   }
 }
 
+/** Longer than in the daemon, because `verify` validates every resource, and each node check takes about 150 ms. */
+const validationsMs = 30_000;
+
 export const localValidator = (): ReturnType<typeof parameterValidator> =>
   // The system's own Node.js may be too old for the programs that the agents validate with.
-  parameterValidator({ ...places(), node: process.execPath }, () => performance.now());
+  parameterValidator({ ...places(), node: process.execPath }, () => performance.now(), validationsMs);
