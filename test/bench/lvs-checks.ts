@@ -71,6 +71,7 @@ export async function run(args: readonly string[]): Promise<void> {
     };
     console.log(`${title}, checked every ${everyS} s`);
     line('CPU in % of a core', ({ cpuPercent }) => [cpuPercent], 1);
+    line('CPU time per check in ms', ({ cpuPercent, requestsPerS }) => [(10 * cpuPercent) / requestsPerS], 2);
     line('requests per second', ({ requestsPerS }) => [requestsPerS]);
     line("ms from a host's first failed check until it is out of all services", ({ fromFirstMs }) => fromFirstMs);
     line('the same from its last failed check', ({ fromLastMs }) => fromLastMs);

@@ -1,51 +1,74 @@
 /**
- * Measures the downtime of a load balancer pair when the active director is put in standby or loses power. Compares
- * Systole with keepalived, on the same machines with their own kernels.
+ * Measures a client's outage when the active director of a load balancer pair is put in standby or loses power. Compares
+ * `examples/lvs-pair` with keepalived, on the same machines with their own kernels.
  *
- *   npm run bench -- lvs [METHOD] [TRIALS] [FILTER] METHOD: dr (default), nat, tun; FILTER: a regular expression
- *   for the contender's name
+ *   npm run bench -- lvs [--trials N] [--only fast,lan,fenced,keepalived] [--method dr|nat|tun] [--steps]
  *
- * Requires root, User-Mode Linux and keepalived. The programs are built first, because starting a daemon from source
- * takes over a minute on such a kernel.
+ * Requires root, User-Mode Linux, keepalived, ipmi_sim and fence_ipmilan. The programs are built first, because starting a
+ * daemon from source takes over a minute on such a kernel.
  */
-import { directorTrial, openConnections, type TrialOptions, type TrialResult } from '../lab/director-trial.ts';
+import { parseArgs } from 'node:util';
 import { methods } from '../lab/director-pair.ts';
+import { directorTrial, openConnections, type TrialOptions, type TrialResult } from '../lab/director-trial.ts';
+import { chosen, median, spread } from '../lab/figures.ts';
 import { buildPrograms } from '../support/build.ts';
-import { median } from '../lab/figures.ts';
 
-function rows(name: string, { takeovers }: TrialResult): readonly Readonly<Record<string, string | number>>[] {
-  return (['standby', 'power'] as const).map((fault) => {
-    const all = takeovers.filter((one) => one.fault === fault);
-    const outages = all.map(({ outageMs }) => outageMs);
-    return {
-      directors: name,
-      fault,
-      trials: all.length,
-      'outage ms (median)': median(outages),
-      'outage ms (all)': outages.join(' '),
-      'requests lost (median)': median(all.map(({ requestsLost }) => requestsLost)),
-      [`of ${openConnections} connections alive`]: all.map(({ connectionsAlive }) => connectionsAlive).join(' '),
-    };
-  });
+const contenders: Readonly<Record<string, Omit<TrialOptions, 'method'> & { readonly title: string }>> = {
+  keepalived: { title: 'keepalived with advert_int 0.1', manager: 'keepalived', advertiseEvery: '0.1' },
+  fast: {
+    title: 'Systole without fencing, profile fast',
+    manager: 'systole',
+    fencing: 'none',
+    timing: { profile: 'fast' },
+  },
+  lan: { title: 'Systole without fencing, profile lan', manager: 'systole', fencing: 'none' },
+  fenced: { title: 'Systole with fence_ipmilan, profile lan', manager: 'systole', fencing: 'ipmi' },
+};
+
+type Fault = TrialResult['takeovers'][number]['fault'];
+
+const outagesOf = ({ takeovers }: TrialResult, fault: Fault): readonly number[] =>
+  takeovers.filter((one) => one.fault === fault).map(({ outageMs }) => outageMs);
+
+function summary(result: TrialResult, fault: Fault, peer: TrialResult | undefined): string {
+  const all = result.takeovers.filter((one) => one.fault === fault);
+  const peerMs = peer === undefined ? 0 : median(outagesOf(peer, fault));
+  const ratio = peerMs === 0 ? '' : `, ${(median(outagesOf(result, fault)) / peerMs).toFixed(2)} times keepalived's`;
+  const requests = spread(all.map(({ requestsLost }) => requestsLost));
+  return `outage ${spread(outagesOf(result, fault))} ms${ratio}; requests lost ${requests}`;
 }
 
-export async function run([wanted = 'dr', trials = '3', who = '']: readonly string[]): Promise<void> {
-  const method = methods.find((one) => one === wanted);
-  if (method === undefined) throw new Error(`${wanted} is not one of ${methods.join(', ')}`);
-  const programs = await buildPrograms();
-  const contenders: readonly (readonly [string, Omit<TrialOptions, 'method' | 'trials'>])[] = [
-    ['systole unfenced, profile fast', { manager: 'systole', programs, isUnfenced: true, timing: { profile: 'fast' } }],
-    ['systole unfenced, profile lan (its default)', { manager: 'systole', programs, isUnfenced: true }],
-    ['systole fenced, profile lan (its default)', { manager: 'systole', programs }],
-    ['keepalived, advert_int 1 (its default)', { manager: 'keepalived' }],
-    ['keepalived, advert_int 0.1', { manager: 'keepalived', advertiseEvery: '0.1' }],
-  ];
-  const table: object[] = [];
-  for (const [name, options] of contenders) {
-    if (!new RegExp(who, 'u').test(name) || (options.isUnfenced === true && method !== 'dr')) continue;
-    process.stdout.write(`${name}\n`);
-    const onStep = (text: string): void => void process.stdout.write(`  ${text}\n`);
-    table.push(...rows(name, await directorTrial({ method, trials: Number(trials), onStep, ...options })));
+export async function run(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      trials: { type: 'string', default: '3' },
+      only: { type: 'string' },
+      method: { type: 'string', default: 'dr' },
+      steps: { type: 'boolean', default: false },
+    },
+  });
+  const trials = Number(values.trials);
+  if (!Number.isInteger(trials) || trials < 1)
+    throw new Error(`--trials must be a positive integer, not ${values.trials}`);
+  const method = methods.find((one) => one === values.method);
+  if (method === undefined) throw new Error(`--method must be one of ${methods.join(', ')}, not ${values.method}`);
+  const selected = chosen(contenders, values.only).filter(([, { fencing }]) => fencing !== 'none' || method === 'dr');
+  const programs = process.env['LAB_PROGRAMS'] ?? (await buildPrograms());
+  console.log(
+    `Median (range) of ${trials} trials, with a request every 10 ms and ${openConnections} open connections.`,
+  );
+  let peer: TrialResult | undefined;
+  for (const [, { title, ...options }] of selected) {
+    console.log(title);
+    const onStep = (text: string): void => void (values.steps && console.log(`  ${text}`));
+    const result = await directorTrial({ ...options, method, trials, programs, isBenchmark: true, onStep });
+    for (const { fault, steps } of result.takeovers) if (steps.length > 0) onStep([fault, ...steps].join('\n'));
+    console.log(`  planned move: ${summary(result, 'standby', peer)}`);
+    console.log(`  power cut: ${summary(result, 'power', peer)}`);
+    console.log(
+      `  connections that survived all of them: ${result.takeovers.at(-1)?.connectionsAlive} of ${openConnections}`,
+    );
+    if (options.manager === 'keepalived') peer = result;
   }
-  console.table(table);
 }

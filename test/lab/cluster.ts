@@ -249,7 +249,7 @@ export class Lab {
   async status(node: string): Promise<NodeStatus | undefined> {
     const machine = this.machine(node);
     if (!machine.isOn) return undefined;
-    const socketPath = `/proc/${machine.pid}/root/run/systole/systole.sock`;
+    const socketPath = machine.apiSocket;
     return new Promise((resolve) => {
       const request = get({ socketPath, path: '/v1/status', timeout: 5000 }, (response) => {
         let text = '';
@@ -264,7 +264,7 @@ export class Lab {
 
   /** Sends a request to the daemon's API. @throws Error if the daemon refuses it or does not respond. */
   ask<T = unknown>(node: string, method: 'GET' | 'POST', path: string, body?: unknown): Promise<T> {
-    const socketPath = `/proc/${this.machine(node).pid}/root/run/systole/systole.sock`;
+    const socketPath = this.machine(node).apiSocket;
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/json' };
       const asked = request({ socketPath, path, method, headers, timeout: 10_000 }, (response) => {
@@ -309,7 +309,7 @@ export class Lab {
 
   async #lastWords(): Promise<string> {
     const machines = [...this.machines].map(async ([node, machine]) => {
-      // The socket of a machine with its own kernel is not reachable from here, so other nodes report on it.
+      // The socket of a machine with its own kernel may not be reachable from here, so other nodes report on it.
       const status = await this.status(node).catch(() => undefined);
       const members = status?.nodes.map(({ name, state }) => `${name} ${state}`).join(', ') ?? 'no response';
       return `${node} (${machine.isOn ? 'on' : 'off'}): ${members}; ${JSON.stringify(status?.transition ?? {})}`;

@@ -31,6 +31,8 @@ export interface Manager extends AsyncDisposable {
   online(node: string): Promise<void>;
   /** Powers the director on if necessary, and waits until it has rejoined. */
   boot(node: string): Promise<void>;
+  /** Returns the output of `systole verify`. */
+  verify?(): Promise<string>;
 }
 
 /** The port that real servers listen on. */
@@ -55,6 +57,7 @@ export class Wiring {
       folder: join(lab.folder, node),
       number,
       sockets: [lab.power.socketPath],
+      forwardsApi: true,
     });
   }
 
@@ -75,7 +78,7 @@ export class Wiring {
       await machine.run('ip', 'address', 'add', `10.77.0.${20 + number}/24`, 'dev', 'eth0');
     }
     if (isDirector) {
-      await machine.run('modprobe', '-a', 'ip_vs', 'ip_vs_rr', 'ip_vs_wrr', 'ip_vs_wlc', 'ipip');
+      await machine.run('modprobe', '-a', 'ip_vs', 'ip_vs_rr', 'ip_vs_wrr', 'ip_vs_wlc', 'ip_vs_mh', 'ipip');
       const settings = ['net.ipv4.ip_forward=1', 'net.ipv4.vs.conntrack=1', 'net.ipv4.conf.all.send_redirects=0'];
       await machine.run('sysctl', '-qw', ...settings);
     }
@@ -120,7 +123,7 @@ export class Traffic {
   readonly echoes: Echo[] = [];
   readonly connections: number;
 
-  constructor(client: Machine, options: { readonly connections: number }) {
+  constructor(client: Machine, options: { readonly connections: number; readonly everyMs?: number }) {
     this.connections = options.connections;
     // The client and the servers get a higher priority, so that their scheduling delays are not measured.
     const program = join(root, 'test', 'lab', 'balanced-client.ts');
@@ -129,7 +132,7 @@ export class Traffic {
       process.execPath,
       program,
       `http://${virtualAddress}/`,
-      '50',
+      String(options.everyMs ?? 50),
       '500',
       String(options.connections),
     ];

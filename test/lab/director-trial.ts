@@ -3,13 +3,13 @@
  * puts the active director in standby, and then cuts the power of the other one, and measures the client's downtime
  * each time. Finally, real servers fail and return.
  */
-import type { LogLine } from './cluster.ts';
 import { sleep, until } from './command.ts';
 import { byKeepalived } from './directors-by-keepalived.ts';
-import { bySystole, membersOf } from './directors-by-systole.ts';
+import { bySystole, membersOf, type SystoleOptions } from './directors-by-systole.ts';
 import { Farm, farmOf, type Manager, type Method, Traffic, virtualAddress, Wiring } from './director-pair.ts';
 import { Machine } from './namespaces.ts';
 import { longestOutage } from './outage.ts';
+import { stepsBetween } from './steps.ts';
 
 interface Takeover {
   readonly fault: 'standby' | 'power';
@@ -20,6 +20,8 @@ interface Takeover {
   /** How many of the previously open connections still carry data afterwards. */
   readonly connectionsAlive: number;
   readonly isNeighbourTold: boolean;
+  /** The daemons' log from the fault until the cluster was idle. */
+  readonly steps: readonly string[];
 }
 
 interface DeadServer {
@@ -30,27 +32,23 @@ interface DeadServer {
   readonly sorry?: string;
 }
 
-export interface TrialOptions {
+export interface TrialOptions extends SystoleOptions {
   readonly method: Method;
   readonly manager: 'systole' | 'keepalived';
-  /** Systole runs without fencing, as keepalived does. Only for direct routing. */
-  readonly isUnfenced?: boolean;
   /** keepalived's `advert_int`, in seconds. */
   readonly advertiseEvery?: string;
   readonly trials?: number;
   readonly onStep?: (text: string) => void;
-  /** Systole's `timing` settings. Defaults to the `lan` profile. */
-  readonly timing?: object;
-  /** The directory of Systole's programs. Defaults to the checkout. */
-  readonly programs?: string;
-  /** Receives the log lines of Systole's daemons. */
-  readonly onLog?: (line: LogLine) => void;
+  /** Sends a request every 10 ms instead of 50, lets the directors become idle before each fault, and kills no real server. */
+  readonly isBenchmark?: boolean;
 }
 
 export interface TrialResult {
   readonly activeAtFirst: string;
   readonly takeovers: readonly Takeover[];
   readonly deadServer?: DeadServer;
+  /** The output of `systole verify` at the end, for a configuration that runs as published. */
+  readonly verified?: string | undefined;
 }
 
 /** How many connections the client keeps open. */
@@ -103,9 +101,9 @@ async function bootPlain({ lab }: Manager, wiring: Wiring, method: Method, name:
 }
 
 async function scenario(pair: Manager, farm: Farm, options: TrialOptions): Promise<TrialResult> {
-  const { method, manager, trials = 1, onStep: say = () => undefined } = options;
+  const { method, manager, trials = 1, isBenchmark = false, onStep: say = () => undefined } = options;
   const activeAtFirst = await pair.active();
-  const traffic = new Traffic(pair.lab.client, { connections: openConnections });
+  const traffic = new Traffic(pair.lab.client, { connections: openConnections, everyMs: isBenchmark ? 10 : 50 });
   await traffic.flows(0);
   await until('every server answers', () => traffic.from(0).size === farmOf(method).length, 30_000);
   say(`${[...traffic.from(0)].toSorted().join(', ')} answer through ${activeAtFirst}`);
@@ -114,28 +112,38 @@ async function scenario(pair: Manager, farm: Farm, options: TrialOptions): Promi
   let active = activeAtFirst;
   for (let trial = 0; trial < trials; trial += 1) {
     for (const fault of ['standby', 'power'] as const) {
+      // The kernel synchronizes connections periodically. The random part varies the phase of the heartbeats.
+      await sleep(isBenchmark ? 3000 + Math.random() * 100 : 1000);
       const takeover = await takeOver(pair, traffic, active, fault);
-      say(JSON.stringify(takeover));
+      say(JSON.stringify({ ...takeover, steps: undefined }));
       takeovers.push(takeover);
+      if (isBenchmark && takeovers.length === 2 * trials) break;
       if (fault === 'standby') await pair.online(active);
       else await pair.boot(active);
       active = await pair.active();
     }
   }
-  if (manager === 'keepalived') return { activeAtFirst, takeovers };
+  if (manager === 'keepalived' || isBenchmark) return { activeAtFirst, takeovers };
   const deadServer = await killServers(pair, farm, traffic, active, method);
   say(JSON.stringify(deadServer));
-  return { activeAtFirst, takeovers, deadServer };
+  const isPublished = (options.fencing ?? 'switch') !== 'switch';
+  return { activeAtFirst, takeovers, deadServer, verified: isPublished ? await pair.verify?.() : undefined };
 }
 
 async function takeOver(pair: Manager, traffic: Traffic, from: string, fault: Takeover['fault']): Promise<Takeover> {
   const neighbour = async (): Promise<string | undefined> =>
     /lladdr (\S+)/u.exec(await pair.lab.client.run('ip', 'neigh', 'show', virtualAddress))?.[1];
-  await sleep(1000); // the kernel synchronizes connections periodically, not for each packet
   const before = await neighbour();
   const since = Date.now();
   if (fault === 'standby') await pair.standby(from);
   else await pair.lab.powerOff(from);
+  // Asking the directors would slow them down, so only the client is watched until the address has moved.
+  await pair.lab.until(
+    'the client uses the other director',
+    async () => ((await neighbour()) ?? before) !== before,
+    90_000,
+    250,
+  );
   const to = await until(
     'the other director is active',
     async () => {
@@ -155,6 +163,7 @@ async function takeOver(pair: Manager, traffic: Traffic, from: string, fault: Ta
     requestsLost: traffic.lost(since),
     connectionsAlive: traffic.alive(back),
     isNeighbourTold: (await neighbour()) !== before,
+    steps: stepsBetween(pair.lab, since, back),
   };
 }
 

@@ -5,6 +5,8 @@ import { directors, type Manager, type Method, portOf, virtualAddress, type Wiri
 
 const kinds: Readonly<Record<Method, string>> = { dr: 'DR', nat: 'NAT', tun: 'TUN' };
 
+const schedulers: Readonly<Record<Method, string>> = { dr: 'mh\n  mh-fallback\n  mh-port', nat: 'rr', tun: 'wrr' };
+
 const configuration = (method: Method, node: string, advertiseEvery: string): string => `
 global_defs {
   router_id ${node}
@@ -25,7 +27,7 @@ vrrp_instance pair {
 }
 virtual_server ${virtualAddress} 80 {
   delay_loop 2
-  lb_algo ${method === 'nat' ? 'rr' : 'wlc'}
+  lb_algo ${schedulers[method]}
   lb_kind ${kinds[method]}
   protocol TCP
 ${[1, 2, ...(method === 'dr' ? [3] : [])]
@@ -51,6 +53,7 @@ export async function byKeepalived(method: Method, wiring: Wiring, advertiseEver
 
   async function start(node: string): Promise<void> {
     const file = await lab.file(`keepalived-${node}.conf`, configuration(method, node, advertiseEvery));
+    if (method === 'dr') await lab.machine(node).run('sysctl', '-qw', 'net.ipv4.vs.sloppy_tcp=1');
     const pids = ['pid', 'checkers_pid', 'vrrp_pid'].map((name) => `--${name}=/run/${name}`);
     const argv = ['keepalived', '--dont-fork', '--log-console', `--use-file=${file}`, ...pids];
     daemons.set(

@@ -10,7 +10,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
 import { type Background, type Finished, run, start, tryRun, type RunOptions, until } from './command.ts';
-import { Machine } from './namespaces.ts';
+import { apiSocketPath, Machine } from './namespaces.ts';
 import type { Network } from './network.ts';
 
 export interface KernelMachineOptions {
@@ -22,6 +22,8 @@ export interface KernelMachineOptions {
   readonly number: number;
   /** The paths of Unix sockets on the host that are forwarded into the machine. */
   readonly sockets?: readonly string[];
+  /** Makes the daemon's API socket reachable from the host. */
+  readonly forwardsApi?: boolean;
   readonly memory?: string;
   /** A file that becomes the machine's /dev/ubda. Several machines can share it. */
   readonly disk?: string;
@@ -40,7 +42,7 @@ export const ahead: readonly string[] = [
   'ahead',
 ];
 
-const shellPort = 2;
+const [shellPort, apiPort] = [2, 3];
 /** The first of the TCP ports that forward Unix sockets, one port per socket. */
 const firstSocketPort = 100;
 
@@ -63,6 +65,10 @@ export class KernelMachine extends Machine {
     throw new Error(`${this.name} has its own kernel, so its processes are not visible from the host`);
   }
 
+  override get apiSocket(): string {
+    return this.#options.forwardsApi === true ? join(this.#options.folder, 'api.sock') : super.apiSocket;
+  }
+
   /** The addresses of the command link: the host's end and the machine's end. */
   get #ends(): readonly [string, string] {
     return [`10.78.${this.#options.number}.1`, `10.78.${this.#options.number}.2`];
@@ -74,7 +80,7 @@ export class KernelMachine extends Machine {
 
   override async boot(): Promise<void> {
     const { folder, networks, memory = '384M', sockets = [], number, disk } = this.#options;
-    const [ours] = this.#ends;
+    const [ours, own] = this.#ends;
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'command'), this.#firstProgram());
     const cable = `c-${this.name}`;
@@ -88,12 +94,18 @@ export class KernelMachine extends Machine {
       const port = await network.socket(this.name);
       cards.push(`vec${index + 1}:transport=tap,ifname=${port},mac=${network.mac(this.name)},depth=64`);
     }
-    this.#relays = sockets.map((path, index) =>
-      start(
-        this.#atSwitch('socat', `TCP-LISTEN:${firstSocketPort + index},bind=${ours},reuseaddr,fork`, `UNIX:${path}`),
-        () => undefined,
-      ),
-    );
+    const relays = sockets.map((path, index) => [
+      `TCP-LISTEN:${firstSocketPort + index},bind=${ours},reuseaddr,fork`,
+      `UNIX:${path}`,
+    ]);
+    if (this.#options.forwardsApi === true)
+      relays.push([
+        '-T',
+        '60',
+        `UNIX-LISTEN:${this.apiSocket},unlink-early,fork`,
+        `TCP:${own}:${apiPort},connect-timeout=2`,
+      ]);
+    this.#relays = relays.map((ends) => start(this.#atSwitch('socat', ...ends), () => undefined));
     const lab = join(root, 'test', 'lab', 'guest');
     const isolated = [...ahead, 'chrt', '-r', '1', 'unshare', '--pid', '--fork', '--kill-child=KILL', '--mount-proc'];
     const kernel = ['linux.uml', 'noreboot', `mem=${memory}`, `umid=${this.name}-${number}`, `uml_dir=${folder}/uml`];
@@ -123,7 +135,7 @@ export class KernelMachine extends Machine {
 
   /** The machine's boot script, which names its interfaces and listens for commands. */
   #firstProgram(): string {
-    const { networks, sockets = [], disk } = this.#options;
+    const { networks, sockets = [], disk, forwardsApi = false } = this.#options;
     const [ours, own] = this.#ends;
     return [
       `hostname ${this.name}`,
@@ -138,6 +150,9 @@ export class KernelMachine extends Machine {
         (path, index) =>
           `mkdir -p $(dirname ${path}); rm -f ${path}; socat UNIX-LISTEN:${path},fork TCP:${ours}:${firstSocketPort + index} &`,
       ),
+      ...(forwardsApi
+        ? [`socat TCP-LISTEN:${apiPort},bind=${own},reuseaddr,fork UNIX:${apiSocketPath} 2>/dev/null &`]
+        : []),
       `printf '%s\\n' 'IFS= read -r c; eval "$(echo "$c" | base64 -d)"' >/run/shell`,
       `exec socat -t 1000000 TCP-LISTEN:${shellPort},bind=${own},reuseaddr,fork EXEC:"sh /run/shell"`,
       '',

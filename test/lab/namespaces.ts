@@ -14,6 +14,8 @@ const init = (prepare: string, hasOwnRoot: boolean): string =>
   `mount -t sysfs sysfs /sys && mount -t tmpfs -o mode=755 tmpfs /run && mkdir -p /run/lock /run/resource-agents && ${prepare} echo ready; ` +
   'exec 0</dev/null; while :; do sleep 100000 & wait; done';
 
+export const apiSocketPath = '/run/systole/systole.sock';
+
 /** The part of a network that a machine needs to connect to it. */
 export interface Cabling {
   cable(name: string, pid: number): Promise<void>;
@@ -47,6 +49,11 @@ export class Machine {
   get pid(): number {
     if (this.#init === undefined) throw new Error(`${this.name} is off`);
     return this.#pid;
+  }
+
+  /** The path at which the host reaches the API socket of the machine's daemon. */
+  get apiSocket(): string {
+    return `/proc/${this.pid}/root${apiSocketPath}`;
   }
 
   /** Resolves when the machine loses power. */

@@ -24,7 +24,8 @@ export interface Figures {
   readonly fromLastMs: readonly number[];
 }
 
-const [warmUpMs, windowMs] = [12_000, 12_000];
+const [warmUpMs, windowMs] = [8000, 16_000];
+const pollMs = 2;
 /** 127.0.0.20, as /proc/net/ip_vs lists it. */
 const [victim, listedVictim] = ['127.0.0.20', '7F000014:'];
 
@@ -61,12 +62,9 @@ async function measure(pid: number, { services, everyS, deaths }: Layout): Promi
   for (let death = 0; death < deaths; death += 1) {
     const times: number[] = [];
     failures = times;
-    await until(
-      'the host is out of all services',
-      () => times.length > 0 && victimEntries() === 0,
-      10_000 * everyS,
-      10,
-    );
+    // Reading the table takes CPU time from the checker, so it is read only shortly after a failed check.
+    const isOut = (): boolean => performance.now() - (times.at(-1) ?? -Infinity) < 2000 && victimEntries() === 0;
+    await until('the host is out of all services', isOut, 10_000 * everyS, pollMs);
     const out = performance.now();
     failures = undefined;
     fromFirstMs.push(out - (times[0] ?? 0));
@@ -88,6 +86,7 @@ async function bySystole(file: string, layout: Layout): Promise<Figures> {
     Number.parseInt(readFileSync('/run/resource-agents/ipvs-bench/checker.pid', 'utf8'), 10),
     layout,
   );
+  await act('monitor');
   await act('stop');
   return figures;
 }
@@ -105,6 +104,8 @@ async function byKeepalived(file: string, layout: Layout): Promise<Figures> {
 if (import.meta.main) {
   const [directory = '', layouts = '[]'] = process.argv.slice(2);
   await run(['modprobe', '-a', 'ipv6', 'ip_vs', 'ip_vs_wlc']);
+  // A busy checker must not delay the measurement. Child processes do not inherit the priority.
+  await run(['chrt', '--reset-on-fork', '--fifo', '--pid', '1', String(process.pid)]);
   await once(server.listen({ port: 8080, host: '0.0.0.0', backlog: 4096 }), 'listening');
   for (const [name, layout] of JSON.parse(layouts) as [string, Layout][]) {
     const value = [
