@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Lab } from './cluster.ts';
 import { type Finished, run } from './command.ts';
 import type { Machine } from './namespaces.ts';
-import { machineFolder, SystemdMachine } from './systemd-machine.ts';
+import { type BootOptions, machineFolder, SystemdMachine } from './systemd-machine.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from './watchdog.ts';
 
 /** The timeout of the simulated watchdog. Unlike a real one, it cannot be set by the daemon. */
@@ -18,9 +18,10 @@ const modprobe = `#!/bin/sh
 [ -e /dev/watchdog ] || { ${makeWatchdog(watchdogTimeoutS)} ln -s ${watchdogDevice} /dev/watchdog; }
 `;
 
+/** Without its runlevel links, systemctl cannot disable a unit that also has an init script. */
+const removeInitScripts = 'rm -f /etc/init.d/nginx /etc/init.d/postgresql /etc/init.d/haproxy';
+
 const prepare = `
-# The machines have no runlevel links, without which systemctl cannot disable a unit that also has an init script.
-rm -f /etc/init.d/nginx /etc/init.d/postgresql /etc/init.d/haproxy
 rm -rf /etc/systole /var/lib/systole /usr/sbin/modprobe
 printf %s "$2" >/usr/sbin/modprobe
 chmod +x /usr/sbin/modprobe
@@ -39,8 +40,18 @@ systemctl daemon-reload
 
 const commandTimeoutMs = 120_000;
 
+/** Runs a script in a root login's environment, and stops at its first failure. */
+export const runAsRoot = (machine: Machine, script: string, timeoutMs = commandTimeoutMs): Promise<Finished> =>
+  // Bash reads the host's ~/.bashrc when its standard input is a socket, as Node's pipes are.
+  machine.tryRun(['bash', '--norc', '-ec', `exec 2>&1\n${script}`], {
+    environment: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' },
+    timeoutMs,
+  });
+
 export interface InstalledMachines extends AsyncDisposable {
   readonly lab: Lab;
+  /** The machine that `sh` calls `client`. */
+  readonly client: Machine;
   /** A directory that all machines can read and write. */
   readonly shared: string;
   /** Runs a script as root on a node or on `client`, and stops at its first failure. Standard error is merged into the output. */
@@ -49,7 +60,7 @@ export interface InstalledMachines extends AsyncDisposable {
   reinstall(node: string): Promise<void>;
 }
 
-export interface InstallOptions {
+export interface InstallOptions extends BootOptions {
   /** Really installs the package, so that it can be upgraded or removed. */
   readonly usesApt?: boolean;
   /** The machines' root file system. The default is the host's. */
@@ -59,7 +70,7 @@ export interface InstallOptions {
 export async function openInstalledMachines(
   debianPackage: string,
   nodes: readonly string[],
-  { usesApt = false, base }: InstallOptions = {},
+  { usesApt = false, base, ...boot }: InstallOptions = {},
 ): Promise<InstalledMachines> {
   const directory = await machineFolder();
   let isOpen = true;
@@ -69,7 +80,7 @@ export async function openInstalledMachines(
   };
   const lab: Lab = await Lab.open({
     nodes,
-    build: (node) => new SystemdMachine(node, directory.path, () => reset(node), base),
+    build: (node) => new SystemdMachine(node, directory.path, () => reset(node), base, boot),
     wire: async (machine) => void watchForWatchdog(machine, () => void reset(machine.name)),
   });
   // The power switch would also start a daemon, which is systemd's job here.
@@ -80,7 +91,11 @@ export async function openInstalledMachines(
     await directory[Symbol.asyncDispose]();
   };
   const source = join(directory.path, 'shared', usesApt ? 'package.deb' : 'package');
-  const install = prepare + (usesApt ? 'apt-get install -y "$1"' : link);
+  const install = [
+    boot.startsEnabledUnits === true ? '' : removeInitScripts,
+    prepare,
+    usesApt ? 'apt-get install -y "$1"' : link,
+  ].join('\n');
   const installOn = async (node: string): Promise<void> => {
     const hosts = nodes.map((one) => `${lab.address(one)} ${one}`).join('\n');
     await (lab.machine(node) as SystemdMachine).hasBooted();
@@ -95,12 +110,8 @@ export async function openInstalledMachines(
   }
   return {
     lab,
-    // Bash reads the host's ~/.bashrc when its standard input is a socket, as Node's pipes are.
-    sh: (node, script) =>
-      (node === 'client' ? lab.client : lab.machine(node)).tryRun(['bash', '--norc', '-ec', `exec 2>&1\n${script}`], {
-        environment: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' },
-        timeoutMs: commandTimeoutMs,
-      }),
+    client: lab.client,
+    sh: (node, script) => runAsRoot(node === 'client' ? lab.client : lab.machine(node), script),
     reinstall: async (node) => {
       await lab.powerOff(node);
       await rm(join(directory.path, node), { recursive: true });

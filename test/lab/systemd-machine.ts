@@ -34,12 +34,25 @@ async function removeAll(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true });
 }
 
+export interface BootOptions {
+  /** Starts the services that are enabled in the root file system. This is only safe for a root that was built for the lab. */
+  readonly startsEnabledUnits?: boolean;
+  /** How long each boot after the first takes before systemd starts, like a server's firmware. */
+  readonly firmwareS?: number;
+}
+
 export class SystemdMachine extends Machine {
   readonly #rebooted: (machine: SystemdMachine) => Promise<void>;
 
   /** `rebooted` is called when the machine has shut down in order to reboot. `base` is its root file system. */
-  constructor(name: string, folder: string, rebooted: (machine: SystemdMachine) => Promise<void>, base = '/') {
-    super(name, `exec ${script} ${folder} ${base};`, true);
+  constructor(
+    name: string,
+    folder: string,
+    rebooted: (machine: SystemdMachine) => Promise<void>,
+    base = '/',
+    { startsEnabledUnits = false, firmwareS = 0 }: BootOptions = {},
+  ) {
+    super(name, `exec ${script} ${folder} ${base} ${startsEnabledUnits} ${firmwareS};`, true);
     this.#rebooted = rebooted;
   }
 

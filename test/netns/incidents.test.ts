@@ -78,7 +78,7 @@ describe.skipIf(notHere !== undefined || process.env['LAB_INCIDENTS'] !== '1')(
       const [token] = /systole1\.\S+/u.exec(created) ?? [];
       for (const index of [2, 3]) await sh(`n${index}`, `systole cluster join ${token} --address 10.77.0.${index}`);
       await everywhere(
-        `systemctl start systemd-journald; printf 'timing: { profile: wan }\\n' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`,
+        `printf 'timing: { profile: wan }\\n' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`,
       );
       await sh('n1', `systole cluster wait_for_startup; systole --wait configure <<'END'${configuration}END`);
       await machines.lab.settled(nodes);

@@ -121,11 +121,8 @@ export class PatchedCluster implements AsyncDisposable {
     const settings = disks.settings.filter((line) => this.nodes.length > 2 || !line.startsWith('synchronous'));
     await makeDisks({ ...disks, settings, nodes: this.nodes }, true);
     await this.onAll(`rm -rf /var/lib/postgresql/15/main
-mkdir -p /var/lib/postgresql/15 /etc/systemd/system/systoled.service.d
-cp -a ${work}/$(uname -n)/main /var/lib/postgresql/15/main
-# These machines do not run systemd-tmpfiles.
-printf '[Service]\\nExecStartPre=install -d -o postgres /run/postgresql\\n' >/etc/systemd/system/systoled.service.d/postgresql.conf
-systemctl daemon-reload`);
+mkdir -p /var/lib/postgresql/15
+cp -a ${work}/$(uname -n)/main /var/lib/postgresql/15/main`);
   }
 
   #startClient(answers: Answer[], program: string, target: string): void {

@@ -499,7 +499,7 @@ describe.skipIf(isSkipped || !existsSync('/lib/systemd/systemd'))('on machines w
       systemctl daemon-reload`;
 
       expect(await sh('n1', 'systole cluster start')).toContain('run systole cluster init');
-      await sh('n1', 'systemctl stop systoled; systemctl start systemd-journald'); // the lab's machines boot without it
+      await sh('n1', 'systemctl stop systoled');
       const printed = await sh('n1', 'systole cluster init --name demo --address 10.77.0.1 --nodes n1,n2 --two-node');
       await sh('n2', `systole cluster join ${/systole1\.\S+/.exec(printed)?.[0]} --address 10.77.0.2`);
       await sh('n1', 'cp /etc/systole/systole.yaml /run/good.yaml; echo "timing: fast" >>/etc/systole/systole.yaml');
