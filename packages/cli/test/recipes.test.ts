@@ -1,3 +1,4 @@
+import { allPrimitives } from '@systole/cib';
 import type { AgentDescription } from '@systole/ra';
 import { describe, expect, test } from 'vitest';
 import { lint } from '@systole/diagnostics/lint/lint';
@@ -55,6 +56,18 @@ describe('a recipe', () => {
     const values = readParameters(named('fence-ipmi'), ['node=n1', 'bmc=b', 'user=u', 'password=a"b;c']);
     const [device] = configured(`node 1: n1\n${fill(named('fence-ipmi'), values)}`).resources;
     expect(device?.parameters[0]?.pairs.find(({ name }) => name === 'password')?.value).toBe('a"b;c');
+  });
+
+  test('keeps a value inside a quoted string in one word', () => {
+    const values = readParameters(named('nfs'), [
+      String.raw`device=/dev/a\x20"b`,
+      'clients=10.0.0.0/24',
+      'ip=10.0.0.100',
+    ]);
+    const [disk] = allPrimitives(configured(fill(named('nfs'), values)).resources);
+    expect(disk?.meta[0]?.pairs.find(({ name }) => name === 'standby-check')?.value).toBe(
+      String.raw`test -b '/dev/a\x20"b'`,
+    );
   });
 
   test('completes by name under script and template', () => {

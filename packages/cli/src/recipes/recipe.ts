@@ -1,6 +1,6 @@
 /**
  * A recipe is a configuration template. `{name}` is replaced by a value; `{name? words {name}}` is included only if the
- * value is given.
+ * value is given. A placeholder may also be part of a string in double quotes.
  */
 import { SystoleError } from '@systole/kernel';
 import { quote } from '@systole/language/quote';
@@ -66,16 +66,20 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
 
 /** Returns the recipe's configuration text with all placeholders replaced. */
 export function fill(recipe: Recipe, values: ReadonlyMap<string, string>): string {
-  const gap = (text: string): string =>
-    text.replace(/\{(\w+)\}/g, (_, name: string) => {
-      const value = values.get(name);
-      if (value === undefined) throw new Error(`recipe ${recipe.name} uses ${name}, which has no value`);
-      return quote(value);
-    });
+  const valueOf = (name: string): string => {
+    const value = values.get(name);
+    if (value === undefined) throw new Error(`recipe ${recipe.name} uses ${name}, which has no value`);
+    return value;
+  };
+  // A quoted string is one word, whatever its placeholders contain.
+  const substitute = (text: string): string =>
+    text.replace(/"([^"]*)"|\{(\w+)\}/g, (_, quoted: string | undefined, name: string) =>
+      quote(quoted?.replace(/\{(\w+)\}/g, (__, inner: string) => valueOf(inner)) ?? valueOf(name)),
+    );
   const chosen = recipe.text.replace(/\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g, (_, name: string, words: string) =>
     values.has(name) ? words : '',
   );
-  return gap(chosen)
+  return substitute(chosen)
     .split('\n')
     .map((line) => line.trimEnd())
     .filter((line) => line !== '')

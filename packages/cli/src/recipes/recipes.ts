@@ -71,7 +71,7 @@ const database: Recipe = {
     address,
     ...addressOptions,
   ],
-  text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
+  text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} meta standby-files={directory} standby-check="test -b '{device}'" op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
 primitive {id}-server systemd:{service} op start timeout=120s interval=0 op stop timeout=120s interval=0 op monitor interval=20s timeout=60s
 ${vipLine('{id}-ip')}
 group {id} {id}-fs {id}-server {id}-ip`,

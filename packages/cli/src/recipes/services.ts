@@ -41,7 +41,7 @@ const postgresql: Recipe = {
     op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
     op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
 clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 \\
-    standby-files=/etc/postgresql/{version}/main/pg_hba.conf
+    standby-files="/etc/postgresql/{version}/main/pg_hba.conf /etc/postgresql/{version}/main/conf.d"
 ${addressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
 order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`,
@@ -53,7 +53,7 @@ const haproxy: Recipe = {
   details: 'HAProxy must not start at boot, and must listen on all addresses (bind :80).',
   parameters: [named('id', 'clone', 'proxies'), named('server_id', 'server', 'proxy'), ...addressParameters],
   text: `primitive {server_id} systemd:haproxy \\
-    meta standby-files=/etc/haproxy \\
+    meta standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg" \\
     op monitor interval=5s timeout=100s op start timeout=100s op stop timeout=100s
 clone {id} {server_id} meta interleave=true migration-threshold=3
 ${addressLines}
@@ -65,8 +65,8 @@ const nfs: Recipe = {
   name: 'nfs',
   summary: "the kernel's NFS server on a shared disk, with a floating IP address",
   details:
-    'The file system must have a directory named data, which is exported. The server must not start at boot. Only fencing\n' +
-    'keeps two nodes from mounting the disk.',
+    'Prepare the nodes and the disk first, as examples/nfs/README.md describes. Clients mount IP:/ with NFSv4, which is the\n' +
+    'directory named data on the disk. Only fencing keeps two nodes from mounting the disk.',
   parameters: [
     named('id', 'group', 'nfs'),
     { name: 'device', meaning: 'the shared block device', kind: 'path' },
@@ -77,13 +77,14 @@ const nfs: Recipe = {
   ],
   text: `primitive {id}-disk ocf:heartbeat:Filesystem \\
     params device={device} directory={directory} fstype={fstype} \\
-    meta standby-files={directory} \\
+    meta standby-files={directory} standby-check="test -b '{device}'" \\
     ${fileSystemOperations}
 primitive {id}-server ocf:heartbeat:nfsserver \\
-    params nfs_shared_infodir={directory}/.nfs \\
+    params nfs_shared_infodir="{directory}/.nfs" nfsv4_only=true nfs_server_scope={ip} \\
+    meta standby-files=/etc/nfs.conf.d \\
     op monitor interval=20s timeout=30s op start timeout=60s op stop timeout=60s
 primitive {id}-export ocf:heartbeat:exportfs \\
-    params clientspec={clients} options=rw,no_root_squash directory={directory}/data fsid=1 \\
+    params clientspec={clients} options=rw,no_root_squash directory="{directory}/data" fsid=0 \\
     op monitor interval=20s timeout=30s op start timeout=40s op stop timeout=120s
 ${addressLines}
 group {id} {id}-disk {id}-server {id}-export {address_id}`,
@@ -105,12 +106,13 @@ const drbd: Recipe = {
     ...addressParameters,
   ],
   text: `primitive {resource}-copy ocf:linbit:drbd params drbd_resource={resource} \\
-    meta standby-files=/etc/drbd.d \\
+    meta standby-files=/etc/drbd.d standby-check="modprobe --dry-run drbd" \\
     op start timeout=240s op stop timeout=100s op promote timeout=90s op demote timeout=90s \\
     op monitor interval=20s role=Promoted timeout=20s \\
     op monitor interval=21s role=Unpromoted timeout=20s
 clone {clone_id} {resource}-copy meta promotable=true notify=true interleave=true clone-max=2
 primitive {filesystem_id} ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} \\
+    meta standby-files={directory} \\
     ${fileSystemOperations}
 ${addressLines}
 group {id} {filesystem_id} {address_id}
