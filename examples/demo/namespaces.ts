@@ -37,7 +37,7 @@ async function play(lab: Lab, narrator: Narrator): Promise<number> {
   await Promise.all(nodes.map((node) => lab.startDaemon(node)));
   await lab.settled(nodes);
 
-  narrator.heading('Loading examples/web/web.crm: a web server behind a floating IP address, with power fencing');
+  narrator.heading('Loading examples/demo/web.crm: a web server behind a floating IP address, with power fencing');
   narrator.resetClock();
   await configure(lab);
   const first = await until('the service runs', async () => activeNode(await lab.status('n1')), 60_000);
@@ -89,7 +89,7 @@ async function play(lab: Lab, narrator: Narrator): Promise<number> {
 }
 
 async function configure(lab: Lab): Promise<void> {
-  const text = await readFile(join(root, 'examples', 'web', 'web.crm'), 'utf8');
+  const text = await readFile(join(root, 'examples', 'demo', 'web.crm'), 'utf8');
   const here = text.replaceAll('/run/lab/power.sock', lab.power.socketPath);
   const file = lab.file('web.crm', here);
   await lab.systole('n1', 'configure', 'load', 'update', await file);

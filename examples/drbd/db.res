@@ -1,19 +1,20 @@
-# /etc/drbd.d/db.res, identical on both nodes.
+# /etc/drbd.d/db.res, identical on both nodes. It is for DRBD 8.4, which is part of Debian's kernel.
 resource db {
     device    /dev/drbd0;
-    disk      /dev/mapper/db;
+    disk      /dev/sdb;
     meta-disk internal;
-    protocol  C;    # a write is done when both have it
+    protocol  C;    # a write completes when both nodes have it
 
-    net {
-        # With DRBD 8.4, this line belongs in a `disk` section.
+    disk {
+        # With DRBD 9, this line belongs in a `net` section.
         fencing resource-and-stonith;
     }
     handlers {
-        # With DRBD 8.4 these are crm-fence-peer.sh and crm-unfence-peer.sh.
-        fence-peer          "/usr/lib/drbd/crm-fence-peer.9.sh";
-        after-resync-target "/usr/lib/drbd/crm-unfence-peer.9.sh";
+        # With DRBD 9, these are crm-fence-peer.9.sh and crm-unfence-peer.9.sh.
+        fence-peer          "/usr/lib/drbd/crm-fence-peer.sh";
+        after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh";
     }
-    on n1 { address 10.77.1.1:7789; node-id 1; }
-    on n2 { address 10.77.1.2:7789; node-id 2; }
+    # Use a dedicated link if you have one. With DRBD 9, add `node-id 1;` and `node-id 2;`.
+    on n1 { address 10.77.0.1:7789; }
+    on n2 { address 10.77.0.2:7789; }
 }

@@ -1,7 +1,7 @@
 /**
  * A machine with its own kernel (User-Mode Linux), for features that the host's kernel lacks, such as IPVS. It joins a
- * lab alongside namespace machines, and its power is cut in the same way. It sees the host's files. Its writes stay in
- * memory, except in its own directory, which survives a power cut.
+ * lab alongside namespace machines, and its power is cut in the same way. Unless it boots from an image, it sees the host's
+ * files, and its writes stay in memory, except in its own directory, which survives a power cut.
  *
  * Commands reach it over a private link that is not part of the lab's networks, where each connection to a port runs
  * one command.
@@ -27,6 +27,10 @@ export interface KernelMachineOptions {
   readonly memory?: string;
   /** A file that becomes the machine's /dev/ubda. Several machines can share it. */
   readonly disk?: string;
+  /** A root disk from `kernel-image`, which the machine boots with systemd. `disk` is then /dev/ubdb, and also /dev/sdb. */
+  readonly image?: string;
+  /** A directory of the host that is mounted at the same path. */
+  readonly shared?: string;
 }
 
 /**
@@ -79,7 +83,7 @@ export class KernelMachine extends Machine {
   }
 
   override async boot(): Promise<void> {
-    const { folder, networks, memory = '384M', sockets = [], number, disk } = this.#options;
+    const { folder, networks, memory = '384M', sockets = [], number, disk, image } = this.#options;
     const [ours, own] = this.#ends;
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'command'), this.#firstProgram());
@@ -107,10 +111,15 @@ export class KernelMachine extends Machine {
       ]);
     this.#relays = relays.map((ends) => start(this.#atSwitch('socat', ...ends), () => undefined));
     const lab = join(root, 'test', 'lab', 'guest');
-    const isolated = [...ahead, 'chrt', '-r', '1', 'unshare', '--pid', '--fork', '--kill-child=KILL', '--mount-proc'];
+    // A full boot keeps a CPU busy for too long to run it ahead of the host's other processes.
+    const priority = image === undefined ? [...ahead, 'chrt', '-r', '1'] : ['setsid'];
+    const isolated = [...priority, 'unshare', '--pid', '--fork', '--kill-child=KILL', '--mount-proc'];
     const kernel = ['linux.uml', 'noreboot', `mem=${memory}`, `umid=${this.name}-${number}`, `uml_dir=${folder}/uml`];
-    if (disk !== undefined) kernel.push(`ubd0cs=${disk}`);
-    const files = ['root=/dev/root', 'rootfstype=hostfs', 'rootflags=/', 'ro', `init=${lab}/init`];
+    if (disk !== undefined) kernel.push(`ubd${image === undefined ? 0 : 1}cs=${disk}`);
+    const files =
+      image === undefined
+        ? ['root=/dev/root', 'rootfstype=hostfs', 'rootflags=/', 'ro', `init=${lab}/init`]
+        : [`ubd0=${image}`, 'root=/dev/ubda', 'rootfstype=ext4', 'rw', `systemd.hostname=${this.name}`];
     const console = ['con=null', 'con0=null,fd:1', 'quiet', 'loglevel=3', `GUEST_SHARED=${folder}`];
     const said: string[] = [];
     const power = start(
@@ -128,21 +137,22 @@ export class KernelMachine extends Machine {
         if (!this.isOn) throw new Error(`${this.name} did not boot: ${said.join('\n')}`);
         return (await this.tryRun(['true'], { timeoutMs: 2000 })).code === 0;
       },
-      60_000,
+      image === undefined ? 60_000 : 180_000,
       100,
     );
   }
 
   /** The machine's boot script, which names its interfaces and listens for commands. */
   #firstProgram(): string {
-    const { networks, sockets = [], disk, forwardsApi = false } = this.#options;
+    const { networks, sockets = [], disk, image, shared, forwardsApi = false } = this.#options;
     const [ours, own] = this.#ends;
     return [
       `hostname ${this.name}`,
       'modprobe ipv6',
       'mkdir -p /run/resource-agents /run/lock',
       // Machines that share a disk also use DLM, whose device nodes are created by udev.
-      ...(disk === undefined ? [] : ['/lib/systemd/systemd-udevd --daemon']),
+      ...(disk === undefined || image !== undefined ? [] : ['/lib/systemd/systemd-udevd --daemon']),
+      ...(shared === undefined ? [] : [`mkdir -p ${shared}`, `mount -t hostfs -o ${shared} hostfs ${shared}`]),
       `ip address add ${own}/30 dev vec0`,
       'ip link set vec0 up',
       ...networks.map((network, index) => `ip link set vec${index + 1} name ${network.nic}`),

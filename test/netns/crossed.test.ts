@@ -30,7 +30,10 @@ const prepare = [
 describe.skipIf(reason !== undefined)('two services on opposite nodes, as in examples/crossed-pair', () => {
   test('run apart while both nodes are online, together on the survivor, and apart again', async () => {
     // Remove the time-based failback rule: this test is only about placement.
-    const text = (await example('crossed-pair/crossed.crm')).replace(/^rsc_defaults .*\n/gmu, '');
+    const text = (await example('crossed-pair/crossed.crm', { 'systemd:nginx': 'lsb:nginx' })).replace(
+      /^rsc_defaults .*\n/gmu,
+      '',
+    );
     await using cluster = await openCluster(`${text}rsc_defaults resource-stickiness=0\n`, {
       nodes,
       quorum: { two_node: true },

@@ -6,7 +6,16 @@ import { describe, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { address, notHere, openCluster } from './cluster.ts';
-import { makeDisks, pafDisks, personalise, prepare, programs, query, startWriter } from './postgresql.ts';
+import {
+  makeDisks,
+  pafDisks,
+  pafInDataDirectory,
+  personalise,
+  prepare,
+  programs,
+  query,
+  startWriter,
+} from './postgresql.ts';
 
 const missing = [`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsqlms'].find((path) => !existsSync(path));
 const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
@@ -23,7 +32,9 @@ describe.skipIf(reason !== undefined)('PostgreSQL under PAF, as in examples/post
         const disks = pafDisks(work);
         const { nodes } = disks;
         await makeDisks(disks, true);
-        await using cluster = await openCluster(await example('postgresql/paf.crm'), { prepare: prepare(work) });
+        await using cluster = await openCluster(await example('postgresql/paf.crm', pafInDataDirectory), {
+          prepare: prepare(work),
+        });
         const { lab } = cluster;
         const followers = (count: number): Promise<unknown> =>
           lab.until(

@@ -25,6 +25,12 @@ export const inDataDirectory = {
     'socketdir=/run/postgresql',
 };
 
+/** The same for PAF. */
+export const pafInDataDirectory = {
+  'start_opts="-c config_file=/etc/postgresql/15/main/postgresql.conf"': '',
+  'standby-files=/etc/postgresql/15/main/conf.d/cluster.conf': '',
+};
+
 /** The server settings that `ocf:heartbeat:pgsql` requires. */
 export const pgsqlDisks = (work: string): Disks => ({
   work,

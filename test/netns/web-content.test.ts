@@ -29,7 +29,7 @@ describe.skipIf(reason !== undefined)('the same files on all nodes, as in exampl
       // Each machine has its own disk, which survives a power cut.
       const ownDisk = `mkdir -p ${disks}/$(hostname)/www && mount --bind ${disks}/$(hostname) /srv &&`;
       try {
-        const configuration = await example('web-content/web-content.crm', { 'lsb:nginx': 'ocf:systole:dummy' });
+        const configuration = await example('web-content/web-content.crm', { 'systemd:nginx': 'ocf:systole:dummy' });
         await using cluster = await openCluster(configuration, {
           prepare: ownDisk,
           agents: [join(root, 'examples', 'web-content')],
@@ -98,6 +98,6 @@ describe.skipIf(reason !== undefined)('the same files on all nodes, as in exampl
       },
     });
     expect(code).toBe(5); // not installed: the cluster tries other nodes
-    expect(stderr).toContain('/srv/none is not there: make it, or mount it');
+    expect(stderr).toContain('/srv/none does not exist: create it, or mount it');
   });
 });

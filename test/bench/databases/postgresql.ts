@@ -9,6 +9,7 @@ import {
   inDataDirectory,
   makeDisks,
   pafDisks,
+  pafInDataDirectory,
   personalise,
   pgsqlDisks,
   prepare,
@@ -98,7 +99,7 @@ export async function paf(work: string): Promise<Database> {
   return {
     ...common,
     nodes: disks.nodes,
-    configuration: await example('postgresql/paf.crm'),
+    configuration: await example('postgresql/paf.crm', pafInDataDirectory),
     prepare: prepare(work),
     isWhole,
     move: ({ lab }, from, to) => lab.systole(from, 'resource', 'move', 'database', to),

@@ -1,0 +1,112 @@
+/** Follows the READMEs of the examples whose databases replicate themselves. */
+import { expect, test } from 'vitest';
+import { AcknowledgedWrites } from '../lab/acknowledged-writes.ts';
+import { describeExamples, ExampleCluster } from './example-cluster.ts';
+
+const psql = 'PGPASSWORD=secret PGCONNECT_TIMEOUT=2 timeout 10 psql -h 10.77.0.100 -U app -qtAc';
+const redis = 'REDISCLI_AUTH=secret timeout 5 redis-cli -h 10.77.0.100';
+
+/** Starts a client. @returns a check that it can write, and that no acknowledged write has been lost. */
+async function startClient(cluster: ExampleCluster, write: string, read: string): Promise<() => Promise<void>> {
+  const writes = new AcknowledgedWrites(cluster.lab.client, write);
+  await writes.continue();
+  return async () => {
+    await writes.continue();
+    expect(await writes.lost(() => cluster.sh('client', read))).toEqual([]);
+  };
+}
+
+async function startPostgresqlClient(cluster: ExampleCluster): Promise<() => Promise<void>> {
+  await cluster.sh('client', `${psql} 'CREATE TABLE orders (number INT)'`);
+  return startClient(cluster, `${psql} "INSERT INTO orders VALUES ($i)"`, `${psql} 'SELECT number FROM orders'`);
+}
+
+describeExamples(() => {
+  test('postgresql keeps every acknowledged row through a power cut, a rejoin and a switchover', async () => {
+    await using cluster = await ExampleCluster.open('postgresql', { nodes: ['n1', 'n2'], section: 'Set up' });
+    const synchronized = (standby: string): Promise<void> =>
+      cluster.eventually(async () =>
+        expect(await cluster.sh(standby, `systole node attribute ${standby} show pgsql-data-status`)).toContain(
+          'STREAMING|SYNC',
+        ),
+      );
+    await cluster.follow('Set up');
+    await cluster.expectNoWarnings();
+    const first = await cluster.holderOf('address');
+    const second = first === 'n1' ? 'n2' : 'n1';
+    await synchronized(second);
+    await cluster.expectHealthy();
+    const expectNoLoss = await startPostgresqlClient(cluster);
+
+    await cluster.powerOff(first);
+    await expectNoLoss();
+    expect(await cluster.holderOf('address')).toBe(second);
+
+    await cluster.eventually(async () =>
+      expect((await cluster.trySh(second, 'systole status')).stdout).toContain('PGSQL.lock'),
+    );
+    await cluster.follow('Rejoin a failed primary', { 'the failed primary': [first] });
+    await synchronized(first);
+    await cluster.expectHealthy();
+
+    await cluster.sh(second, 'systole --wait node standby; rm /var/lib/pgsql/tmp/PGSQL.lock; systole node online');
+    await cluster.holderOf('address', second);
+    await synchronized(second);
+    await expectNoLoss();
+  });
+
+  test('postgresql with PAF keeps every acknowledged row through a power cut, a rejoin and a switchover', async () => {
+    await using cluster = await ExampleCluster.open('postgresql', {
+      nodes: ['n1', 'n2', 'n3'],
+      section: 'Install PAF',
+      formsCluster: false,
+    });
+    await cluster.follow('Install PAF');
+    await cluster.form();
+    await cluster.follow('Set up PAF');
+    await cluster.expectNoWarnings();
+    await cluster.expectHealthy();
+    const expectNoLoss = await startPostgresqlClient(cluster);
+
+    await cluster.powerOff('n1');
+    await expectNoLoss();
+    expect(cluster.lab.machine('n1').isOn).toBe(false);
+
+    await cluster.follow('Rejoin a failed primary with PAF');
+    await cluster.lab.boot('n1');
+    await cluster.lab.settled(['n1', 'n2', 'n3']);
+    await cluster.follow('Clone the failed primary');
+    await cluster.eventually(async () =>
+      expect(await cluster.sh('client', `${psql} 'SELECT count(*) FROM pg_stat_replication'`)).toBe('2'),
+    );
+    await cluster.expectHealthy();
+
+    await cluster.eventually(() => cluster.sh('n2', 'systole resource move database n1'));
+    await expectNoLoss();
+    expect(await cluster.holderOf('address')).toBe('n1');
+    expect(await cluster.fencedNodes()).toEqual(['n1']);
+  });
+
+  test('redis keeps every write that both replicas have through a switchover and a power cut', async () => {
+    await using cluster = await ExampleCluster.open('redis', { nodes: ['n1', 'n2', 'n3'] });
+    await cluster.follow('Set up');
+    await cluster.expectNoWarnings();
+    await cluster.expectHealthy();
+    // WAIT covers only the writes of its own connection.
+    const write = `[ "$(printf 'SADD orders %s\\nWAIT 2 1000\\n' $i | ${redis} | xargs)" = '1 2' ]`;
+    const expectNoLoss = await startClient(cluster, write, `${redis} SMEMBERS orders`);
+
+    const first = await cluster.holderOf('address');
+    await cluster.sh(first, 'systole --wait node standby; systole --wait node online');
+    const second = await cluster.holderOf('address', first);
+    await expectNoLoss();
+
+    await cluster.powerOff(second);
+    const third = await cluster.holderOf('address', second);
+    expect(cluster.lab.machine(second).isOn).toBe(false);
+    await cluster.lab.boot(second);
+    await expectNoLoss();
+    await cluster.expectHealthy();
+    expect(await cluster.holderOf('address')).toBe(third);
+  });
+});
