@@ -37,6 +37,8 @@ describe.skipIf(reason !== undefined)('the same files on all nodes, as in exampl
         const { lab } = cluster;
         const nodes = ['n1', 'n2', 'n3'];
         const written: { readonly name: string; readonly at: number }[] = [];
+        /** Files that were written too shortly before a failure to be replicated. Later rounds cannot expect them. */
+        const lost = new Set<string>();
         const read = async (node: string, name: string): Promise<string> =>
           (await lab.machine(node).tryRun(['cat', `/srv/www/${name}`])).stdout;
 
@@ -67,8 +69,11 @@ describe.skipIf(reason !== undefined)('the same files on all nodes, as in exampl
           await lab.powerOff(writer);
           const next = await cluster.runsOn('address', others[0], writer);
           expect(next).not.toBe(writer);
-          for (const { name, at } of written)
-            if (lostAt - at > copiedWithinMs) expect(await read(next, name), `${name} on ${next}`).toBe(content(name));
+          for (const { name, at } of written.filter((file) => !lost.has(file.name))) {
+            const found = await read(next, name);
+            if (lostAt - at > copiedWithinMs) expect(found, `${name} on ${next}`).toBe(content(name));
+            else if (found === '') lost.add(name);
+          }
           await cluster.boot(writer);
           await lab.settled(nodes);
           await until(
