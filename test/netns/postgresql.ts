@@ -55,6 +55,7 @@ export const pafDisks = (work: string): Disks => ({
     "synchronous_standby_names = 'ANY 1 (*)'",
     "wal_keep_size = '64MB'",
     "wal_retrieve_retry_interval = '500ms'",
+    "wal_receiver_status_interval = '1s'",
     'shared_buffers = 16MB',
   ],
   own: (node) => [`primary_conninfo = 'host=${address} user=postgres application_name=${node} connect_timeout=2'`],
