@@ -53,18 +53,21 @@ describe.skipIf(isSkipped)('patching', () => {
     ['two nodes and a witness', ['n1', 'n2']],
   ] as const)('%s reboot in turn, and lose no row', { timeout }, async ([, nodes]) => {
     await using cluster = await PatchedCluster.open(debianPackage, { nodes, hasDatabase: true });
-    for (const round of [1, 2]) {
-      for (const [resource, member] of [
-        ['web', 'www'],
-        ['database', 'primary-address'],
-      ] as const) {
-        const host = await cluster.hostOf(member);
-        await cluster.measure(`planned move ${round} of ${resource}`, async () => {
-          await cluster.run('n1', `systole --wait resource move ${resource} ${nodes.find((node) => node !== host)}`);
-          await cluster.untilStatus(healthy);
-        });
-      }
+    for (const [resource, member] of [
+      ['web', 'www'],
+      ['database', 'primary-address'],
+    ] as const) {
+      const host = await cluster.hostOf(member);
+      await cluster.measure(`planned move of ${resource}`, async () => {
+        await cluster.run('n1', `systole --wait resource move ${resource} ${nodes.find((node) => node !== host)}`);
+        await cluster.untilStatus(healthy);
+      });
     }
+    const primary = await cluster.hostOf('primary-address');
+    await cluster.measure('standby of the primary', async () => {
+      await cluster.run('n1', `systole --wait node standby ${primary}\nsystole --wait node online ${primary}`);
+      await cluster.untilStatus(healthy);
+    });
     const before = await cluster.bootIds();
     await cluster.measure('systole node reboot on all nodes', async () => {
       await startOnAll(cluster, `systole node reboot --run 'echo updated'`);
