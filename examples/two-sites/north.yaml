@@ -1,5 +1,5 @@
 site:
   name: north
   voters:
-    south: [10.79.0.2] # the addresses of that site's nodes
-    arbiter: [10.79.0.3]
+    south: [198.51.100.3, 198.51.100.4] # all nodes of that site
+    arbiter: [203.0.113.5]

@@ -1,5 +1,5 @@
 site:
   name: south
   voters:
-    north: [10.79.0.1] # the addresses of that site's nodes
-    arbiter: [10.79.0.3]
+    north: [192.0.2.1, 192.0.2.2] # all nodes of that site
+    arbiter: [203.0.113.5]

@@ -93,7 +93,9 @@ property fencing-enabled=true systole-bundles=true`;
 
   test('restarts its web server in the container, and starts its replica elsewhere after the host is fenced', async () => {
     await using podman = await Podman.with({ web });
-    await using cluster = await openCluster(await example('bundle/web.crm'), { prepare: podman.prepare });
+    await using cluster = await openCluster(await example('bundle/web.crm', { '/srv/www': '/usr/share/nginx/html' }), {
+      prepare: podman.prepare,
+    });
     const { lab } = cluster;
     const [first, second] = [await page(lab, address), await page(lab, '10.77.0.101')];
     expect([first, second]).toEqual([expect.stringMatching(/^web-0 /), expect.stringMatching(/^web-1 /)]);
@@ -120,6 +122,7 @@ property fencing-enabled=true systole-bundles=true`;
   test.runIf(isThorough)('keeps its service when the executor and the daemon crash, and stops gracefully', async () => {
     await using podman = await Podman.with({ web, bare: { without: ['sh'] } });
     const text = await example('bundle/web.crm', {
+      '/srv/www': '/usr/share/nginx/html',
       'replicas=2': 'replicas=1',
       'socket=POWER': 'socket=POWER pcmk_delay_base=60s',
     });

@@ -3,22 +3,16 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { run } from '../lab/command.ts';
+import { debian13Root } from '../lab/debian-13.ts';
 import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { corosyncConf } from '../lab/pacemaker.ts';
 import { nginxImage, packImage } from '../lab/podman.ts';
-import { buildDebianPackage, buildNamesPackage, labCache } from '../support/build.ts';
+import { buildDebianPackage, buildNamesPackage } from '../support/build.ts';
 import { read } from '../support/repository.ts';
 import { address, notHere } from './cluster.ts';
 import { eventually, follow } from './manual-steps.ts';
 
-const base = join(labCache, 'trixie');
-const packages =
-  `systemd dbus iproute2 procps curl hostname kmod nftables iptables nginx pacemaker pacemaker-cli-utils corosync pcs
-  resource-agents fence-agents-ipmilan ipmitool podman runc busybox-static openssl firewalld dlm-controld`.split(
-    /\s+/u,
-  );
 const nodes = ['n1', 'n2'];
 const timeout = 600_000;
 
@@ -39,9 +33,10 @@ const shellOf =
 const request = (at: string): string => `curl -sf -m 2 http://${at}/`;
 
 describe.skipIf(notHere !== undefined || process.env['LAB_DEBIAN13'] !== '1')('on Debian 13', () => {
+  let base: string;
   let debianPackage: string;
   beforeAll(async () => {
-    await run([join(import.meta.dirname, '../lab/debian-root'), 'trixie', base, ...packages], { timeoutMs: 1_500_000 });
+    base = await debian13Root();
     debianPackage = await buildDebianPackage();
   }, 1_800_000);
 
@@ -103,7 +98,7 @@ describe.skipIf(notHere !== undefined || process.env['LAB_DEBIAN13'] !== '1')('o
     mkdirSync(join(shared, 'image'));
     await packImage(join(shared, 'image'), nginxImage);
     for (const node of nodes)
-      await sh(node, `${podmanSettings}podman import --quiet ${shared}/image.tar localhost/web`);
+      await sh(node, `${podmanSettings}podman import --quiet ${shared}/image.tar localhost/web; mkdir -p /srv/www`);
     const [bundle] = /^primitive www.*?^ +primitive www$/msu.exec(read('examples/bundle/web.crm')) ?? [];
     await sh('n1', 'systole --wait resource stop web; systole configure delete web address www');
     await sh('n1', `systole --wait configure <<'END'\n${bundle}\ncommit\nEND`);

@@ -59,6 +59,9 @@ const packagesIn = (markdown: string): readonly string[] =>
     .flatMap(([, words = '']) => words.trim().split(/\s+/u))
     .filter((word) => /^[a-z0-9][a-z0-9.+-]*$/u.test(word));
 
+/** The packages that all examples need. */
+export const commonPackages = (): readonly string[] => packagesIn(read('examples/README.md'));
+
 /**
  * If the README installs packages, the machines have only those and the ones that all examples need. Otherwise they have the
  * host's programs.
@@ -68,7 +71,7 @@ async function openMachines(readme: string, { nodes, install, kernels }: Example
   const packages = packagesIn(readme);
   if (packages.length === 0 || install?.base !== undefined)
     return openInstalledMachines(built, nodes, { firmwareS, ...install });
-  const common = packagesIn(read('examples/README.md'));
+  const common = commonPackages();
   if (kernels !== undefined)
     return openInstalledKernelMachines(built, nodes, await debianRoot(common, labPackages, packages), kernels);
   const base = await debianRoot(common, packages);
@@ -79,8 +82,11 @@ export class ExampleCluster implements AsyncDisposable {
   readonly machines: InstalledMachines;
   readonly boards: ManagementBoards;
   /** The copy of the example, with the lab's addresses, in which the nodes' scripts run. */
-  readonly directory: string;
-  readonly #page: string;
+  get directory(): string {
+    return join(this.machines.shared, this.#name);
+  }
+
+  #name: string;
   readonly #options: ExampleOptions;
   /** Every script with its output, and finally the state of the machines. It is printed if the test fails. */
   readonly #transcript: string[] = [];
@@ -90,8 +96,7 @@ export class ExampleCluster implements AsyncDisposable {
   private constructor(name: string, options: ExampleOptions, machines: InstalledMachines) {
     this.machines = machines;
     this.boards = new ManagementBoards(machines.lab);
-    this.directory = join(machines.shared, name);
-    this.#page = `examples/${name}/README.md`;
+    this.#name = name;
     this.#options = options;
   }
 
@@ -103,7 +108,7 @@ export class ExampleCluster implements AsyncDisposable {
     onTestFailed(() => void process.stderr.write(cluster.#transcript.join('')));
     try {
       await cluster.boards.open();
-      await cluster.#copy(join(root, 'examples', name));
+      await cluster.continueWith(name);
       if (options.formsCluster !== false) await cluster.form();
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
@@ -114,6 +119,10 @@ export class ExampleCluster implements AsyncDisposable {
 
   get lab(): Lab {
     return this.machines.lab;
+  }
+
+  get #page(): string {
+    return `examples/${this.#name}/README.md`;
   }
 
   get #members(): readonly string[] {
@@ -127,21 +136,22 @@ export class ExampleCluster implements AsyncDisposable {
     );
   }
 
-  async #copy(source: string): Promise<void> {
-    await cp(source, this.directory, { recursive: true });
+  /** Switches to an example that builds on the current one. */
+  async continueWith(name: string): Promise<void> {
+    this.#name = name;
+    await cp(join(root, 'examples', name), this.directory, { recursive: true });
     const entries = await readdir(this.directory, { recursive: true, withFileTypes: true });
     for (const path of entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name)))
       await writeFile(path, this.#withLabAddresses(await readFile(path, 'utf8')));
   }
 
-  /** Forms the cluster as the top-level README does. */
-  async form(): Promise<void> {
-    const members = this.#members;
+  /** Forms a cluster as the top-level README does. `options` are added to `systole cluster init`. */
+  async form(name = 'lab', members = this.#members, options = ''): Promise<void> {
     const [first = '', ...others] = members;
     const quorum = members.length === 2 ? '--two-node' : '';
     const created = await this.sh(
       first,
-      `systole cluster init --name lab --address ${this.lab.address(first)} --nodes ${members.join()} ${quorum}`,
+      `systole cluster init --name ${name} --address ${this.lab.address(first)} --nodes ${members.join()} ${quorum} ${options}`,
     );
     const [token] = /systole1\.\S+/u.exec(created) ?? [];
     await Promise.all(
@@ -213,12 +223,17 @@ export class ExampleCluster implements AsyncDisposable {
   }
 
   /** Cuts a node's power, and waits until the cluster has fenced it through its BMC. */
-  async powerOff(node: string): Promise<void> {
+  powerOff(node: string): Promise<void> {
+    return this.fail(node, () => this.lab.powerOff(node));
+  }
+
+  /** Injects a fault, and waits until the cluster has fenced the node through its BMC. */
+  async fail(node: string, inject: () => Promise<void>): Promise<void> {
     const fenced = async (): Promise<number> => (await this.fencedNodes()).filter((one) => one === node).length;
     this.#poweredOff.add(node);
     const before = await fenced();
-    await this.lab.powerOff(node);
-    this.#record(`${node} has lost power`);
+    await inject();
+    this.#record(`${node} has failed`);
     await this.eventually(async () => expect(await fenced()).toBeGreaterThan(before));
   }
 

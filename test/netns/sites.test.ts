@@ -2,12 +2,10 @@
  * Two clusters and an arbiter that lease a ticket. It can be moved gracefully, and fails over when its site is
  * isolated.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { run, until } from '../lab/command.ts';
-import { example } from '../lab/example.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { Network } from '../lab/network.ts';
 import { root } from '../support/repository.ts';
@@ -15,26 +13,19 @@ import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
 
-/** A section of one of the example's configuration files, with the key path replaced. */
-async function section(file: string, name: string, key: string): Promise<object> {
-  const written = parse(await readFile(join(root, 'examples', 'two-sites', `${file}.yaml`), 'utf8')) as Record<
-    string,
-    object
-  >;
-  return { [name]: { ...written[name], key } };
-}
-
 const addresses = { north: '10.79.0.1', south: '10.79.0.2', arbiter: '10.79.0.3' } as const;
 type Site = 'north' | 'south';
 const other = { north: 'south', south: 'north' } as const;
 
-async function openSite(name: Site, key: string): Promise<TestCluster> {
-  const text = await example('two-sites/site.crm', {
-    'n1 n2 n3': name,
-    'lease=60s': 'lease=10s',
-    'after=90s': 'after=5s',
-  });
-  return openCluster(text, { nodes: [name], settings: await section(name, 'site', key) });
+function openSite(name: Site, key: string): Promise<TestCluster> {
+  const text = `
+primitive power stonith:fence_netns params socket=POWER pcmk_host_list=${name} op monitor interval=60s
+primitive db ocf:systole:dummy op monitor interval=10s op stop timeout=20s
+rsc_ticket db-in-T T: db loss-policy=stop
+property fencing-enabled=true ticket-auto=T ticket-lease=10s ticket-acquire-after=5s
+`;
+  const voters = { [other[name]]: [addresses[other[name]]], arbiter: [addresses.arbiter] };
+  return openCluster(text, { nodes: [name], settings: { site: { name, voters, key } } });
 }
 
 test.skipIf(notHere !== undefined)('sites lease a ticket, and the dependent service runs at only one', async () => {
@@ -64,7 +55,7 @@ test.skipIf(notHere !== undefined)('sites lease a ticket, and the dependent serv
     for (const site of ['north', 'south'] as const)
       await between.connect(clusters[site].lab.machine(site), `${addresses[site]}/24`);
     const file = join(north.lab.folder, 'arbiter.yaml');
-    await writeFile(file, JSON.stringify({ state: 'arbiter', ...(await section('arbiter', 'sites', key)) }));
+    await writeFile(file, JSON.stringify({ state: 'arbiter', sites: { name: 'arbiter', key } }));
     const said: string[] = [];
     arbiter.start([join(binaries, 'systole-arbiter'), '--config', file], (line) => said.push(line));
     await until('the arbiter is up', () => said.some((line) => line.includes('arbiter.ready')), 60_000);
