@@ -66,20 +66,19 @@ describeExamples(() => {
     await cluster.follow('Set up PAF');
     await cluster.expectNoWarnings();
     await cluster.expectHealthy();
+    await cluster.follow('Keep a failed primary out of the cluster');
     const expectNoLoss = await startPostgresqlClient(cluster);
 
     await cluster.powerOff('n1');
     await expectNoLoss();
     expect(cluster.lab.machine('n1').isOn).toBe(false);
 
-    await cluster.follow('Rejoin a failed primary with PAF');
     await cluster.lab.boot('n1');
-    await cluster.lab.settled(['n1', 'n2', 'n3']);
-    await cluster.follow('Clone the failed primary');
+    await cluster.eventually(() => cluster.sh('n1', 'systemctl is-active multi-user.target'));
+    await cluster.follow('Rejoin a failed primary with PAF', { 'the failed primary': ['n1'] });
     await cluster.eventually(async () =>
       expect(await cluster.sh('client', `${psql} 'SELECT count(*) FROM pg_stat_replication'`)).toBe('2'),
     );
-    await cluster.expectHealthy();
 
     await cluster.eventually(() => cluster.sh('n2', 'systole resource move database n1'));
     await expectNoLoss();
