@@ -19,7 +19,7 @@ import { startGuest } from '../lab/guest/guest.ts';
 import type { Figures, Layout } from './lvs-checks/guest.ts';
 
 const layouts: Readonly<Record<string, Layout & { readonly title: string }>> = {
-  shared: { title: '50 services on the same 10 hosts', services: 50, isShared: true, everyS: 3, deaths: 3 },
+  shared: { title: '50 services on the same 10 hosts', services: 50, isShared: true, everyS: 3, deaths: 5 },
   distinct: { title: '500 different servers', services: 50, isShared: false, everyS: 4, deaths: 0 },
   large: { title: '5000 different servers', services: 500, isShared: false, everyS: 40, deaths: 0 },
 };
