@@ -16,6 +16,7 @@ const maxWorkers = availableParallelism() + 1;
 /** Tests that wait for real timeouts, or simulate for a long time. `npm test` skips them, and `npm run test:all` runs them too. */
 const slow = [
   'packages/cli/test/commands/cluster/join.test.ts',
+  'packages/cli/test/examples.test.ts',
   'packages/compat/test/differential/**',
   'packages/daemon/test/host/disk/watch.test.ts',
   'packages/daemon/test/host/self-fencing/**',
@@ -53,6 +54,7 @@ const alone = [
   'booth',
   'cluster-file-system',
   'drbd',
+  'examples-storage',
   'director-pair',
   'ipvs',
   'scsi-fencing',
