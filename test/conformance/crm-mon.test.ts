@@ -43,7 +43,7 @@ const nothing: CommandContext = {
   isQuorate: true,
   timeZone: 'UTC',
   isCurrent: true,
-  wall: 0,
+  wall: Date.now(),
   status: () => ({ fencing: [] }) as unknown as StatusReport,
   clusterState: () => readClusterState(emptyCib, 0),
   changes: () => [],
