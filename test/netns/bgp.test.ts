@@ -46,6 +46,8 @@ describe.skipIf((notHere ?? missing) !== undefined)('an address that BIRD announ
     await lab.systole('n1', 'node', 'online', 'n2');
     await lab.machine('n1').run('birdc', 'disable', 'uplink');
     await probe.answeredBy('n2');
+    // With `allow-duplicates`, the new holder may respond before the old one has removed the address.
+    await lab.settled(nodes);
     expect(await lab.machine('n1').run('ip', 'address', 'show', 'to', address)).toBe('');
     await lab.machine('n1').run('birdc', 'enable', 'uplink');
 
