@@ -1,6 +1,7 @@
 /** Real daemons and services on machines whose state disk hangs or fails. */
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
+import { sleep } from '../lab/command.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 /** Each machine keeps its state on an ext4 file system of its own. */
@@ -69,4 +70,30 @@ describe.skipIf(notHere !== undefined)('a bad state disk', () => {
     expect(logged('node.fenced').filter((line) => !line.includes('n1'))).toEqual([]);
     expect(cluster.watch.overlaps()).toEqual([]);
   }, 240_000);
+
+  test('loses no acknowledged change after its node has applied one that it could not store', async () => {
+    await using cluster = await openCluster(web, { prepare, settings: { state: '/run/state/systole' } });
+    const { lab } = cluster;
+    const failing = ['n1', 'n2'];
+    await cluster.runsOn('www');
+    await lab.signalDaemon('n3', 'SIGTERM');
+    await lab.daemon('n3').ended;
+    await lab.systole('n1', 'configure', 'property', 'batch-limit=7');
+
+    for (const node of failing) await lab.machine(node).run('sh', '-c', turnReadOnly);
+    const since = lab.log.length;
+    const unacknowledged = lab.trySystole('n1', ['configure', 'property', 'migration-limit=8']);
+    await lab.until('the change is applied', () => lab.log.slice(since).some(({ event }) => event === 'cib.changed'));
+    await sleep(2000); // longer than the delay of the membership note
+    await Promise.all(failing.map((node) => lab.signalDaemon(node, 'SIGKILL')));
+    await Promise.all(failing.map((node) => lab.daemon(node).ended));
+    expect((await unacknowledged).code).not.toBe(0);
+
+    for (const node of failing)
+      await lab.machine(node).run('sh', '-c', 'umount /run/state && mount -o loop /run/state.img /run/state');
+    for (const node of [...failing, 'n3']) lab.restartDaemon(node);
+    await lab.settled([...failing, 'n3']);
+    expect(await lab.systole('n3', 'configure', 'show')).toContain('batch-limit=7');
+    expect(lab.log.filter(({ msg }) => msg.includes('out of date')).map(({ node }) => node)).toEqual([]);
+  });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newestCibHolderOf, dcOf, losersOf } from '../src/replication/newest-cib-and-dc.ts';
+import { newestCibHolderOf, dcOf, losersOf, withRemainingRecords } from '../src/replication/newest-cib-and-dc.ts';
 
 const member = (name: string, lineage: number, epoch: number, updates = 0, featureSet = 1) => ({
   name,
@@ -29,10 +29,20 @@ describe('members that have lost their CIB', () => {
     ...(lineage === undefined ? {} : { previous: { lineage, version: member(name, 0, lineage).version } }),
   });
 
-  test('are ignored if another member has a CIB', () => {
+  test('offer no CIB of their own if another member has a CIB', () => {
     const all = [lost('a', 9), member('b', 4, 3), lost('c')];
     expect(newestCibHolderOf(all).name).toBe('b');
     expect(losersOf(all)).toEqual([]);
+  });
+
+  test.for([
+    ['a later view', 5, 11, 'a'],
+    ['the same configuration', 4, 11, 'b'],
+    ['an earlier view', 3, 11, 'b'],
+    ['a later view, during an upgrade', 5, 10, 'b'],
+  ] as const)('compete with an older record that has %s', ([, lineage, featureSet, holder]) => {
+    const all = [{ ...lost('a', lineage), featureSet: 11 }, member('b', 4, 4, 0, featureSet)];
+    expect(newestCibHolderOf(withRemainingRecords(all)).name).toBe(holder);
   });
 
   test('do not agree on a CIB among themselves or with a new node', () => {

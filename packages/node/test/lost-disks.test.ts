@@ -128,10 +128,34 @@ test('if all nodes have lost their records, an operator can continue with the pr
   for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last']);
 });
 
+test('an older record is adopted if it has acknowledged changes that no other member has', () => {
+  for (const name of ['n1', 'n2']) nodes.start(name);
+  nodes.run(3000);
+  expect(change('n1', 'without-n3').ok).toBe(true);
+  nodes.run(100);
+  for (const name of ['n1', 'n2']) nodes.crash(name);
+  nodes.startWithout('n1');
+  nodes.startWithout('n2', nodes.machine('n2').disk.cib);
+  nodes.start('n3');
+  nodes.run(5000);
+  for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last', 'without-n3']);
+  expect(nodes.reports.join('\n')).toMatch(/n2 cib.older: this node has lost its latest CIB.*changes may be missing/);
+  expect(change('n3', 'new').ok).toBe(true);
+});
+
+test('an older record is not adopted if another member has the same changes', () => {
+  nodes.startWithout('n1', nodes.machine('n1').disk.cib);
+  for (const name of ['n2', 'n3']) nodes.start(name);
+  nodes.run(5000);
+  for (const name of names) expect(tagsOn(name)).toEqual(['first', 'last']);
+  expect(nodes.reports.join('\n')).not.toContain('cib.older');
+});
+
 test('definite data loss is reported when all nodes are present and none has the newest CIB', () => {
   const { cib } = nodes.machine('n1').disk;
   if (cib === undefined) throw new Error('n1 has saved nothing');
-  for (const name of names) nodes.machine(name).disk.cib = { ...cib, replica: { cib: emptyCib, records: [] } };
+  for (const name of names)
+    nodes.machine(name).disk.cib = { ...cib, lineage: cib.lineage + 1, replica: { cib: emptyCib, records: [] } };
   nodes.startWithout('n1', cib);
   for (const name of ['n2', 'n3']) nodes.start(name);
   nodes.run(5000);

@@ -89,5 +89,8 @@ export const changesQuorumOnline = 10;
 /** One message shuts down all members (`status/cluster-stop.ts`). */
 export const stopsWholeCluster = 10;
 
+/** The older record of a member that has lost its CIB competes with the other members' CIBs. */
+export const ranksRemainingRecords = 11;
+
 /** Members answer the cluster query that runs their standby checks. */
 export const checksStandbys = 11;

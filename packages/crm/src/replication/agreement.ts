@@ -247,7 +247,10 @@ export class Agreement {
       this.#parts.context.emit(report('info', 'cib.takenOver', text, { from }));
     }
     const { previous } = this.#hasLost ? this.#savedStateSummary() : {};
-    if (from !== options.self && previous !== undefined && previous.version.epoch > theirs.cib.version.epoch) {
+    if (previous !== undefined && from === options.self) {
+      const text = `this node has lost its latest CIB, and no member has a newer one than its older copy ${formatVersion(previous.version)}: changes may be missing`;
+      this.#parts.context.emit(report('error', 'cib.older', text, { from }));
+    } else if (previous !== undefined && previous.version.epoch > theirs.cib.version.epoch) {
       const [had, taken] = [previous.version, theirs.cib.version].map(formatVersion);
       const text = `this node has lost CIB ${had} or later, and the newest CIB among the members is ${taken}: changes may be missing`;
       this.#parts.context.emit(report('error', 'cib.older', text, { from }));

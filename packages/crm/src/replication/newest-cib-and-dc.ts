@@ -5,11 +5,12 @@
  * breaks ties, much as Raft compares terms before log indexes. A partition without quorum keeps incrementing its status
  * version, so it may have the highest version on a branch in which nothing was acknowledged.
  *
- * A node that has lost its CIB is not a candidate. Whether the remaining nodes are enough to know the newest CIB is a
- * question of votes, which quorum answers (`packages/quorum/src/decision/decide.ts`). Without quorum, the adopted CIB
+ * A node that has lost its CIB offers at most an older record. Whether the members are enough to know the newest CIB is
+ * a question of votes, which quorum answers (`packages/quorum/src/decision/decide.ts`). Without quorum, the adopted CIB
  * is not acted on.
  */
 import { type CibVersion, compareVersions } from '@systole/cib';
+import { ranksRemainingRecords } from '../contract/feature-set.ts';
 import type { CibAge } from '../contract/messages.ts';
 
 export interface Candidate {
@@ -32,6 +33,21 @@ export function newestCibHolderOf(candidates: readonly Candidate[]): Candidate {
       compareVersions(candidate.version, best.version);
     return order > 0 ? candidate : best;
   });
+}
+
+/**
+ * Lets a member that has lost its CIB compete with its older record, if that has a newer configuration than every
+ * intact CIB: it may hold the only copy of acknowledged changes. If no member has a CIB, the operator decides (`losersOf`).
+ */
+export function withRemainingRecords<C extends Candidate>(candidates: readonly C[]): readonly C[] {
+  const intact = candidates.filter(({ lineage }) => lineage > 0);
+  const isSupported = candidates.every(({ featureSet }) => featureSet >= ranksRemainingRecords);
+  if (!isSupported || intact.length === 0) return candidates;
+  const isNewest = ({ lineage, version }: CibAge): boolean =>
+    intact.every((other) => compareAges({ lineage, version: { ...version, updates: 0 } }, other) > 0);
+  return candidates.map((one) =>
+    one.previous !== undefined && isNewest(one.previous) ? { ...one, ...one.previous } : one,
+  );
 }
 
 const compareAges = (a: CibAge | undefined, b: CibAge | undefined): number =>

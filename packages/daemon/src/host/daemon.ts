@@ -309,7 +309,6 @@ export class Daemon {
       case 'cibChanged':
         this.#idleTimer.refresh();
         if (effect.isConfiguration) this.#warmSoon();
-        if (effect.isConfiguration) this.#parts.note.saw(effect.cib.version);
         break; // clients read the CIB from the node
       case 'collect':
         void this.#collect(effect);
@@ -375,9 +374,7 @@ export class Daemon {
 
   async #saveCib(record: CibRecord): Promise<void> {
     const text = writeCib(record);
-    // Write the membership note before the first record whose loss would matter.
-    await (record.lineage > 0 ? this.#parts.note.write() : undefined);
-    await this.#parts.store.save('cib', text);
+    await this.#parts.note.track(record, () => this.#parts.store.save('cib', text));
   }
 
   /** Saves the fencing history. If that fails, the next run learns of earlier fencing only from its peers. */

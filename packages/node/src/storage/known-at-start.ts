@@ -28,7 +28,7 @@ export interface FoundRecords {
   readonly isJoining?: boolean;
   /** Whether the same note says that this node was set up from a backup. */
   readonly isRestored?: boolean;
-  /** The newest configuration epoch that this node has seen, according to the same note. */
+  /** The newest configuration epoch that this node has stored, according to the same note. */
   readonly seen?: Pick<CibVersion, 'adminEpoch' | 'epoch'>;
   /** Whether the records come from another machine, which may have advanced since they were copied. */
   readonly isFromElsewhere?: boolean;
@@ -89,7 +89,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
   };
 }
 
-/** Whether the record is older than what the node has seen, because a backup was restored or later writes failed. */
+/** Whether the record is older than one that the node has stored, as after a backup was restored. */
 function isOlder(record: CibRecord, seen: Pick<CibVersion, 'adminEpoch' | 'epoch'>): boolean {
   const version = restored(record)?.state.cib.version;
   return version !== undefined && compareVersions(version, { ...seen, updates: 0 }) < 0;

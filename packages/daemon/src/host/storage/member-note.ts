@@ -1,20 +1,23 @@
 /**
  * A note next to the configuration file that records that this node has been a member, the newest configuration epoch
- * that it has seen, and the machine's identity. It reveals a state directory that was emptied or restored from an old
+ * that it has stored, and the machine's identity. It reveals a state directory that was emptied or restored from an old
  * backup, and a disk that was cloned. Nodes that have lost their state thus do not form a new cluster while another
  * node still has the configuration.
  */
 import { readFile } from 'node:fs/promises';
 import { joiningNote, restoredNote } from '@systole/api';
-import { type CibVersion, compareVersions } from '@systole/cib';
+import { type CibVersion, compareVersions, type ReplicaState } from '@systole/cib';
 import { replaceFile } from '@systole/linux/system/replace-file';
+import { type CibRecord, restored } from '@systole/node';
 
 const format = 'systole-member/1';
 
-/** Delay before noting a change. It batches changes, and skips one that was cut off by the end of its view. */
+/** Delay before noting a stored change, so that a burst of changes causes one write. */
 const noteAfterMs = 1000;
 
 type Epochs = Pick<CibVersion, 'adminEpoch' | 'epoch'>;
+
+const compareEpochs = (a: Epochs, b: Epochs): number => compareVersions({ ...a, updates: 0 }, { ...b, updates: 0 });
 
 export interface Noted {
   readonly wasMember: boolean;
@@ -35,6 +38,7 @@ export class MemberNote {
   #seen: Epochs | undefined;
   #last: Promise<void> | undefined;
   #noting: NodeJS.Timeout | undefined;
+  #saves = 0;
 
   /**
    * `of` identifies the cluster, the node and, if known, the machine. `failed` is called if the note cannot be written;
@@ -84,19 +88,26 @@ export class MemberNote {
     return this.#last;
   }
 
-  /** Notes the version of a configuration that the members have. Nothing waits for the write. */
-  saw({ adminEpoch, epoch }: Epochs): void {
-    if (this.#seen?.adminEpoch === adminEpoch && this.#seen.epoch === epoch) return;
-    const before = this.#seen;
-    this.#seen = { adminEpoch, epoch };
+  /**
+   * Calls `save`, which stores `record`, and notes the record's version afterwards. The note must never be ahead of the
+   * disk: after a restart, the node would take its CIB for an outdated one.
+   */
+  async track(record: CibRecord, save: () => Promise<void>): Promise<void> {
     clearTimeout(this.#noting);
-    const rewrite = (): void => {
-      if (this.#last !== undefined) this.#last = this.#last.then(() => this.#write());
-    };
-    // While the note names a change that was rolled back, a restart would take the disk for an outdated one.
-    if (before !== undefined && compareVersions({ ...this.#seen, updates: 0 }, { ...before, updates: 0 }) < 0)
-      rewrite();
-    else this.#noting = setTimeout(rewrite, noteAfterMs).unref();
+    const turn = (this.#saves += 1);
+    const { version } = (record.replica as ReplicaState).cib;
+    if (this.#seen !== undefined && compareEpochs(version, this.#seen) < 0) this.#note(version); // a rollback
+    // The note precedes the first record whose loss would matter.
+    await (record.lineage > 0 ? this.write() : this.#last);
+    await save();
+    if (turn !== this.#saves) return;
+    this.#noting = setTimeout(() => this.#note(restored(record)?.state.cib.version ?? version), noteAfterMs).unref();
+  }
+
+  #note({ adminEpoch, epoch }: Epochs): void {
+    if (this.#seen?.adminEpoch === adminEpoch && this.#seen.epoch === epoch) return;
+    this.#seen = { adminEpoch, epoch };
+    this.#last = this.#last?.then(() => this.#write());
   }
 
   async #write(): Promise<void> {

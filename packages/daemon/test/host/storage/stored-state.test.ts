@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { joiningNote } from '@systole/api';
+import { emptyCib } from '@systole/cib';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { firstCibRecord, remoteNodesCibFormat } from '../../../../node/src/index.ts';
 import { readCib, writeCib } from '../../../src/host/storage/cib-text.ts';
@@ -25,6 +26,13 @@ async function start(node?: string, machine?: string) {
   const store = await RecordStore.open(directory, complain);
   return { store, known: await readStoredState({ directory, store, note: noteOf(node, machine), complain }) };
 }
+
+const succeed = (): Promise<void> => Promise.resolve();
+const recordOf = (epoch: number) => ({
+  ...firstCibRecord,
+  lineage: 7,
+  replica: { cib: { ...emptyCib, version: { adminEpoch: 0, epoch, updates: 0 } }, records: [] },
+});
 
 const quorum = { lineage: 7, base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 } };
 
@@ -110,20 +118,49 @@ describe('a state directory', () => {
     await saveAll();
     const note = noteOf();
     await note.read();
-    note.saw({ adminEpoch: 0, epoch: 5 });
+    await note.track(recordOf(5), succeed);
     await vi.waitFor(async () => expect(await noteOf().read()).toMatchObject({ seen: { epoch: 5 } }), 5000);
     const { known } = await start();
     expect(known).toMatchObject({ hasLostCib: true, cib: { lineage: 7 }, membership: { hasForgotten: true } });
     expect(known.losses).toEqual(['the configuration on disk is out of date: this node has seen version 0.5']);
   });
 
-  test('is not taken for an outdated one right after a change was rolled back', async () => {
-    const note = noteOf();
-    note.saw({ adminEpoch: 0, epoch: 5 });
-    await note.write();
-    note.saw({ adminEpoch: 0, epoch: 4 });
-    await note.write();
-    expect(await noteOf().read()).toMatchObject({ seen: { epoch: 4 } });
+  describe('is not taken for an outdated one', () => {
+    let note: MemberNote;
+    const noted = async (): Promise<number | undefined> => {
+      await vi.runAllTimersAsync();
+      await note.write();
+      return (await noteOf().read()).seen?.epoch;
+    };
+    beforeEach(async () => {
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+      note = noteOf();
+      await note.track(recordOf(5), succeed);
+      await noted();
+    });
+    afterEach(() => void vi.useRealTimers());
+
+    test('after a save has failed', async () => {
+      await expect(note.track(recordOf(6), () => Promise.reject(new Error('EROFS')))).rejects.toThrow('EROFS');
+      expect(await noted()).toBe(5);
+    });
+
+    test('while a save hangs', async () => {
+      void note.track(recordOf(6), () => new Promise(() => undefined));
+      expect(await noted()).toBe(5);
+    });
+
+    test('at any point of a rollback', async () => {
+      await note.track(recordOf(4), async () => expect((await noteOf().read()).seen?.epoch).toBe(4));
+      expect(await noted()).toBe(4);
+    });
+
+    test('if a change is rolled back while it is being saved', async () => {
+      const saving = note.track(recordOf(6), succeed);
+      void note.track(recordOf(5), () => new Promise(() => undefined));
+      await saving;
+      expect(await noted()).toBe(5);
+    });
   });
 
   test.for([
