@@ -3,15 +3,20 @@ import type { StoredInput } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { freeMemory } from '@systole/linux/system/free-memory';
 import { withDelta } from './delta.ts';
 import { InputStore } from './policy-inputs.ts';
 import { type PolicyInput, type PolicyOutput, type PolicySetup, type Question, warming } from './policy-protocol.ts';
+import { warmUpInput } from './warm-up.ts';
 
 /** Time limit for a warm-up, so that a real request is not delayed. */
 const warmingMs = 150;
 const warmingRounds = 20;
+
+/** How long the input of a failover waits to be stored. On a machine with one CPU, that work would delay the first actions. */
+const failoverHeadStartMs = 100;
 
 const port = parentPort;
 if (port === null) throw new Error('the policy engine must run as a worker thread of the daemon');
@@ -23,6 +28,9 @@ let last: { readonly question: Question; readonly decided: Transition | string }
 
 /** The CIB of the last request, including warm-ups. */
 let received: Cib | undefined;
+
+/** Every input waits for this, so that they are stored in order. */
+let headStart: Promise<void> | undefined;
 
 const post = (output: PolicyOutput): void => port.postMessage(output);
 
@@ -41,8 +49,8 @@ port.on('message', (input: PolicyInput) => {
 function warm(cib: Question['cib'], at: Question['at']): void {
   freeMemory(); // do this first, because it discards some compiled code
   const begin = performance.now();
-  const question: Question = { type: 'ask', scheduleId: warming, cib, at };
-  for (let round = 0; round < warmingRounds && performance.now() - begin < warmingMs; round++) outcomeOf(question);
+  for (let round = 0; round < warmingRounds && performance.now() - begin < warmingMs; round++)
+    outcomeOf({ type: 'ask', scheduleId: warming, cib: warmUpInput(cib, round), at });
 }
 
 function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }>['outcome'] {
@@ -58,11 +66,17 @@ function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }
   }
 }
 
+const isFailover = ({ status }: Cib, { actions }: Transition): boolean =>
+  status.nodes.some(({ inCluster, expected }) => inCluster === 'false' && expected === 'member') &&
+  actions.some(({ kind, operation }) => kind === 'fence' || operation === 'start');
+
 async function keep({ scheduleId, transitionId, number, cause }: KeepInput): Promise<void> {
   try {
     if (last?.question.scheduleId !== scheduleId) throw new Error('the policy engine has been restarted since');
     const { question, decided } = last;
     last = undefined; // stored at most once; release the transition's memory
+    if (typeof decided !== 'string' && isFailover(question.cib, decided)) headStart = sleep(failoverHeadStartMs);
+    await headStart;
     const input: StoredInput = {
       format: 'systole-input/1',
       transition: transitionId,

@@ -3,8 +3,8 @@
  * runs at a time, and a newer request replaces one that is still waiting.
  *
  * On a node that is not the DC, the first request would come in the middle of a failover and run cold code, taking
- * about 80 ms instead of 10. The engine is therefore run on the configuration beforehand, and the results are discarded
- * (`warm`).
+ * about 80 ms instead of 10. The engine is therefore run on simulated node failures beforehand, and the results are
+ * discarded (`warm`).
  *
  * Each decision has a deadline. A thread that exceeds it is replaced, and the decision counts as failed.
  *

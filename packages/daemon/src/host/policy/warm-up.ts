@@ -1,8 +1,8 @@
 /**
- * Decides when the policy engine needs another warm-up. A warm-up costs at least one whole decision on every member, so it must not
- * follow each small change: the code that it compiled stays compiled.
+ * Decides when the policy engine needs another warm-up, and on what input. A warm-up costs at least one whole decision on every member,
+ * so it must not follow each small change: the code that it compiled stays compiled.
  */
-import { allPrimitives, type Configuration } from '@systole/cib';
+import { allPrimitives, type Cib, type Configuration } from '@systole/cib';
 
 /** A configuration whose size has changed by more than this share is likely to exercise code that has not run yet. */
 const changedShare = 0.1;
@@ -13,3 +13,14 @@ const sizeOf = ({ resources, constraints }: Configuration): number =>
 /** `warmed`: the configuration of the last warm-up, if there was one. */
 export const needsWarmUp = (warmed: Configuration | undefined, current: Configuration): boolean =>
   warmed === undefined || Math.abs(sizeOf(current) - sizeOf(warmed)) > changedShare * sizeOf(warmed);
+
+/**
+ * Each round loses another node. A stable cluster needs no actions, so its own CIB would leave the code for fencing, recovery and
+ * ordering uncompiled until the first failover.
+ */
+export function warmUpInput(cib: Cib, round: number): Cib {
+  const nodes = cib.status.nodes.map((state, index, all) =>
+    index === round % all.length ? { ...state, inCluster: 'false', controller: 'offline', join: 'down' } : state,
+  );
+  return { ...cib, status: { ...cib.status, nodes } };
+}

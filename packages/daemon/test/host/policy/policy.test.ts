@@ -8,6 +8,7 @@ import { expect, test, vi } from 'vitest';
 import { Policy } from '../../../src/host/policy/policy.ts';
 import { inputBounds, listInputs, readInput } from '../../../src/host/policy/policy-inputs.ts';
 import type { InputNotStored, PolicyAnswer } from '../../../src/host/policy/policy-protocol.ts';
+import { warmUpInput } from '../../../src/host/policy/warm-up.ts';
 
 const at = epoch(1_767_225_600_000);
 
@@ -115,6 +116,25 @@ test('each request is decided on its own CIB, even after a warm-up', async () =>
 
 const keep = (scheduleId: number, transitionId: string) =>
   ({ type: 'keepInput', scheduleId, transitionId, number: 4, cause: 'a test' }) as const;
+
+test("a failover's input is stored before that of the next transition, although it waits", async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'systole-policy-'));
+  const { policy, answers } = policyWith(directory);
+  try {
+    const cibs = [warmUpInput(cibWithWork(), 0), cibWithWork()];
+    for (const [scheduleId, cib] of cibs.entries()) {
+      policy.ask({ type: 'ask', scheduleId, cib, at });
+      await expect.poll(() => answers.length, { timeout: 25_000, interval: 1 }).toBe(scheduleId + 1);
+      policy.keep(keep(scheduleId, `tr_${scheduleId}`));
+    }
+    await expect
+      .poll(() => listInputs(directory), { timeout: 25_000 })
+      .toMatchObject([{ transition: 'tr_0' }, { transition: 'tr_1' }]);
+  } finally {
+    await policy.close();
+    rmSync(directory, { recursive: true });
+  }
+});
 
 test('the input of an executed transition is saved and reproduces the decision', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'systole-policy-'));

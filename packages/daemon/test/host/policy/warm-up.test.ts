@@ -1,6 +1,8 @@
-import { emptyCib } from '@systole/cib';
+import { emptyCib, withQuorum } from '@systole/cib';
+import { epoch } from '@systole/kernel';
+import { schedule } from '@systole/pe';
 import { expect, test } from 'vitest';
-import { needsWarmUp } from '../../../src/host/policy/warm-up.ts';
+import { needsWarmUp, warmUpInput } from '../../../src/host/policy/warm-up.ts';
 
 const withResources = (count: number) => ({
   ...emptyCib.configuration,
@@ -28,4 +30,24 @@ test('a configuration that has grown or shrunk substantially is warmed up again'
   expect(needsWarmUp(withResources(0), withResources(1))).toBe(true);
   expect(needsWarmUp(withResources(100), withResources(120))).toBe(true);
   expect(needsWarmUp(withResources(100), withResources(50))).toBe(true);
+});
+
+test('each round of a warm-up plans the loss of another node', () => {
+  const nodes = ['n1', 'n2'].map((name) => ({ id: name, name, attributes: [], utilization: [] }));
+  const online = { inCluster: 'true', controller: 'online', join: 'member', expected: 'member' };
+  const states = nodes.map(({ id, name }) => ({ id, name, ...online, transientAttributes: [], history: [] }));
+  const options = [{ id: 'options', pairs: [{ name: 'have-watchdog', value: 'true' }] }];
+  const cib = withQuorum(
+    {
+      ...emptyCib,
+      configuration: { ...withResources(1), nodes, options },
+      status: { ...emptyCib.status, nodes: states },
+    },
+    true,
+  );
+  const fencedIn = (round: number): readonly unknown[] =>
+    schedule(warmUpInput(cib, round), { now: epoch(Date.UTC(2026, 0, 1)) }).transition.actions.filter(
+      ({ kind }) => kind === 'fence',
+    );
+  expect([0, 1, 2].map(fencedIn)).toMatchObject([[{ node: 'n1' }], [{ node: 'n2' }], [{ node: 'n1' }]]);
 });
