@@ -1,5 +1,6 @@
 /** Configurations in which `fencing-grace` has no effect, or less than an operator would expect. */
 import {
+  allAllowDuplicates,
   clusterOption,
   type Configuration,
   type GraceObstacle,
@@ -42,6 +43,8 @@ export function grace(
   const graceMs = clusterOption(configuration, 'fencing-grace');
   if (graceMs === 0) return [];
   const obstacle = graceObstacle(configuration);
+  // `cluster init` sets a grace period on virtual machines. A cluster that needs no fencing loses nothing by ignoring it.
+  if (obstacle === 'fencingDisabled' && allAllowDuplicates(configuration)) return [];
   if (obstacle !== undefined) return [{ level: 'warning', ...obstacles[obstacle] }];
   const devices = primitives.filter((primitive) => isDevice(primitive, items));
   const resetMs = watchdogTimeoutMs(configuration);

@@ -14,6 +14,10 @@ test('verify accepts a grace period with a power fence device', () => {
   expect(findings(`${power}primitive san stonith:fence_scsi meta provides=unfencing`)).toEqual([]);
 });
 
+test('verify accepts an unused grace period in a cluster that needs no fencing', () => {
+  expect(findings('property fencing-enabled=false\nrsc_defaults allow-duplicates=true')).toEqual([]);
+});
+
 test.for([
   ['property fencing-enabled=false', 'no effect while fencing is disabled'],
   [`${power}rsc_ticket t shop: a`, 'no effect in a cluster with ticket constraints'],
