@@ -47,8 +47,6 @@ export interface TrialResult {
   readonly activeAtFirst: string;
   readonly takeovers: readonly Takeover[];
   readonly deadServer?: DeadServer;
-  /** The output of `systole verify` at the end, for a configuration that runs as published. */
-  readonly verified?: string | undefined;
 }
 
 /** How many connections the client keeps open. */
@@ -126,8 +124,7 @@ async function scenario(pair: Manager, farm: Farm, options: TrialOptions): Promi
   if (manager === 'keepalived' || isBenchmark) return { activeAtFirst, takeovers };
   const deadServer = await killServers(pair, farm, traffic, active, method);
   say(JSON.stringify(deadServer));
-  const isPublished = (options.fencing ?? 'switch') !== 'switch';
-  return { activeAtFirst, takeovers, deadServer, verified: isPublished ? await pair.verify?.() : undefined };
+  return { activeAtFirst, takeovers, deadServer };
 }
 
 async function takeOver(pair: Manager, traffic: Traffic, from: string, fault: Takeover['fault']): Promise<Takeover> {
@@ -155,15 +152,23 @@ async function takeOver(pair: Manager, traffic: Traffic, from: string, fault: Ta
   await traffic.flows(Date.now());
   const back = Date.now();
   while (traffic.alive(back) < traffic.connections && Date.now() - back < retransmissionMs) await sleep(100);
+  const outage = longestOutage(traffic.answers, since);
+  const seen =
+    outage === undefined
+      ? []
+      : [
+          { time: outage.lastGood, node: 'client', msg: 'last successful request' },
+          { time: outage.firstGood, node: 'client', msg: 'next successful request' },
+        ];
   return {
     fault,
     from,
     to,
-    outageMs: longestOutage(traffic.answers, since)?.durationMs ?? 0,
+    outageMs: outage?.durationMs ?? 0,
     requestsLost: traffic.lost(since),
     connectionsAlive: traffic.alive(back),
     isNeighbourTold: (await neighbour()) !== before,
-    steps: stepsBetween(pair.lab, since, back),
+    steps: stepsBetween(pair.lab, since, back, seen),
   };
 }
 

@@ -103,7 +103,6 @@ export async function bySystole(method: Method, wiring: Wiring, options: Systole
       if (fencing !== 'ipmi' && !lab.machine(node).isOn) await lab.boot(node);
       await lab.settled([asked(node), ...nodes], 120_000);
     },
-    verify: () => systole(asked(), 'verify'),
     [Symbol.asyncDispose]: () => cleanup.disposeAsync(),
   };
 }
