@@ -28,7 +28,10 @@ export class TableWriter {
   /** The problems that the agent has found and that the checker does not retry. */
   readonly #loadProblems: readonly string[];
   #isApplying = false;
+  #isRecording = false;
+  /** The number of batches that have begun. */
   #generation = 0;
+  #recordedGeneration = 0;
 
   /** With `program`, the commands are piped to it instead of ipvsadm, and the kernel's table is not read. */
   constructor(
@@ -59,25 +62,21 @@ export class TableWriter {
 
   async #applyPending(): Promise<void> {
     this.#isApplying = true;
-    while (this.#pending.size > 0) {
-      // A further batch is more urgent than the record for the monitor.
-      let hasChanged = false;
-      while (await this.#applyBatch()) hasChanged = true;
-      this.#restorer.prepare();
-      if (hasChanged && this.#ownsTable) await this.#saveTable();
-    }
+    while (this.#pending.size > 0) await this.#applyBatch();
     this.#isApplying = false;
+    this.#restorer.prepare();
+    if (this.#ownsTable && !this.#isRecording) await this.#recordChanges();
   }
 
-  /** @returns false if there was nothing to do. */
-  async #applyBatch(): Promise<boolean> {
+  async #applyBatch(): Promise<void> {
     const batch = [...this.#pending].flatMap((pool) => {
       const wanted = pool.wanted(now());
       const lines = commands(pool.service.name, this.#present.get(pool) ?? [], wanted);
       return lines.length > 0 || this.#refusals.has(pool) ? [{ pool, wanted, lines }] : [];
     });
     this.#pending.clear();
-    if (batch.length === 0) return false;
+    if (batch.length === 0) return;
+    this.#generation += 1;
     if (this.#ownsTable) this.#files.write('generation', ['changing']);
     const left = this.#applyByNetlink(batch.flatMap(({ lines }) => lines));
     const refusals = new Map((await applyCommands(left, this.#restorer.run)).map((one) => [one.command, one]));
@@ -92,7 +91,6 @@ export class TableWriter {
       if (refused.length > 0) this.#refusals.set(pool, refused);
       else this.#refusals.delete(pool);
     }
-    return true;
   }
 
   /** Returns the commands that are left to ipvsadm, which also words the reason for a refusal. */
@@ -105,12 +103,23 @@ export class TableWriter {
     }
   }
 
-  async #saveTable(): Promise<void> {
+  /** Keeps the record for the monitor up to date. Reading a large table takes long, so no batch waits for it. */
+  async #recordChanges(): Promise<void> {
+    this.#isRecording = true;
+    while (!this.#isApplying && this.#recordedGeneration !== this.#generation) {
+      this.#recordedGeneration = this.#generation;
+      await this.#saveTable(this.#generation);
+    }
+    this.#isRecording = false;
+  }
+
+  async #saveTable(generation: number): Promise<void> {
     this.#files.write('refused', [...this.#loadProblems, ...[...this.#refusals.values()].flat().map(describeRefusal)]);
     try {
-      this.#files.write('kernel', tableLines(partOf(await readTable(), this.#names)));
-      this.#generation += 1;
-      this.#files.write('generation', [String(this.#generation)]);
+      const table = await readTable();
+      if (generation !== this.#generation) return; // another batch has begun in the meantime
+      this.#files.write('kernel', tableLines(partOf(table, this.#names)));
+      this.#files.write('generation', [String(generation)]);
     } catch (error) {
       // The generation stays at "changing", so the monitor does not compare the kernel with an outdated record.
       log([`cannot record the table: ${(error as Error).message}`]);
