@@ -59,6 +59,8 @@ export async function run(args: readonly string[]): Promise<void> {
   }
   await using guest = startGuest(['test/bench/lvs-checks/guest.ts', directory, JSON.stringify(selected)], {
     seconds: 900,
+    // The guest's program runs at real-time priority. While it waited for V8's helper threads, it would starve the checker too.
+    nodeOptions: ['--single-threaded'],
   });
   for (const [name, { title, everyS }] of selected) {
     const [own, peer] = (await guest.found(name)) as [Figures, Figures];

@@ -18,16 +18,23 @@ export interface Guest extends AsyncDisposable {
   readonly text: () => string;
 }
 
+interface GuestOptions {
+  readonly seconds: number;
+  readonly disk?: string;
+  readonly nodeOptions?: readonly string[];
+}
+
 /** `program` is the program's path in the checkout, followed by its arguments. */
-export function startGuest(
-  program: readonly string[],
-  { seconds, disk }: { readonly seconds: number; readonly disk?: string },
-): Guest {
+export function startGuest(program: readonly string[], { seconds, disk, nodeOptions = [] }: GuestOptions): Guest {
   const [path = '', ...rest] = program;
   const options = ['-t', String(seconds), ...(disk === undefined ? [] : ['-d', disk])];
-  const child = spawn(join(import.meta.dirname, 'run'), [...options, process.execPath, join(root, path), ...rest], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
+  const child = spawn(
+    join(import.meta.dirname, 'run'),
+    [...options, process.execPath, ...nodeOptions, join(root, path), ...rest],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    },
+  );
   const said: string[] = [];
   const all = new Map<string, unknown>();
   const waiting = new Map<string, (value: unknown) => void>();
