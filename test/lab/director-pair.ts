@@ -31,8 +31,6 @@ export interface Manager extends AsyncDisposable {
   online(node: string): Promise<void>;
   /** Powers the director on if necessary, and waits until it has rejoined. */
   boot(node: string): Promise<void>;
-  /** Returns the output of `systole verify`. */
-  verify?(): Promise<string>;
 }
 
 /** The port that real servers listen on. */
@@ -123,7 +121,10 @@ export class Traffic {
   readonly echoes: Echo[] = [];
   readonly connections: number;
 
-  constructor(client: Machine, options: { readonly connections: number; readonly everyMs?: number }) {
+  constructor(
+    client: Machine,
+    options: { readonly connections: number; readonly everyMs?: number; readonly timeoutMs?: number },
+  ) {
     this.connections = options.connections;
     // The client and the servers get a higher priority, so that their scheduling delays are not measured.
     const program = join(root, 'test', 'lab', 'balanced-client.ts');
@@ -133,7 +134,7 @@ export class Traffic {
       program,
       `http://${virtualAddress}/`,
       String(options.everyMs ?? 50),
-      '500',
+      String(options.timeoutMs ?? 500),
       String(options.connections),
     ];
     client.start(argv, (line, stream) => {

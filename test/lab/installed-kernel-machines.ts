@@ -2,6 +2,7 @@
  * Like `installed-machines.ts`, but each machine has its own kernel and disks. They can run DRBD and the kernel's NFS server, and
  * a power cut loses their page cache.
  */
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { Lab } from './cluster.ts';
@@ -9,11 +10,16 @@ import { run, until } from './command.ts';
 import { type InstalledMachines, runAsRoot } from './installed-machines.ts';
 import { KernelMachine } from './kernel-machine.ts';
 import type { Machine } from './namespaces.ts';
-import { machineFolder } from './systemd-machine.ts';
+import { Network } from './network.ts';
+import { machineFolder, SystemdMachine } from './systemd-machine.ts';
 
 export interface KernelOptions {
-  /** Whether /dev/sdb is one disk for all nodes, or each node's own. */
-  readonly disk: 'shared' | 'local';
+  /** Whether /dev/sdb is one disk for all nodes, or each node's own. By default there is none. */
+  readonly disk?: 'shared' | 'local';
+  /** The nodes that need their own kernel, if not all do. The others are namespaces, which are much faster. */
+  readonly only?: readonly string[];
+  /** Gives every node `eth1`, with the addresses 10.8.0.1, 10.8.0.2 and so on. */
+  readonly hasSecondNetwork?: boolean;
   /** The client gets its own kernel too, with which it can mount NFS. */
   readonly hasKernelClient?: boolean;
 }
@@ -24,12 +30,15 @@ export const labPackages: readonly string[] = ['socat'];
 /** Starting a process takes many times longer than on the host. */
 const commandTimeoutMs = 300_000;
 
+/** The machines cannot reach a repository. */
+const installPackage = 'rm -f /etc/apt/sources.list; dpkg --install "$1"';
+
 /** `base` is a root from `debian-roots.ts` that includes `labPackages`. */
 export async function openInstalledKernelMachines(
   debianPackage: string,
   nodes: readonly string[],
   base: string,
-  { disk, hasKernelClient = false }: KernelOptions,
+  { disk, only = nodes, hasSecondNetwork = false, hasKernelClient = false }: KernelOptions,
 ): Promise<InstalledMachines> {
   await using stack = new AsyncDisposableStack();
   const { path } = stack.use(await machineFolder());
@@ -41,23 +50,29 @@ export async function openInstalledKernelMachines(
   await run([join(import.meta.dirname, 'kernel-image'), base, debianPackage, template], {
     timeoutMs: commandTimeoutMs,
   });
-  for (const node of nodes) {
+  for (const node of only) {
     await writeImage(node);
-    await run(['truncate', '-s', '384M', diskOf(node)]);
+    if (disk !== undefined) await run(['truncate', '-s', '384M', diskOf(node)]);
   }
 
-  const lab = await Lab.open({
+  let second: Network | undefined;
+  const lab: Lab = await Lab.open({
     nodes,
-    build: (node, { network, folder }) =>
-      new KernelMachine(node, {
-        networks: [network],
+    build: (node, { network, folder }) => {
+      if (hasSecondNetwork) second ??= new Network('eth1', network);
+      if (!only.includes(node))
+        return new SystemdMachine(node, path, () => lab.switchOn(node), base, { startsEnabledUnits: true });
+      return new KernelMachine(node, {
+        networks: second === undefined ? [network] : [network, second],
         folder: join(folder, node),
         number: nodes.indexOf(node) + 1,
         memory: '1024M',
         image: imageOf(node),
-        disk: diskOf(node),
+        ...(disk === undefined ? {} : { disk: diskOf(node) }),
         shared,
-      }),
+      });
+    },
+    wire: async (machine) => second?.connect(machine, `10.8.0.${nodes.indexOf(machine.name) + 1}/24`),
   });
   stack.defer(() => lab.close());
   // A BMC responds as soon as the power is on. A test notices a failed boot when the node does not return.
@@ -66,10 +81,17 @@ export async function openInstalledKernelMachines(
     await until(`${node} is powered on`, () => lab.machine(node).isOn);
   };
 
+  const packageCopy = join(shared, 'package.deb');
+  await copyFile(debianPackage, packageCopy);
   const hosts = nodes.map((node) => `${lab.address(node)} ${node}`).join('\n');
   const finishBoot = async (node: string): Promise<void> => {
+    const machine = lab.machine(node);
+    if (machine instanceof SystemdMachine) {
+      await machine.hasBooted();
+      await machine.run('sh', '-ec', installPackage, 'install', packageCopy);
+    }
     const script = `printf '127.0.0.1 localhost\\n%s\\n' '${hosts}' >/etc/hosts\nsystemctl is-system-running --wait || systemctl --failed`;
-    const { code, stdout } = await runAsRoot(lab.machine(node), script, commandTimeoutMs);
+    const { code, stdout } = await runAsRoot(machine, script, commandTimeoutMs);
     if (code !== 0) throw new Error(`${node} did not boot: ${stdout}`);
   };
   await Promise.all(nodes.map(finishBoot));
