@@ -133,7 +133,7 @@ export function chooseRoles(state: PlacementState, clone: Slot): void {
   const known = knownOf(clone);
   for (const instance of clone.children) setPriority(state, clone, instance, known);
   sortForPromotion(state, clone);
-  let promoted = 0;
+  const promoted: Slot[] = [];
   for (const instance of clone.children) {
     state.snapshots.push({
       stage: 'promotion',
@@ -141,8 +141,19 @@ export function chooseRoles(state: PlacementState, clone: Slot): void {
       place: placeOf(instance),
       score: instance.promotionPriority,
     });
-    if (promote(state, clone, instance, promoted)) promoted += 1;
+    if (promote(state, clone, instance, countAgainst(state, instance, promoted))) promoted.push(instance);
   }
+}
+
+/**
+ * How many of the promoted instances count towards `promoted-max` for this one. A failed, unmanaged instance, such as a
+ * crashed primary on a node in maintenance, prevents a new promotion but does not displace a healthy promoted instance.
+ * That demotion would leave no working primary, and the failed one could later be promoted with its outdated data.
+ */
+function countAgainst(state: PlacementState, instance: Slot, promoted: readonly Slot[]): number {
+  const isServing = instance.role === PROMOTED && !instance.instance.isFailed && instance.place === instance.current;
+  if (!state.clusterState.options.isLive || !isServing) return promoted.length;
+  return promoted.filter((other) => other.isManaged || !other.instance.isFailed).length;
 }
 
 /** Sets an instance's promotion priority on its assigned node, before the scores of dependents are added. */
