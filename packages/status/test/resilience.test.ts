@@ -215,6 +215,18 @@ describe('in a pair', () => {
     expect(await pair([delayed, ...site], [command])).toEqual([expect.stringMatching(expected)]);
   });
 
+  test('an instance that is unmanaged because of its node needs the end of that maintenance', async () => {
+    const database = [
+      'primitive db ocf:pacemaker:Stateful',
+      'clone database db meta promotable=true',
+      'location first database role=Promoted 100: n1',
+      'location second database role=Promoted 50: n2',
+    ];
+    expect(await pair([delayed, ...database], ['node maintenance n2'])).toEqual([
+      expect.stringMatching(/could not be promoted.*systole node ready n2$/),
+    ]);
+  });
+
   test('each of several weak points is listed', async () => {
     const mail = ['primitive mail ocf:heartbeat:mail', 'location only mail -inf: n2'];
     const n2: Readiness = {

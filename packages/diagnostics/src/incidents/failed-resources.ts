@@ -76,12 +76,15 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   const times = failures.filter(({ last }) => last > 0).map(({ last }) => last * 1000);
   const remedies = distinct(alike.map((one) => one.failures[0]?.resource ?? one.service.name)).map((id) => cleanUp(id));
   const nodes = distinct([...failures.map(({ node }) => node), ...summary.nodes]).toSorted();
+  // A failed probe has no fail count, so only its finding names the node.
+  const uncounted = blocked.length > 0 || nodes.length === 0 ? undefined : `it failed on ${inWords(nodes)}`;
+  const reason = first === undefined ? uncounted : `${they(names)} ${whatFailed(first, failures)}`;
   return {
     ...summary,
     key: `resource ${service.name}`,
     level: isDown(service) ? 'down' : isOver || service.state === 'unwanted' ? 'warning' : 'error',
     title: titleOf(service, names, distinct(blocked.map(({ about }) => about.node))),
-    ...(first === undefined ? {} : { reason: `${they(names)} ${whatFailed(first, failures)}` }),
+    ...(reason === undefined ? {} : { reason }),
     ...(times.length === 0 ? {} : { since: isOver ? Math.max(...times) : Math.min(...times) }),
     ...(service.state === 'up' || service.state === 'unwanted' ? { isPast: true } : {}),
     details: [

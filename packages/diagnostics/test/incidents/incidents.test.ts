@@ -53,6 +53,14 @@ describe('failed resources', () => {
     ]);
   });
 
+  test('a failed probe, which has no fail count, names its node', () => {
+    const resources = [
+      resource('db', { within: 'database', nodes: ['n2'] }),
+      resource('db', { within: 'database', nodes: ['n1'], failed: true, flags: ['failed'] }),
+    ];
+    expect(incidents({ resources })).toMatchObject([{ reason: 'it failed on n1' }]);
+  });
+
   test('a failed stop does not hide why the start failed', () => {
     const failures = [failure('db', 'n1', { operation: 'stop', reason: 'timed out', last: 995 }), failure('db', 'n1')];
     const resources = [resource('db', { failed: true, flags: ['failed', 'blocked'] })];

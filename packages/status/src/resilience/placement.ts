@@ -117,6 +117,8 @@ function unmanagedFix({ cib, report }: LossFacts, lost: string, resource: string
   if (report.nodes.some(({ name, maintenance }) => name === lost && maintenance === true)) return undefined;
   const row = report.resources.find(({ rsc, managed }) => rsc === resource && !managed);
   if (row === undefined) return undefined;
+  const host = report.nodes.find(({ name, maintenance }) => maintenance === true && row.nodes.includes(name));
+  if (host !== undefined) return endMaintenanceOf(host.name);
   const id = row.within ?? resource;
   return row.flags.includes('maintenance')
     ? `end the maintenance of ${id}: ${sh`systole resource maintenance ${id} off`}`
