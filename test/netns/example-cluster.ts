@@ -207,6 +207,12 @@ export class ExampleCluster implements AsyncDisposable {
     });
   }
 
+  /** Stops and deletes resources, and their constraints. */
+  async remove(...resources: readonly string[]): Promise<void> {
+    const ids = resources.join(' ');
+    await this.sh(this.#survivor, `systole --wait resource stop ${ids}; systole --wait configure delete ${ids}`);
+  }
+
   /** A member that has not lost power in this test, or else any that is on. */
   get #survivor(): string {
     const running = this.#members.filter((node) => this.lab.machine(node).isOn);

@@ -7,6 +7,7 @@ import { buildNamesPackage } from '../support/build.ts';
 import { describeExamples, ExampleCluster } from './example-cluster.ts';
 
 const nodes = ['n1', 'n2'];
+const kernelServer = "Set up the kernel's server";
 const other = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
 /** Checks the new cluster, and flushes its set-up to disk, as the kernel would within half a minute. */
@@ -50,7 +51,7 @@ describeExamples(() => {
   });
 
   test.for([
-    ["the kernel's server", "Set up the kernel's server"],
+    ["the kernel's server", kernelServer],
     ['nfs-ganesha', 'Set up nfs-ganesha'],
   ])('nfs with %s keeps an open, locked file and its data through a power cut and a move', async ([, section = '']) => {
     await using cluster = await ExampleCluster.open('nfs', {
@@ -64,11 +65,20 @@ describeExamples(() => {
     // The client fails all writes to this descriptor if it cannot reclaim the lock.
     const open = 'exec 9>/mnt/orders && flock 9 || exit';
     const writes = new AcknowledgedWrites(cluster.machines.client, 'echo $i >&9 && sync --data /mnt/orders', open);
-    await failOverAndBack(cluster, writes, 'dd if=/mnt/orders iflag=direct bs=1M status=none');
+    const read = 'dd if=/mnt/orders iflag=direct bs=1M status=none';
+    await failOverAndBack(cluster, writes, read);
+    if (section === kernelServer) {
+      await cluster.sh('n1', 'systole node online n1 n2');
+      await cluster.remove('nfs', 'nfs-disk', 'nfs-server', 'nfs-export', 'address');
+      await cluster.follow('Use the recipe');
+      await writes.continue();
+      expect(await writes.lost(() => cluster.sh('client', read))).toEqual([]);
+      await cluster.expectNoWarnings();
+    }
     expect(await cluster.sh('client', 'dmesg')).not.toMatch(/lost \d+ locks|reclaim failed/u);
   });
 
-  test('drbd keeps every completed write through a power cut, a resynchronization and a move', async () => {
+  test('drbd keeps every completed write through a power cut, a resynchronization, a move and its recipe', async () => {
     const namesPackage = await buildNamesPackage();
     await using cluster = await ExampleCluster.open('drbd', { nodes, kernels: { disk: 'local' } });
     await copyFile(namesPackage, join(cluster.directory, basename(namesPackage)));
@@ -96,6 +106,13 @@ describeExamples(() => {
     await cluster.sh(second, 'systole --wait node standby');
     await cluster.holderOf('address', second);
     expect(await cluster.sh(first, 'cat /srv/db/note')).toBe('written while alone');
+
+    await cluster.sh(second, 'systole node online');
+    await cluster.remove('service', 'data', 'address', 'copies', 'db-copy');
+    await cluster.follow('Use the recipe');
+    expect(await cluster.sh(await cluster.holderOf('address'), 'cat /srv/db/note')).toBe('written while alone');
+    await cluster.expectNoWarnings();
+    await cluster.expectHealthy();
     expect(await cluster.fencedNodes()).toEqual([first]);
   });
 });

@@ -121,10 +121,7 @@ describeExamples(() => {
     await cluster.eventually(() => cluster.sh(active, 'systole --wait resource cleanup proxy'));
     await cluster.expectHealthy();
 
-    await cluster.sh(
-      'n1',
-      'systole --wait resource stop address proxies; systole --wait configure delete address proxies proxy',
-    );
+    await cluster.remove('address', 'proxies', 'proxy');
     await cluster.follow('Use the recipe');
     await balances();
     await cluster.expectNoWarnings();
