@@ -22,7 +22,7 @@ async function startPostgresqlClient(cluster: ExampleCluster): Promise<() => Pro
 }
 
 describeExamples(() => {
-  test('postgresql keeps every acknowledged row through a power cut, a rejoin and a switchover', async () => {
+  test('postgresql keeps every acknowledged row through a power cut, a rejoin, a switchover and its recipe', async () => {
     await using cluster = await ExampleCluster.open('postgresql', { nodes: ['n1', 'n2'], section: 'Set up' });
     const synchronized = (standby: string): Promise<void> =>
       cluster.eventually(async () =>
@@ -53,6 +53,13 @@ describeExamples(() => {
     await cluster.holderOf('address', second);
     await synchronized(second);
     await expectNoLoss();
+
+    await cluster.remove('address', 'database', 'pgsql');
+    await cluster.sh(first, 'rm -f /var/lib/pgsql/tmp/PGSQL.lock');
+    await cluster.follow('Use the recipe');
+    await expectNoLoss();
+    await cluster.expectNoWarnings();
+    await cluster.expectHealthy();
   });
 
   test('postgresql with PAF keeps every acknowledged row through a power cut, a rejoin and a switchover', async () => {
@@ -76,14 +83,38 @@ describeExamples(() => {
     await cluster.lab.boot('n1');
     await cluster.eventually(() => cluster.sh('n1', 'systemctl is-active multi-user.target'));
     await cluster.follow('Rejoin a failed primary with PAF', { 'the failed primary': ['n1'] });
-    await cluster.eventually(async () =>
-      expect(await cluster.sh('client', `${psql} 'SELECT count(*) FROM pg_stat_replication'`)).toBe('2'),
-    );
+    const bothStandbysFollow = (): Promise<void> =>
+      cluster.eventually(async () =>
+        expect(await cluster.sh('client', `${psql} 'SELECT count(*) FROM pg_stat_replication'`)).toBe('2'),
+      );
+    await bothStandbysFollow();
 
     await cluster.eventually(() => cluster.sh('n2', 'systole resource move database n1'));
     await expectNoLoss();
     expect(await cluster.holderOf('address')).toBe('n1');
     expect(await cluster.fencedNodes()).toEqual(['n1']);
+
+    await bothStandbysFollow();
+    for (const node of ['n1', 'n2', 'n3']) await cluster.sh(node, 'systole cluster enable');
+    await cluster.expectHealthy();
+    await cluster.powerOff('n1');
+    await expectNoLoss();
+    const primary = await cluster.holderOf('address');
+    const startTime = (): Promise<string> => cluster.sh('client', `${psql} 'SELECT pg_postmaster_start_time()'`);
+    const started = await startTime();
+    await cluster.follow('If the daemon starts at boot');
+    await cluster.lab.boot('n1');
+    await cluster.eventually(async () =>
+      expect((await cluster.trySh('n2', 'systole status')).stdout).toContain('it failed on n1'),
+    );
+    await cluster.sh('n2', 'systole status wait');
+    await expectNoLoss();
+    await cluster.follow('Rejoin a node in maintenance mode');
+    await bothStandbysFollow();
+    await cluster.expectHealthy();
+    await expectNoLoss();
+    expect([await cluster.holderOf('address'), await startTime()]).toEqual([primary, started]);
+    expect(await cluster.fencedNodes()).toEqual(['n1', 'n1']);
   });
 
   test('redis keeps every write that both replicas have through a switchover and a power cut', async () => {
