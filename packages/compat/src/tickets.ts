@@ -8,7 +8,6 @@ import {
   type Cib,
   emptyCib,
   exportCib,
-  isBoothTicket,
   isTicketHeld,
   parseBoolean,
   selectXml,
@@ -29,6 +28,7 @@ import {
   ticketEdits,
   withoutTicket,
   withTicketEdits,
+  ticketManager,
 } from '@systole/language/edits/tickets';
 
 /** A name must be valid as an XML attribute. `id` is reserved for the ticket's id. */
@@ -213,11 +213,9 @@ function riskOf(
 /** boothd grants this ticket without `--force` when it starts, and uses atomic updates only if that is denied. */
 const boothProbe = 'any-ticket-name';
 
-/** Whether only the operator decides which site holds the ticket, rather than booth or a vote of the sites. */
 const isManual = ({ cib, status }: CommandContext, id: string): boolean =>
   id !== boothProbe &&
-  !cib.status.tickets.some((one) => one.id === id && isBoothTicket(one)) &&
-  status().site === undefined;
+  ticketManager(cib.status.tickets.find((one) => one.id === id) ?? { id }, status().site !== undefined) === 'operator';
 
 function change(context: CommandContext, id: string, edits: readonly TicketEdit[]): Promise<CommandOutput> {
   const at = Math.floor(context.wall / 1000);

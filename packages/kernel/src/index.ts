@@ -8,6 +8,7 @@ export * from './counted.ts';
 export * from './defined.ts';
 export * from './duration.ts';
 export * from './errors.ts';
+export * from './is-json.ts';
 export * from './queue-usage.ts';
 export type * from './quorum-memory.ts';
 export * from './invariant.ts';

@@ -9,7 +9,7 @@ import { hostname } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SelfFencingReport } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { isJson, SystoleError } from '@systole/kernel';
 import { type Document, parseDocument } from 'yaml';
 import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
@@ -99,15 +99,6 @@ function readNodeFile(context: Context): NodeFile {
   } catch (error) {
     const text = `this machine is not a cluster node: ${(error as Error).message}`;
     throw new SystoleError('notFound', text, { cause: error });
-  }
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
   }
 }
 

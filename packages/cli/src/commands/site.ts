@@ -8,7 +8,6 @@
 import {
   type Cib,
   diff,
-  isBoothTicket,
   isPinnedTicket,
   isTicketHeld,
   siteTicketNames,
@@ -28,7 +27,14 @@ import { interruptible } from '../shell/interrupt.ts';
 import { statusNow, waitIfAsked } from '../shell/wait.ts';
 import { warnOfTickets } from '../shell/ticket-warnings.ts';
 import { present } from '../shell/time-zone.ts';
-import { type TicketEdit, ticketEdits, withoutTicket, withTicketEdits } from '@systole/language/edits/tickets';
+import {
+  type TicketEdit,
+  ticketEdits,
+  type TicketManager,
+  ticketManager,
+  withoutTicket,
+  withTicketEdits,
+} from '@systole/language/edits/tickets';
 
 export type TicketAction =
   | 'grant'
@@ -43,7 +49,7 @@ export type TicketAction =
 
 interface Ticket extends TicketState {
   /** The authority that grants and revokes the ticket. */
-  readonly manager: 'booth' | 'sites' | 'operator';
+  readonly manager: TicketManager;
   /** IDs of the constraints that depend on the ticket. */
   readonly constraints: readonly string[];
 }
@@ -55,7 +61,7 @@ function ticketsOf({ configuration, status }: Cib, hasSites: boolean): readonly 
   return [...ids].toSorted().map((id) => {
     const state = status.tickets.find((ticket) => ticket.id === id) ?? { id };
     const constraints = wanted.filter(({ ticket }) => ticket === id).map((one) => one.id);
-    return { ...state, manager: isBoothTicket(state) ? 'booth' : hasSites ? 'sites' : 'operator', constraints };
+    return { ...state, manager: ticketManager(state, hasSites), constraints };
   });
 }
 

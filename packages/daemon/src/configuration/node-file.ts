@@ -4,7 +4,7 @@
  * the last change can be undone.
  */
 import { readFile } from 'node:fs/promises';
-import { fail, ok, type Result } from '@systole/kernel';
+import { fail, isJson, ok, type Result } from '@systole/kernel';
 import { parseDocument } from 'yaml';
 import { type DaemonConfiguration, readConfiguration } from './configuration.ts';
 import { replaceFile } from '@systole/linux/system/replace-file';
@@ -41,15 +41,6 @@ function withFields(text: string, section: string, fields: Readonly<Record<strin
   const left = Object.entries({ ...before[section], ...fields }).filter(([, value]) => value !== undefined);
   updateDocument(document, { ...before, [section]: left.length === 0 ? undefined : Object.fromEntries(left) });
   return textOf(document, text);
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export class NodeFile {

@@ -1,5 +1,12 @@
 /** Changes of a ticket's state, which is a set of attributes in the status section. */
-import { type Cib, isTicketHeld, parseBoolean, type TicketState, withoutTicketExpiry } from '@systole/cib';
+import {
+  type Cib,
+  isBoothTicket,
+  isTicketHeld,
+  parseBoolean,
+  type TicketState,
+  withoutTicketExpiry,
+} from '@systole/cib';
 
 /** Sets an attribute of a ticket, or deletes it if `value` is absent. */
 export interface TicketEdit {
@@ -13,6 +20,12 @@ export const ticketEdits = {
   standby: { name: 'standby', value: 'true' },
   activate: { name: 'standby', value: 'false' },
 } as const;
+
+/** Who decides which site holds a ticket: booth, a vote of the sites, or only the operator. */
+export type TicketManager = 'booth' | 'sites' | 'operator';
+
+export const ticketManager = (state: TicketState, hasSites: boolean): TicketManager =>
+  isBoothTicket(state) ? 'booth' : hasSites ? 'sites' : 'operator';
 
 export const ticketAttributes = ({
   isGranted,
