@@ -162,7 +162,8 @@ export class Link {
     const sinceMs = Math.max(0, now - this.#readAsideAt);
     this.#readAsideAt = now;
     const datagrams: Datagram[] = [];
-    for (const bound of [this.#own, this.#listening?.bound]) {
+    // Some heartbeats are also sent by unicast. If such a copy came first, the unread ones before it would count as lost.
+    for (const bound of [this.#listening?.bound, this.#own]) {
       if (bound?.aside === undefined || bound.native === undefined) continue;
       const { aside, native, via } = bound;
       for (let isMore = true; isMore;) {

@@ -113,7 +113,8 @@ describe('the sockets of a link', () => {
       expect(two.received.every(({ bytes }) => bytes[50] === 8)).toBe(true);
       await sleep(30);
       const waited = b.readAside();
-      expect(waited.map(({ via }) => via).toSorted()).toEqual(['multicast', 'unicast']);
+      // A unicast copy of a heartbeat must not overtake the multicast heartbeats before it, which would count as lost.
+      expect(waited.map(({ via }) => via)).toEqual(['multicast', 'unicast']);
       for (const { bytes, from, waitedMs } of waited) {
         expect([patient.equals(bytes), from.port]).toEqual([true, a.port]);
         expect(waitedMs).toBeGreaterThanOrEqual(29);
