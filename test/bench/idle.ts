@@ -14,7 +14,8 @@ import { parseArgs } from 'node:util';
 import { Lab } from '../lab/cluster.ts';
 import { sleep } from '../lab/command.ts';
 import { median, sideBySide } from '../lab/figures.ts';
-import { type Manager, managers, prepareForBoth, systole } from '../lab/managers.ts';
+import { type Manager, managers, systole } from '../lab/managers.ts';
+import { missingPacemaker, preparePacemaker } from '../lab/pacemaker.ts';
 import { memoryMB, spentMs } from '../lab/spent.ts';
 import { timingFlags, timingOf } from '../lab/timing.ts';
 import { buildPrograms } from '../support/build.ts';
@@ -78,7 +79,8 @@ export async function run(args: readonly string[]): Promise<void> {
         nodes,
         programs,
         timing: timingOf(values),
-        prepare: prepareForBoth,
+        // Without the lab's agents: their mount would count as separate storage, for which the daemon starts a thread.
+        prepare: missingPacemaker === undefined ? preparePacemaker() : '',
         agents: ['/usr/lib/ocf'],
       });
       contenders.push({ manager, lab });

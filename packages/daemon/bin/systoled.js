@@ -1,4 +1,4 @@
-#!/usr/bin/env -S MALLOC_TRIM_THRESHOLD_=131072 UV_THREADPOOL_SIZE=32 node --single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15
+#!/usr/bin/env -S MALLOC_TRIM_THRESHOLD_=131072 UV_THREADPOOL_SIZE=32 node --single-threaded --no-node-snapshot --expose-gc --max-semi-space-size=2 --heap-growing-percent=15 --invocation-count-for-turbofan=30000
 // Starts the daemon from source; see ../../cli/bin/launch.js. The build copies the settings above into the installed launcher.
 //
 // MALLOC_TRIM_THRESHOLD_  Otherwise glibc retains freed memory of twice the largest block's size: 3 MB after startup.
@@ -10,6 +10,9 @@
 //                         By default V8 sizes each heap by the machine's memory: a young generation of 128 MB, and an old one
 //                         that may grow fourfold between collections. These limits keep a DC with 1000 resources within the
 //                         256 MB that its systemd unit reserves.
+// --invocation-count-for-turbofan
+//                         V8's top-tier compiler blocks the thread that needs it. At the default of 3000, it compiles code
+//                         that runs too rarely to repay that, at a cost of 6 MB.
 import { launch } from '../../cli/bin/launch.js';
 
 await launch(import.meta.url, '../src/main.ts');

@@ -5,7 +5,7 @@ import type { KeepInput } from '@systole/crm';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
-import { freeMemory } from '@systole/linux/system/free-memory';
+import { collectIfQuick, freeMemory } from '@systole/linux/system/free-memory';
 import { withDelta } from './delta.ts';
 import { InputStore } from './policy-inputs.ts';
 import { type PolicyInput, type PolicyOutput, type PolicySetup, type Question, warming } from './policy-protocol.ts';
@@ -14,6 +14,9 @@ import { warmUpInput } from './warm-up.ts';
 /** Time limit for a warm-up, so that a real request is not delayed. */
 const warmingMs = 150;
 const warmingRounds = 20;
+
+/** The delay after a warm-up. V8 shrinks the young generation only in a collection that follows a quiet period. */
+const collectAfterMs = 5000;
 
 /** How long the input of a failover waits to be stored. On a machine with one CPU, that work would delay the first actions. */
 const failoverHeadStartMs = 100;
@@ -31,6 +34,8 @@ let received: Cib | undefined;
 
 /** Every input waits for this, so that they are stored in order. */
 let headStart: Promise<void> | undefined;
+
+const collecting = setTimeout(collectIfQuick, collectAfterMs).unref();
 
 const post = (output: PolicyOutput): void => port.postMessage(output);
 
@@ -51,6 +56,7 @@ function warm(cib: Question['cib'], at: Question['at']): void {
   const begin = performance.now();
   for (let round = 0; round < warmingRounds && performance.now() - begin < warmingMs; round++)
     outcomeOf({ type: 'ask', scheduleId: warming, cib: warmUpInput(cib, round), at });
+  collecting.refresh();
 }
 
 function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }>['outcome'] {

@@ -10,15 +10,19 @@ import { errorText } from '@systole/linux/system/error-text';
 
 /** Free space required beyond the current records, for a growing configuration and the journal. */
 const spareBytes = 256 * 1024;
+/** More than all copies of the largest CIB, so that their sizes need not be read. */
+const plentyBytes = 2 ** 30;
 
 /** Whether the next CIB would fit. All its copies are written as temporary files while the old ones still exist. */
 async function hasRoom(directory: string, { bsize, bfree, bavail }: StatsFs): Promise<boolean> {
+  const freeBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize;
+  if (freeBytes >= plentyBytes) return true;
   let needed = spareBytes;
   for (const name of await readdir(directory)) {
     if (name === 'cib' || name.startsWith('cib.'))
       needed += (await stat(join(directory, name)).catch(() => undefined))?.size ?? 0;
   }
-  return (process.getuid?.() === 0 ? bfree : bavail) * bsize >= needed;
+  return freeBytes >= needed;
 }
 
 /** A disk is nearly full below this much free space, or below a tenth of its size if that is less. */
