@@ -25,7 +25,7 @@ import { Membership } from './membership/membership.ts';
 import { Outbox } from './transport/outbox.ts';
 import { type Peer, Peers } from './peers/peers.ts';
 import { HeartbeatSender } from './heartbeat/heartbeat-sender.ts';
-import type { PreparedHeartbeat } from './heartbeat/prepared-heartbeat.ts';
+import type { PreparedHeartbeats } from './heartbeat/prepared-heartbeat.ts';
 import { FrameDispatcher } from './frame-dispatch.ts';
 import { Stalls } from './peers/stalls.ts';
 import { QuorumTracker } from './quorum/quorum-tracker.ts';
@@ -90,10 +90,12 @@ class MessagingEngine implements Engine {
   readonly #periodicTasks: PeriodicTasks;
   #phase: 'new' | 'starting' | 'running' | 'left' = 'new';
   #lastStep: number;
+  /** The last step that did more than send a prepared heartbeat. The host had read its sockets by then. */
+  #lastRead: number;
   #wake: number;
   #mustFlush = true;
-  /** The heartbeat prepared by the previous step. */
-  #prepared: PreparedHeartbeat | undefined;
+  /** The heartbeats prepared by the last step that did more than send one. */
+  #prepared: PreparedHeartbeats | undefined;
   #staleSince = never;
   /** The reachable peers, as last reported to the host. */
   #heard: readonly NodeId[] = [];
@@ -164,6 +166,7 @@ class MessagingEngine implements Engine {
     );
     this.#dispatcher = new FrameDispatcher(this.#context, this.#links, this.#outbox, this.#membership);
     this.#lastStep = options.now;
+    this.#lastRead = options.now;
     this.#wake = options.now;
   }
 
@@ -173,12 +176,13 @@ class MessagingEngine implements Engine {
     const prepared = input.type === 'tick' && this.isHeartbeatPrepared(context.now) ? this.#prepared : undefined;
     if (this.#phase === 'running') this.#notePause();
     this.#lastStep = context.now;
-    this.#prepared = undefined;
     if (prepared !== undefined) {
       this.#heartbeatSender.sendPrepared(prepared);
       this.#wake = Math.min(this.#heartbeatSender.nextDeadline(), prepared.until);
       return effects;
     }
+    this.#prepared = undefined;
+    this.#lastRead = context.now;
     this.#take(input);
     if (this.#phase === 'running') {
       this.#drainLoopback();
@@ -195,8 +199,9 @@ class MessagingEngine implements Engine {
 
   isHeartbeatPrepared(now: Instant): boolean {
     const prepared = this.#prepared;
-    if (prepared === undefined) return false;
-    return now >= prepared.due && now < Math.min(prepared.until, prepared.due + preparedLateMs);
+    if (prepared === undefined || prepared.remaining.length === 0) return false;
+    const due = this.#heartbeatSender.nextDeadline();
+    return now >= due && now < Math.min(prepared.until, due + preparedLateMs);
   }
 
   wakeAt(): Instant {
@@ -391,9 +396,10 @@ class MessagingEngine implements Engine {
     const { now, counters } = this.#context;
     counters.add('pauses');
     this.#stalls.note(gap);
+    const unreadMs = now - this.#lastRead;
     for (const peer of this.#peers.all) {
-      if (peer.lastHeard !== never) peer.lastHeard = Math.min(now, peer.lastHeard + gap);
-      if (peer.echoedSentAt !== never) peer.echoedSentAt = Math.min(now, peer.echoedSentAt + gap);
+      if (peer.lastHeard !== never) peer.lastHeard = Math.min(now, peer.lastHeard + unreadMs);
+      if (peer.echoedSentAt !== never) peer.echoedSentAt = Math.min(now, peer.echoedSentAt + unreadMs);
     }
     this.#membership.paused(gap);
     this.#membership.wantHeartbeat = true;

@@ -11,8 +11,10 @@ import type { Peers } from './peers/peers.ts';
 import type { QuorumTracker } from './quorum/quorum-tracker.ts';
 
 const secondMs = 1000;
+/** The round-trip time of a link is measured every second until it is known, and then only in every fifth run. */
+const pingEveryRuns = 5;
 /** How long the tasks wait for a regular (not prepared) heartbeat to share a datagram with. */
-const withHeartbeatMs = 150;
+const withHeartbeatMs = 250;
 
 export class PeriodicTasks {
   readonly #context: EngineContext;
@@ -22,6 +24,7 @@ export class PeriodicTasks {
   readonly #membership: Membership;
   readonly #quorum: QuorumTracker;
   #next: number;
+  #runs = 0;
 
   constructor(
     context: EngineContext,
@@ -59,9 +62,11 @@ export class PeriodicTasks {
   /** Sends pings. They may be deferred until the peer wakes; the peer subtracts that delay (`frame-dispatch.ts`). */
   #measure(): void {
     const canWait = this.#membership.isDeferrable;
+    const isDue = (this.#runs += 1) % pingEveryRuns === 0;
     for (const peer of this.#peers.all) {
       if (!peer.proven) continue;
       for (const { id } of this.#context.configuration.links) {
+        if (!isDue && peer.links[id]?.rtt !== undefined) continue;
         this.#outbox.onLink(id, peer.node, { type: 'ping', token: 0, sent: this.#context.now >>> 0 }, canWait);
       }
     }

@@ -81,17 +81,20 @@ describe('a pause', () => {
     cluster.finish();
   });
 
-  test("with no datagrams left to read extends the peers' timeouts", () => {
-    const cluster = settledCluster({ nodes: 3 });
-    cluster.run(2500);
-    cluster.filter = (_from, to) => to !== 3;
-    cluster.pause(3, 1000);
-    cluster.run(1000);
-    const resumed = cluster.now;
-    cluster.run(250);
-    const attempts = cluster.machine(3).reports.filter(({ event, at }) => event === 'attempt' && at >= resumed);
-    expect(attempts).toEqual([]);
-  });
+  test.for([0, 50, 100, 150])(
+    "with no datagrams left to read extends the peers' timeouts, %i ms into a round",
+    (phase) => {
+      const cluster = settledCluster({ nodes: 3 });
+      cluster.run(2500 + phase);
+      cluster.filter = (_from, to) => to !== 3;
+      cluster.pause(3, 1000);
+      cluster.run(1000);
+      const resumed = cluster.now;
+      cluster.run(250);
+      const attempts = cluster.machine(3).reports.filter(({ event, at }) => event === 'attempt' && at >= resumed);
+      expect(attempts).toEqual([]);
+    },
+  );
 
   test('of half a second, repeated, causes only one view change', () => {
     const cluster = settledCluster({ nodes: 3 });
@@ -390,7 +393,7 @@ test('persistent wall-clock skew of a second or more is reported', () => {
   const cluster = settledCluster({ nodes: 2 });
   cluster.input(cluster.machine(1), { type: 'wallClock', wall: 1_700_000_000_000 as never });
   cluster.input(cluster.machine(2), { type: 'wallClock', wall: 1_700_000_002_500 as never });
-  cluster.run(5200);
+  cluster.run(5500);
   const [report] = cluster.machine(1).reports.filter(({ event }) => event === 'clockSkew');
   expect(report?.fields).toMatchObject({ node: 2 });
   expect(Math.abs(Number(report?.fields['skewMs']) - 2500)).toBeLessThan(20);

@@ -1,13 +1,13 @@
-/** Prepared heartbeats halve the sender's work and make no difference to its peers. */
+/** Prepared heartbeats reduce the sender's work and make no difference to its peers. */
 import type { Instant } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { readHeader } from '../src/wire/packet.ts';
-import type { Cluster } from './harness/cluster.ts';
+import { aLink, type Cluster } from './harness/cluster.ts';
 import { settledCluster } from './harness/settled.ts';
 
 const heartbeatMs = 50;
-/** Offsets across a period of two heartbeats. */
-const phases = Array.from({ length: 20 }, (_, index) => 5 * index);
+/** Offsets across a period of four heartbeats. */
+const phases = Array.from({ length: 40 }, (_, index) => 5 * index);
 
 function quietCluster(options = {}): Cluster {
   return settledCluster({ nodes: 3, ...options }).run(2000);
@@ -34,9 +34,9 @@ function heartbeatsIn(cluster: Cluster, ms: number): { readonly all: number; rea
   return { all: sent() - before, prepared };
 }
 
-describe('every second heartbeat is prepared', () => {
+describe('three of four heartbeats are prepared', () => {
   test('in an idle cluster, without changing the heartbeat rate', () => {
-    expect(heartbeatsIn(quietCluster(), 10_000)).toEqual({ all: 200, prepared: 100 });
+    expect(heartbeatsIn(quietCluster(), 10_000)).toEqual({ all: 200, prepared: 150 });
   });
 
   test.for([
@@ -86,4 +86,40 @@ test.for(phases)('a pause of 290 ms at %i ms into a round causes no view change'
   cluster.pause(3, 290);
   cluster.run(2000);
   expect(cluster.machine(1).view).toBe(before);
+});
+
+describe.for([2, 3])('with %i nodes', (nodes) => {
+  /** Expects that `disturb` changes no node's view, and never interrupts the quorum of node 1. */
+  function expectUndisturbed(phase: number, disturb: (cluster: Cluster) => void): void {
+    const cluster = quietCluster({ nodes, links: [aLink(0, { mode: 'auto' })] }).run(phase);
+    const views = () => [1, 2].map((id) => cluster.machine(id).view);
+    const quorum = () => engineOf(cluster, 1).status(cluster.now as Instant).quorum;
+    const before = { views: views(), quorum: quorum() };
+    disturb(cluster);
+    cluster.run(2000);
+    expect({ views: views(), quorum: quorum() }).toEqual(before);
+  }
+
+  test.for([
+    ['of all nodes', () => true],
+    ['from one node', (from: number) => from === 2],
+    ['to one node', (_from: number, to: number) => to === 2],
+  ] as const)('losing the multicast %s at any point of a round disturbs nothing', ([, isLost]) => {
+    for (const phase of phases)
+      expectUndisturbed(phase, (cluster) => {
+        cluster.filter = (from, to, _link, via) => via !== 'multicast' || !isLost(from, to);
+      });
+  });
+
+  test("a peer's pause of 290 ms at any point of a round disturbs nothing", () => {
+    for (const phase of phases) expectUndisturbed(phase, (cluster) => cluster.pause(2, 290));
+  });
+
+  test('an outage of the network for 250 ms at any point of a round disturbs nothing', () => {
+    for (const phase of phases)
+      expectUndisturbed(phase, (cluster) => {
+        const until = cluster.now + 250;
+        cluster.filter = () => cluster.now >= until;
+      });
+  });
 });

@@ -21,6 +21,13 @@ export const supportsDeferrable = 1;
 export const checksWitness = 2;
 /** Feature bit: in two-node mode, a member without a vote does not end `wait_for_all`. */
 export const waitsForVoters = 4;
+/** Feature bit: the node reports lost multicast without delay, and responds to such a report by unicast at once. */
+export const answersMulticastLoss = 8;
+
+/** How many heartbeats in a row an idle node sends without reading its sockets (`heartbeat/prepared-heartbeat.ts`). */
+export const preparedBeatsMax = 3;
+/** In heartbeat intervals, more than the time between two reads of an idle node, and than the age of its echoes. */
+export const unreadBeatsMax = preparedBeatsMax + 2;
 
 /** Small, because the incarnation also serves as the approximate start time in milliseconds. */
 const incarnationStepMax = 1024;
@@ -39,7 +46,7 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly previousIncarnation: number;
   readonly startedAt: number;
   /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
-  readonly features = supportsDeferrable | checksWitness | waitsForVoters;
+  readonly features = supportsDeferrable | checksWitness | waitsForVoters | answersMulticastLoss;
   /** When the datagram being processed reached this machine. */
   arrivedAt = never;
   /** Node ids in ascending order. A node's index is its bit in membership masks. */

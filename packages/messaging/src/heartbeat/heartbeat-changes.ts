@@ -20,6 +20,7 @@ export function hasChanges(before: HeartbeatFrame, after: HeartbeatFrame): boole
  */
 export const isDifferent = (before: HeartbeatFrame, after: HeartbeatFrame): boolean =>
   hasChanges(before, after) ||
+  after.echoes.some(({ multicastLinks }, index) => multicastLinks !== before.echoes[index]?.multicastLinks) ||
   before.state !== after.state ||
   before.diskFailed !== after.diskFailed ||
   before.applicationStalled !== after.applicationStalled ||

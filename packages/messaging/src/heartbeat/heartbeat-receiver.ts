@@ -60,7 +60,7 @@ export class HeartbeatReceiver {
       peer.lastHeard = Math.max(peer.lastHeard, arrivedAt);
       this.#membership.scheduleEvaluation();
     }
-    if (echoesMe) this.#links.echoed(peer, echo);
+    if (echoesMe && this.#links.echoed(peer, echo)) this.#membership.wantHeartbeat = true;
     if (peer.heartbeat !== undefined && frame.number <= peer.heartbeat.number) return; // a duplicate from another link, or reordered
     const before = peer.heartbeat;
     peer.heartbeat = frame;

@@ -9,13 +9,13 @@
  *
  * A heartbeat that carries no change is marked as deferrable. Hosts that support this leave it in the kernel and read
  * it when they wake for their own heartbeat: once per round, whatever the cluster size. Such hosts send no replies, and
- * prepare every second heartbeat in advance (`prepared-heartbeat.ts`).
+ * prepare most heartbeats in advance (`prepared-heartbeat.ts`).
  */
 import type { NodeId } from '@systole/kernel';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
 import { buildHeartbeat } from './build-heartbeat.ts';
 import { isDifferent } from './heartbeat-changes.ts';
-import { arePeersPunctual, type PreparedHeartbeat, sealNext } from './prepared-heartbeat.ts';
+import { arePeersPunctual, type PreparedHeartbeats, sealSuccessors } from './prepared-heartbeat.ts';
 import type { Links } from '../transport/links.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
 import type { Membership } from '../membership/membership.ts';
@@ -40,7 +40,7 @@ const byUnicastMs = 1000;
 const urgentBeats = 3;
 /** Number of heartbeats sent in a burst to announce a departure, to tolerate packet loss. */
 const leavingBeats = 3;
-const applicationStalledMs = 1000;
+const applicationStalledMs = 2500;
 const applicationHangMs = 10_000;
 
 export class HeartbeatSender {
@@ -167,19 +167,20 @@ export class HeartbeatSender {
   }
 
   /** Called at the end of each step. `until` is the engine's next deadline other than a heartbeat. */
-  prepareNext(until: number): PreparedHeartbeat | undefined {
+  prepareNext(until: number): PreparedHeartbeats | undefined {
     const sent = this.#toRepeat;
-    const due = this.#nextHeartbeat;
     this.#toRepeat = undefined;
-    if (sent === undefined || until <= due || !arePeersPunctual(this.#context, this.#peers)) return undefined;
-    return { datagrams: sealNext(this.#outbox, sent, due - this.#context.now), due, until };
+    if (sent === undefined || until <= this.#nextHeartbeat || !arePeersPunctual(this.#context, this.#peers))
+      return undefined;
+    return { remaining: sealSuccessors(this.#context, this.#outbox, sent, this.#membership.view.features), until };
   }
 
-  sendPrepared({ datagrams }: PreparedHeartbeat): void {
+  /** Sends the first of the prepared heartbeats, and removes it. */
+  sendPrepared({ remaining }: PreparedHeartbeats): void {
     const { now, timing, counters } = this.#context;
     this.#context.nextHeartbeat();
     counters.add('heartbeatsSent');
-    for (const datagram of datagrams) this.#outbox.transmit(datagram);
+    for (const datagram of remaining.shift() ?? []) this.#outbox.transmit(datagram);
     this.#lastHeartbeat = now;
     this.#nextHeartbeat = now + timing.heartbeatMs;
   }

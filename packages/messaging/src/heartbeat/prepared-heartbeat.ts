@@ -1,22 +1,20 @@
 /**
- * On an idle node, every second heartbeat is encrypted together with the previous one, and merely transmitted when it
- * is due.
+ * On an idle node, three of every four heartbeats are encrypted in advance, and merely transmitted when they are due.
  *
- * Code that has not run for 50 ms is no longer in the CPU caches, so a second heartbeat in the same turn costs a
- * quarter of the first. The node reads and builds heartbeats half as often, while its peers receive as many as before.
- * A prepared heartbeat equals the one that the node would build if it had received nothing in between.
+ * Code that has not run for 50 ms is no longer in the CPU caches, so each further heartbeat in the same turn costs a
+ * quarter of the first. The node reads and builds heartbeats less often, while its peers receive as many as before.
+ * A prepared heartbeat confirms nothing that the previous one did not.
  *
- * Any other engine step discards the prepared heartbeat. Its number is then reused, but its nonce never is.
+ * Any other engine step discards the prepared heartbeats. Their numbers are then reused, but their nonces never are.
  */
-import type { EngineContext } from '../context/engine-context.ts';
+import { answersMulticastLoss, type EngineContext, preparedBeatsMax } from '../context/engine-context.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { Outbox, Transmission } from '../transport/outbox.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
 
-export interface PreparedHeartbeat {
-  readonly datagrams: readonly Transmission[];
-  /** When to send the heartbeat. */
-  readonly due: number;
+export interface PreparedHeartbeats {
+  /** The datagrams of each heartbeat that has not been sent yet, in order. */
+  readonly remaining: (readonly Transmission[])[];
   /** The engine's next deadline other than a heartbeat. */
   readonly until: number;
 }
@@ -25,8 +23,8 @@ export interface PreparedHeartbeat {
 const silenceBeats = 1.5;
 /**
  * Minimum `suspect`, in heartbeat intervals. A node counts as recently heard for half of `suspect`
- * (`membership/evaluation.ts`). That must cover `silenceBeats`, one interval before the prepared heartbeat is sent, and
- * one during which it is the newest.
+ * (`membership/evaluation.ts`). That must cover `silenceBeats`, one interval that a prepared heartbeat adds to it, and
+ * one during which that heartbeat is the newest.
  */
 const suspectBeatsMin = 2 * (silenceBeats + 2);
 
@@ -41,12 +39,26 @@ export function arePeersPunctual({ timing }: EngineContext, peers: Peers): boole
   return true;
 }
 
-/** Builds and encrypts the successor of `sent`, with its timestamps advanced by `aheadMs`. */
-export function sealNext(outbox: Outbox, sent: HeartbeatFrame, aheadMs: number): readonly Transmission[] {
-  return outbox.sealForAll({
-    ...sent,
-    number: sent.number + 1,
-    wall: sent.wall === 0 ? 0 : sent.wall + aheadMs,
-    echoes: sent.echoes.map((echo) => ({ ...echo, silenceMs: Math.min(65535, echo.silenceMs + aheadMs) })),
-  });
+/**
+ * Builds and encrypts the successors of `sent`. They report each peer as silent for one more interval, but no longer: the
+ * peer's later heartbeats have most likely arrived, and are only unread. Such a report is too old to make a peer seem
+ * recently heard by the time that it is suspected.
+ *
+ * A node notices lost multicast only when it reads. With several prepared heartbeats, that is too late for a sender that
+ * does not respond immediately.
+ */
+export function sealSuccessors(
+  { timing: { heartbeatMs } }: EngineContext,
+  outbox: Outbox,
+  sent: HeartbeatFrame,
+  viewFeatures: number,
+): PreparedHeartbeats['remaining'] {
+  const count = (viewFeatures & answersMulticastLoss) === 0 ? 1 : preparedBeatsMax;
+  const echoes = sent.echoes.map((echo) => ({ ...echo, silenceMs: Math.min(65535, echo.silenceMs + heartbeatMs) }));
+  const sealed: PreparedHeartbeats['remaining'] = [];
+  for (let ahead = 1; ahead <= count; ahead++) {
+    const wall = sent.wall === 0 ? 0 : sent.wall + ahead * heartbeatMs;
+    sealed.push(outbox.sealForAll({ ...sent, number: sent.number + ahead, wall, echoes }));
+  }
+  return sealed;
 }

@@ -9,7 +9,7 @@
  */
 import { type Generation, noGeneration } from '../context/generation.ts';
 import type { NodeId } from '@systole/kernel';
-import { type EngineContext, never } from '../context/engine-context.ts';
+import { type EngineContext, never, unreadBeatsMax } from '../context/engine-context.ts';
 import type { KnownHost } from '../context/contract.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
 import { sessionsPerPeer } from '../wire/limits.ts';
@@ -47,6 +47,8 @@ export interface PeerLink {
   /** When the peer last reported receiving our multicast and our unicast, respectively. */
   multicastEchoed: number;
   unicastEchoed: number;
+  /** The peer's latest echo shows no multicast from us, although an earlier one did. */
+  missesMulticast: boolean;
   /** Multicast does not reach the peer, so unicast is used. */
   fallback: boolean;
   fallbackSince: number;
@@ -72,6 +74,7 @@ const newPeerLink = (): PeerLink => ({
   lastUnicast: never,
   multicastEchoed: never,
   unicastEchoed: never,
+  missesMulticast: false,
   fallback: false,
   fallbackSince: never,
   newest: 0,
@@ -298,10 +301,11 @@ export class Peers {
 
   /**
    * Maximum age of the peer's echo. It grows with the peer's timeout, because a silent peer cannot send newer echoes.
+   * The echo may be old when the silence begins, and a new one takes a round trip after it.
    */
   freshFor(peer: Peer): number {
     const { freshMs, heartbeatMs } = this.#context.timing;
-    return Math.max(freshMs, this.limit(peer) + 2 * heartbeatMs);
+    return Math.max(freshMs, this.limit(peer) + (unreadBeatsMax + 2) * heartbeatMs);
   }
 
   isMutual(peer: Peer): boolean {

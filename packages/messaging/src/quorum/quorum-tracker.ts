@@ -11,7 +11,7 @@
  * covers the view (`saved-record.ts`).
  */
 import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
-import { type EngineContext, forever, never, waitsForVoters } from '../context/engine-context.ts';
+import { type EngineContext, forever, never, unreadBeatsMax, waitsForVoters } from '../context/engine-context.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { Decision } from '../context/quorum-policy.ts';
 import type { EngineInput, QuorumState, StateRecord } from '../context/contract.ts';
@@ -332,7 +332,7 @@ export class QuorumTracker {
    */
   confirmed(): void {
     const { now, timing } = this.#context;
-    if (!this.isHeld || this.#leaseEnds - now <= 3 * timing.heartbeatMs) this.#isStale = true;
+    if (!this.isHeld || this.#leaseEnds - now <= unreadBeatsMax * timing.heartbeatMs) this.#isStale = true;
   }
 
   /** Revokes the confirmation of a member that has promised to another attempt or moved to another view. */

@@ -140,12 +140,19 @@ export class Links {
     peer.countOn(link, number);
   }
 
-  /** Processes the peer's latest echo, which reports the links on which it receives our multicast and unicast. */
-  echoed(peer: Peer, echo: Echo): void {
+  /**
+   * Processes the peer's latest echo, which reports the links on which it receives our multicast and unicast. Returns
+   * whether our multicast has just stopped reaching it.
+   */
+  echoed(peer: Peer, echo: Echo): boolean {
     const { arrivedAt } = this.#context;
+    let hasLostMulticast = false;
     for (const { configuration } of this.#states) {
       const link = peer.links[configuration.id] as PeerLink;
       const bit = 1 << configuration.id;
+      const misses = (echo.multicastLinks & bit) === 0 && link.multicastEchoed !== never;
+      hasLostMulticast ||= misses && !link.missesMulticast && configuration.mode === 'auto';
+      link.missesMulticast = misses;
       if ((echo.multicastLinks & bit) !== 0) link.multicastEchoed = arrivedAt;
       if ((echo.unicastLinks & bit) !== 0) {
         link.unicastEchoed = arrivedAt;
@@ -158,6 +165,7 @@ export class Links {
         this.#context.report('peerLinkUp', { peer: peer.node, link: configuration.id });
       }
     }
+    return hasLostMulticast;
   }
 
   #recent(link: PeerLink): boolean {
@@ -266,10 +274,10 @@ export class Links {
    * Whether the peer's recent echoes show no multicast from us or, before the first echo, whether it was found at its
    * saved address and not by multicast. Until that is confirmed, heartbeats use both multicast and unicast.
    */
-  #isDoubtful({ multicastEchoed, lastMulticast, savedHost }: PeerLink): boolean {
+  #isDoubtful({ multicastEchoed, missesMulticast, lastMulticast, savedHost }: PeerLink): boolean {
     const { now, timing } = this.#context;
     if (multicastEchoed === never) return savedHost !== undefined && lastMulticast === never;
-    return now - multicastEchoed > 2 * timing.heartbeatMs;
+    return missesMulticast || now - multicastEchoed > 2 * timing.heartbeatMs;
   }
 
   #toPeer(state: LinkState, peer: Peer): Target | undefined {
@@ -397,7 +405,7 @@ export class Links {
 
   pongArrived(peer: Peer, id: number, rttMs: number): void {
     const link = peer.links[id] as PeerLink;
-    link.rtt = link.rtt === undefined ? rttMs : link.rtt + (rttMs - link.rtt) / 8;
+    link.rtt = link.rtt === undefined ? rttMs : link.rtt + (rttMs - link.rtt) / 4;
   }
 }
 

@@ -93,7 +93,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a local pause counts against the peers' timeouts",
     file: 'engine.ts',
-    find: 'if (peer.lastHeard !== never) peer.lastHeard = Math.min(now, peer.lastHeard + gap);',
+    find: 'if (peer.lastHeard !== never) peer.lastHeard = Math.min(now, peer.lastHeard + unreadMs);',
     replace: '',
     killedBy: { test: 'detection', name: 'with no datagrams left to read' },
   },

@@ -84,9 +84,14 @@ export class LinkMonitor {
     });
   }
 
-  /** Checks only if the network has changed or a link is down, because a check lists all interfaces of the machine. */
-  checkIfNeeded(): void {
-    if (this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined)) this.check();
+  /**
+   * Starts a check only if the network has changed or a link is down, because a check lists all interfaces of the
+   * machine. Returns whether it did.
+   */
+  checkIfNeeded(): boolean {
+    const isNeeded = this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined);
+    if (isNeeded) this.check();
+    return isNeeded;
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */

@@ -1,6 +1,6 @@
 /**
  * The main thread's proxy for the messaging thread. Inputs are forwarded immediately, and their effects return as an
- * input of the node. The status is the last one received, at most about half a second old.
+ * input of the node. The status is the last one received, at most about a second old.
  */
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
@@ -110,7 +110,7 @@ export class MessagingClient implements MessagingPort {
     worker.on('error', (error: Error) => events.died(error));
     worker.on('exit', (code) => events.died(new Error(`the messaging thread exited with code ${code}`)));
     worker.on('message', (message: FromThread) => {
-      Atomics.add(shared.words, aliveWord, 1); // a status arrives twice a second, so reading it doubles as this thread's liveness signal
+      Atomics.add(shared.words, aliveWord, 1); // a status arrives every second, so reading it doubles as this thread's liveness signal
       if (message.type === 'effects') events.effects(message.effects);
       else if (message.type === 'problem') events.problem(message.text);
       else if (message.type === 'address') remote.address = message.address;

@@ -7,9 +7,9 @@
  * still unread. Effects are executed in order. The membership record is saved in the background, because this thread
  * must never wait for a disk.
  *
- * When idle, the thread wakes only for its own heartbeats. On every other heartbeat it also reads non-urgent datagrams,
+ * When idle, the thread wakes only for its own heartbeats. On every fourth heartbeat it also reads non-urgent datagrams,
  * checks its links and the main thread's liveness, and sends its status. In between it blocks in the kernel, and runs
- * the event loop only once a second or when an event arrives.
+ * the event loop only every ten seconds or when an event arrives.
  */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -51,11 +51,13 @@ const readsATurn = 32;
 /** Maximum number of queued datagrams. Further ones are dropped, as by a full socket buffer. */
 const inboxMax = 4096;
 const onTimeMs = 2;
-const statusEveryMs = 500;
+const statusEveryMs = 1000;
 /** How long a due status waits for a heartbeat's turn before the thread wakes just to send it. */
-const statusWaitsMs = 150;
+const statusWaitsMs = 250;
 /** Interval for passing the wall clock to the engine and for reopening links that have returned. */
 const slowChecksEveryMs = 1000;
+/** The longest time without the event loop, whose unreferenced timers do not wake this thread. */
+const restMaxMs = 10_000;
 /** A recording of a node loss is written after this delay, to include the aftermath, and at most once a minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
@@ -227,7 +229,13 @@ class MessagingLoop {
     // The connection to a quorum device needs the event loop to keep running.
     const loop = this.#device === undefined ? this.#eventLoop : undefined;
     if (loop === undefined || !this.#isIdle || !loop.hasNoOtherTimer()) return;
-    while (this.#isIdle && !this.#isScheduled && loop.staysIdle(this.#wakeAt - systemClock.now())) {
+    const until = this.#lastTurn + restMaxMs;
+    while (
+      this.#isIdle &&
+      !this.#isScheduled &&
+      this.#lastTurn < until &&
+      loop.staysIdle(this.#wakeAt - systemClock.now())
+    ) {
       if (systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
       this.#turn();
     }
@@ -281,9 +289,8 @@ class MessagingLoop {
     this.#alive = alive;
     if (now - this.#slowChecksAt < slowChecksEveryMs) return;
     this.#slowChecksAt = now;
-    this.#isIdle = false;
     this.#step({ input: { type: 'wallClock', wall: systemClock.wall() } });
-    this.#links?.checkIfNeeded?.();
+    if (this.#links?.checkIfNeeded?.() === true) this.#isIdle = false;
   }
 
   #step({ input, view }: ThreadInput): void {
