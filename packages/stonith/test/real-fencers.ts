@@ -21,6 +21,7 @@ interface Node {
 export class RealFencers {
   readonly effects: { readonly node: string; readonly effect: StonithEffect }[] = [];
   readonly #nodes = new Map<string, Node>();
+  readonly #waiting = new Map<string, (ended: FenceEnded) => void>();
   #requests = 0;
   #isClosed = false;
 
@@ -67,25 +68,17 @@ export class RealFencers {
   fence(name: string, request: Omit<Fence, 'type' | 'requestId'>): Promise<FenceEnded> {
     this.#requests += 1;
     const requestId = `request ${this.#requests}`;
-    this.give(name, { type: 'fence', requestId, ...request });
-    return this.#wait((effect) =>
-      effect.type === 'fenceEnded' && effect.requestId === requestId ? effect : undefined,
-    );
-  }
-
-  async #wait<Value>(look: (effect: StonithEffect) => Value | undefined): Promise<Value> {
-    for (let seen = 0; ;) {
-      for (; seen < this.effects.length; seen++) {
-        const entry = this.effects[seen];
-        const found = entry === undefined ? undefined : look(entry.effect);
-        if (found !== undefined) return found;
-      }
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
+    return new Promise((resolve) => {
+      this.#waiting.set(requestId, resolve);
+      this.give(name, { type: 'fence', requestId, ...request });
+    });
   }
 
   #carryOut(name: string, node: Node, effect: StonithEffect): void {
     switch (effect.type) {
+      case 'fenceEnded':
+        this.#waiting.get(effect.requestId)?.(effect);
+        break;
       case 'startProcess':
         node.runner.start(effect);
         break;

@@ -128,7 +128,7 @@ describe('a state directory', () => {
   describe('is not taken for an outdated one', () => {
     let note: MemberNote;
     const noted = async (): Promise<number | undefined> => {
-      await vi.runAllTimersAsync();
+      await vi.advanceTimersByTimeAsync(2000);
       await note.write();
       return (await noteOf().read()).seen?.epoch;
     };
