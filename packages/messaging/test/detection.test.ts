@@ -81,6 +81,27 @@ describe('a pause', () => {
     cluster.finish();
   });
 
+  test.for([
+    [3, 1, 2],
+    [3, 3, 2],
+    [3, 3, 20],
+    [2, 2, 20],
+    [5, 3, 20],
+  ] as const)(
+    'in a cluster of %i does not leave node %i in a view of its own, with a delay of %i ms',
+    ([nodes, paused, delayMs]) => {
+      for (let phase = 0; phase < 50; phase += 3) {
+        const cluster = settledCluster({ nodes, delayMs: [delayMs, 1] });
+        cluster.run(2500);
+        const since = cluster.now;
+        cluster.pause(paused, 1000 + phase);
+        cluster.run(2000);
+        const sizes = cluster.machine(paused).views.flatMap(({ at, view }) => (at > since ? view.members.length : []));
+        expect({ phase, sizes }).toEqual({ phase, sizes: [nodes] });
+      }
+    },
+  );
+
   test.for([0, 50, 100, 150])(
     "with no datagrams left to read extends the peers' timeouts, %i ms into a round",
     (phase) => {

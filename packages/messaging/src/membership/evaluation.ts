@@ -7,7 +7,7 @@
  * whenever the target changes.
  */
 import { invariant, type NodeId } from '@systole/kernel';
-import type { EngineContext } from '../context/engine-context.ts';
+import { type EngineContext, never } from '../context/engine-context.ts';
 import type { FlapDamping } from './flap-damping.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
@@ -53,6 +53,7 @@ export class Evaluation {
   /** The current target as a node mask; 0 if no change is needed. */
   #candidate = 0;
   #candidateSince = 0;
+  #resumedAt = never;
 
   constructor(
     context: EngineContext,
@@ -71,6 +72,12 @@ export class Evaluation {
   /** Discards the current target, which restarts the hold time. */
   restart(): void {
     this.#candidate = 0;
+  }
+
+  /** Called after a local pause. */
+  resumed(): void {
+    this.restart();
+    this.#resumedAt = this.#context.now;
   }
 
   isLeaving(peer: Peer): boolean {
@@ -254,7 +261,11 @@ export class Evaluation {
     if (peer === undefined || member === undefined) return 0;
     if (peer.incarnation !== member.incarnation || this.isLeaving(peer) || this.#damping.isEvicted(node)) return 0;
     const moved = this.#membership.leftUsBehind.get(node);
-    if (moved !== undefined) return (peer.heartbeat?.number ?? 0) > moved ? 0 : timing.partialMs;
+    if (moved !== undefined) {
+      // After a local pause, the members that moved on need a round trip and a heartbeat to report this node as heard.
+      const isCurrent = (peer.heartbeat?.number ?? 0) > moved && this.#context.now - this.#resumedAt > timing.partialMs;
+      return isCurrent ? 0 : timing.partialMs;
+    }
     const recent = timing.suspectMs / 2;
     const heardRecently = this.#nodesOf(target).some((witness) => {
       if (witness === this.#context.self) return this.#peers.silence(peer) <= recent;

@@ -267,7 +267,7 @@ export class Membership {
     if (this.acceptedAttempt !== undefined) this.acceptedAttempt.since += gap;
     this.judgeFrom = this.#context.now + this.#context.timing.heartbeatMs;
     this.#stalledChange.paused(gap);
-    this.#evaluation.restart();
+    this.#evaluation.resumed();
     this.scheduleEvaluation();
   }
 
