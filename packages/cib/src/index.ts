@@ -148,6 +148,8 @@ export {
   afterConfigurationChange,
   afterStatusChange,
   type CibVersion,
+  type CibEpochs,
+  compareEpochs,
   compareVersions,
   formatVersion,
 } from './model/version.ts';

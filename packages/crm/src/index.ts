@@ -27,6 +27,7 @@ export {
   hasHistory,
   isJoined,
   knownIncarnation,
+  lost,
   nodesGoneDown,
   nodeState,
   reportedWatchdogMs,

@@ -14,6 +14,11 @@ export interface CibVersion {
 export const compareVersions = (a: CibVersion, b: CibVersion): number =>
   a.adminEpoch - b.adminEpoch || a.epoch - b.epoch || a.updates - b.updates;
 
+/** The part of a version that changes with the configuration. */
+export type CibEpochs = Pick<CibVersion, 'adminEpoch' | 'epoch'>;
+
+export const compareEpochs = (a: CibEpochs, b: CibEpochs): number => a.adminEpoch - b.adminEpoch || a.epoch - b.epoch;
+
 /** Formats a version as `0.12.3`. */
 export const formatVersion = (version: CibVersion): string =>
   `${version.adminEpoch}.${version.epoch}.${version.updates}`;

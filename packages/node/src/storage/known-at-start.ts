@@ -4,7 +4,7 @@
  * lost nothing. A former member that has lost state reports that, and is not counted when the cluster looks for the
  * newest CIB (`packages/quorum/src/decision/decide.ts`) until it has a CIB again.
  */
-import { type CibVersion, compareVersions, emptyCib } from '@systole/cib';
+import { type CibEpochs, compareEpochs, emptyCib } from '@systole/cib';
 import type { StateRecord } from '@systole/messaging';
 import { cibFormat, type CibRecord } from '../context/contract.ts';
 import type { SavedNode } from '../context/node-start.ts';
@@ -29,7 +29,7 @@ export interface FoundRecords {
   /** Whether the same note says that this node was set up from a backup. */
   readonly isRestored?: boolean;
   /** The newest configuration epoch that this node has stored, according to the same note. */
-  readonly seen?: Pick<CibVersion, 'adminEpoch' | 'epoch'>;
+  readonly seen?: CibEpochs;
   /** Whether the records come from another machine, which may have advanced since they were copied. */
   readonly isFromElsewhere?: boolean;
 }
@@ -90,7 +90,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
 }
 
 /** Whether the record is older than one that the node has stored, as after a backup was restored. */
-function isOlder(record: CibRecord, seen: Pick<CibVersion, 'adminEpoch' | 'epoch'>): boolean {
+function isOlder(record: CibRecord, seen: CibEpochs): boolean {
   const version = restored(record)?.state.cib.version;
-  return version !== undefined && compareVersions(version, { ...seen, updates: 0 }) < 0;
+  return version !== undefined && compareEpochs(version, seen) < 0;
 }

@@ -3,6 +3,7 @@
  * so it must not follow each small change: the code that it compiled stays compiled.
  */
 import { allPrimitives, type Cib, type Configuration } from '@systole/cib';
+import { lost } from '@systole/crm';
 
 /** A configuration whose size has changed by more than this share is likely to exercise code that has not run yet. */
 const changedShare = 0.1;
@@ -19,8 +20,7 @@ export const needsWarmUp = (warmed: Configuration | undefined, current: Configur
  * ordering uncompiled until the first failover.
  */
 export function warmUpInput(cib: Cib, round: number): Cib {
-  const nodes = cib.status.nodes.map((state, index, all) =>
-    index === round % all.length ? { ...state, inCluster: 'false', controller: 'offline', join: 'down' } : state,
-  );
-  return { ...cib, status: { ...cib.status, nodes } };
+  const { nodes } = cib.status;
+  const state = nodes[round % nodes.length];
+  return state === undefined ? cib : lost(cib, state.name ?? state.id);
 }

@@ -6,7 +6,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { joiningNote, restoredNote } from '@systole/api';
-import { type CibVersion, compareVersions, type ReplicaState } from '@systole/cib';
+import { type CibEpochs, compareEpochs, type ReplicaState } from '@systole/cib';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { type CibRecord, restored } from '@systole/node';
 
@@ -15,17 +15,13 @@ const format = 'systole-member/1';
 /** Delay before noting a stored change, so that a burst of changes causes one write. */
 const noteAfterMs = 1000;
 
-type Epochs = Pick<CibVersion, 'adminEpoch' | 'epoch'>;
-
-const compareEpochs = (a: Epochs, b: Epochs): number => compareVersions({ ...a, updates: 0 }, { ...b, updates: 0 });
-
 export interface Noted {
   readonly wasMember: boolean;
   /** Set if `cluster join` wrote the note, with the token of a cluster that has already had quorum. */
   readonly isJoining?: true;
   /** Set if `restore` wrote the note. */
   readonly isRestored?: true;
-  readonly seen?: Epochs;
+  readonly seen?: CibEpochs;
   /** Set if another machine wrote the note, which means that the disk was moved or cloned. */
   readonly isFromElsewhere?: true;
 }
@@ -35,7 +31,7 @@ export class MemberNote {
   readonly #of: string;
   readonly #machine: string | undefined;
   readonly #failed: (error: Error) => void;
-  #seen: Epochs | undefined;
+  #seen: CibEpochs | undefined;
   #last: Promise<void> | undefined;
   #noting: NodeJS.Timeout | undefined;
   #saves = 0;
@@ -104,7 +100,7 @@ export class MemberNote {
     this.#noting = setTimeout(() => this.#note(restored(record)?.state.cib.version ?? version), noteAfterMs).unref();
   }
 
-  #note({ adminEpoch, epoch }: Epochs): void {
+  #note({ adminEpoch, epoch }: CibEpochs): void {
     if (this.#seen?.adminEpoch === adminEpoch && this.#seen.epoch === epoch) return;
     this.#seen = { adminEpoch, epoch };
     this.#last = this.#last?.then(() => this.#write());
