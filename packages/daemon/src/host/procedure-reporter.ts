@@ -3,20 +3,21 @@ import { nodeState, procedureAttribute, transientAttributes } from '@systole/crm
 import { procedureFindings } from '@systole/diagnostics/findings/procedure';
 import { defined } from '@systole/kernel';
 import type { Backend } from '../http/request/backend.ts';
+import type { PeriodicCheck } from './periodic-check.ts';
 
 const checkEveryMs = 3000;
 
-/** The DC sets the attribute, and the node that has it clears it, so a change of the DC sends no alert. Returns a function that stops it. */
-export function reportProcedures({ node, wall, request }: Pick<Backend, 'node' | 'wall' | 'request'>): () => void {
-  const timer = setInterval(() => {
+/** The DC sets the attribute, and the node that has it clears it, so a change of the DC sends no alert. */
+export function procedureReporter({ node, wall, request }: Pick<Backend, 'node' | 'wall' | 'request'>): PeriodicCheck {
+  const hasAttribute = (): boolean => transientAttributes(nodeState(node.cib, node.self)).has(procedureAttribute);
+  const run = (): void => {
     const { nodes, procedure } = node.cib.status;
-    const own = transientAttributes(nodeState(node.cib, node.self)).get(procedureAttribute);
     const problem = procedureFindings(defined({ procedure }), wall()).find(({ level }) => level !== 'note');
     const value = problem && `${[problem.text, problem.cause ?? []].flat().join(': ')}; ${problem.advice}`;
     const isSent = (): boolean => nodes.some((state) => transientAttributes(state).get(procedureAttribute) === value);
-    const isDue = value === undefined ? own !== undefined : node.controller.state.dc === node.self && !isSent();
+    const isDue = value === undefined ? hasAttribute() : node.controller.state.dc === node.self && !isSent();
     const values = { [procedureAttribute]: value ?? null };
     if (isDue) void request({ type: 'setAttributes', node: node.self, values, isPrivate: true });
-  }, checkEveryMs);
-  return () => clearInterval(timer);
+  };
+  return { intervalMs: checkEveryMs, isNeeded: () => node.cib.status.procedure !== undefined || hasAttribute(), run };
 }

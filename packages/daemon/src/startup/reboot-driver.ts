@@ -6,6 +6,7 @@ import { advanceReboot, factsNeeded } from '@systole/diagnostics/reboot/reboot';
 import { bootId } from '@systole/linux/system/boot';
 import type { Logger } from '@systole/linux/system/log';
 import { compareReports } from '@systole/status/standby/compare-reports';
+import type { PeriodicCheck } from '../host/periodic-check.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { checkStandbys } from '../http/request/standby-checks.ts';
 
@@ -19,12 +20,11 @@ interface DriverParts {
   readonly log: Logger;
 }
 
-/** Returns a function that stops the driver. */
-export function driveReboots(parts: DriverParts): () => void {
+export function rebootDriver(parts: DriverParts): PeriodicCheck {
   const { node } = parts.backend;
   let isBusy = false;
   let restUntil = 0;
-  const timer = setInterval(() => {
+  const run = (): void => {
     const { procedure } = node.cib.status;
     const { dc, quorum } = node.controller.state;
     if (procedure?.kind !== 'reboot' || quorum !== 'held' || isBusy || performance.now() < restUntil) return;
@@ -33,8 +33,8 @@ export function driveReboots(parts: DriverParts): () => void {
     step(parts, procedure, (costMs) => (restUntil = performance.now() + stepShare * costMs))
       .catch((error: unknown) => parts.log.warn({ event: 'reboot.error', err: error }, 'could not advance the reboot'))
       .finally(() => (isBusy = false));
-  }, tickMs);
-  return () => clearInterval(timer);
+  };
+  return { intervalMs: tickMs, isNeeded: () => node.cib.status.procedure?.kind === 'reboot', run };
 }
 
 async function step(parts: DriverParts, procedure: Procedure, spent: (costMs: number) => void): Promise<void> {

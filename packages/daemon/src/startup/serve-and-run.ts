@@ -9,13 +9,14 @@ import { strongRandom } from '@systole/linux/system/random';
 import { AddressTracker } from '../host/addresses/address-tracker.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
-import { correctFailureDates } from '../host/failure-dates.ts';
+import { failureDateCheck } from '../host/failure-dates.ts';
 import { runtimesIn } from '../host/agent-places.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
-import { reportProcedures } from '../host/procedure-reporter.ts';
+import { runWhileNeeded } from '../host/periodic-check.ts';
+import { procedureReporter } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
-import { scheduleStandbyChecks } from '../http/request/standby-checks.ts';
+import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
 import { readKeys } from '../configuration/key-file.ts';
 import type { Logger } from '@systole/linux/system/log';
@@ -33,7 +34,7 @@ import { createConsoleApp } from '../http/console-app.ts';
 import { SignIn } from '../http/sessions/sign-in.ts';
 import { pendingRestart } from '../host/installed-version.ts';
 import { SiteService } from '../host/sites/site-service.ts';
-import { driveReboots } from './reboot-driver.ts';
+import { rebootDriver } from './reboot-driver.ts';
 import type { StartedNode } from './start-node.ts';
 
 /** How long a node that has stopped waits for its last alerts to be delivered. */
@@ -187,7 +188,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     record: (...entry) => record('node', ...entry),
   });
   health.start();
-  const stopCorrecting = correctFailureDates(backend);
   const resilience = new ResilienceReporter({
     node,
     resilience: status.resilience,
@@ -204,9 +204,12 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     log,
   });
   daemon.afterTurn(() => readiness.update());
-  const stopStandbyChecks = scheduleStandbyChecks(backend, log);
-  const stopProcedureAlerts = reportProcedures(backend);
-  const stopReboots = driveReboots({ backend, ownChecks: () => started.standbyChecks.fresh(), log });
+  const stopChecks = runWhileNeeded(daemon, [
+    failureDateCheck(backend),
+    periodicStandbyCheck(backend, log),
+    procedureReporter(backend),
+    rebootDriver({ backend, ownChecks: () => started.standbyChecks.fresh(), log }),
+  ]);
   const addresses = new AddressTracker({
     ...started.addresses,
     node,
@@ -220,12 +223,9 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
-  stopCorrecting();
   resilience.stop();
   readiness.stop();
-  stopStandbyChecks();
-  stopReboots();
-  stopProcedureAlerts();
+  stopChecks();
   addresses.stop();
   hostNames.resolver.close();
   site?.close();

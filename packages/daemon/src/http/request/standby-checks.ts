@@ -12,6 +12,7 @@ import {
 } from '@systole/status/standby/published-problems';
 import type { Backend } from './backend.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
+import type { PeriodicCheck } from '../../host/periodic-check.ts';
 
 const checkEveryMs = 30_000;
 /** How soon a new DC or a change of the resources leads to a check. */
@@ -63,16 +64,16 @@ export async function problemsAhead(
   );
 }
 
-/** Checks periodically while this node is the DC of an idle cluster. Returns a function that stops it. */
-export function scheduleStandbyChecks(cluster: Cluster & Pick<Backend, 'now'>, log: Logger): () => void {
+/** Checks periodically while this node is the DC of an idle cluster. */
+export function periodicStandbyCheck(cluster: Cluster & Pick<Backend, 'now'>, log: Logger): PeriodicCheck {
   const { node, now } = cluster;
   let last: { readonly at: number; readonly configuration: Configuration } | undefined;
   let isChecking = false;
-  const timer = setInterval(() => {
-    const { dc, isSettled } = node.controller.state;
+  const run = (): void => {
+    const { isSettled } = node.controller.state;
     const { configuration } = node.cib;
     const isDue = last?.configuration !== configuration || now() - last.at >= checkEveryMs;
-    if (dc !== node.self || !isSettled || !isDue || isChecking) return;
+    if (!isSettled || !isDue || isChecking) return;
     last = { at: now(), configuration };
     isChecking = true;
     checkStandbys(cluster)
@@ -80,6 +81,6 @@ export function scheduleStandbyChecks(cluster: Cluster & Pick<Backend, 'now'>, l
         log.warn({ event: 'readiness.failed', err: error }, 'could not run the standby checks'),
       )
       .finally(() => (isChecking = false));
-  }, tickMs);
-  return () => clearInterval(timer);
+  };
+  return { intervalMs: tickMs, isNeeded: () => node.controller.state.dc === node.self, run };
 }
