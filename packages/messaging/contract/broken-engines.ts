@@ -22,6 +22,7 @@ const withEffects =
       step: (input, now) => engine.step(input, now).flatMap(change),
       wakeAt: () => engine.wakeAt(),
       isHeartbeatPrepared: (now) => engine.isHeartbeatPrepared(now),
+      preparedHeartbeats: () => engine.preparedHeartbeats(),
       status: (now) => engine.status(now),
     };
   };
@@ -35,6 +36,7 @@ const withInputs =
       step: (input, now) => engine.step(change(input), now),
       wakeAt: () => engine.wakeAt(),
       isHeartbeatPrepared: (now) => engine.isHeartbeatPrepared(now),
+      preparedHeartbeats: () => engine.preparedHeartbeats(),
       status: (now) => engine.status(now),
     };
   };

@@ -25,7 +25,6 @@ import { Membership } from './membership/membership.ts';
 import { Outbox } from './transport/outbox.ts';
 import { type Peer, Peers } from './peers/peers.ts';
 import { HeartbeatSender } from './heartbeat/heartbeat-sender.ts';
-import type { PreparedHeartbeats } from './heartbeat/prepared-heartbeat.ts';
 import { FrameDispatcher } from './frame-dispatch.ts';
 import { Stalls } from './peers/stalls.ts';
 import { QuorumTracker } from './quorum/quorum-tracker.ts';
@@ -37,6 +36,7 @@ import type {
   EngineInput,
   EngineOptions,
   EngineStatus,
+  PreparedHeartbeats,
   StateRecord,
 } from './context/contract.ts';
 import type { View } from './view/view.ts';
@@ -202,6 +202,10 @@ class MessagingEngine implements Engine {
     if (prepared === undefined || prepared.remaining.length === 0) return false;
     const due = this.#heartbeatSender.nextDeadline();
     return now >= due && now < Math.min(prepared.until, due + preparedLateMs);
+  }
+
+  preparedHeartbeats(): PreparedHeartbeats | undefined {
+    return this.#prepared;
   }
 
   wakeAt(): Instant {
@@ -394,7 +398,7 @@ class MessagingEngine implements Engine {
 
   #pause(gap: number): void {
     const { now, counters } = this.#context;
-    counters.add('pauses');
+    counters.pauses += 1;
     this.#stalls.note(gap);
     const unreadMs = now - this.#lastRead;
     for (const peer of this.#peers.all) {
@@ -414,7 +418,7 @@ class MessagingEngine implements Engine {
    * must be reconfirmed. Deadlines stay as they are, because none was missed by the monotonic clock.
    */
   #sleep(ms: number): void {
-    this.#context.counters.add('pauses');
+    this.#context.counters.pauses += 1;
     this.#context.forgetHeartbeats();
     this.#membership.paused(0);
     this.#membership.wantHeartbeat = true;
@@ -445,7 +449,7 @@ class MessagingEngine implements Engine {
       else if (session.proven) {
         this.#mustFlush = true;
         this.#dispatcher.take(peer.node, peer.incarnation, frame, accepted);
-      } else this.#context.counters.add('unproven');
+      } else this.#context.counters.unproven += 1;
     }
     const { order, sequencer } = this.#membership;
     if (!this.#outbox.isEmpty || (sequencer !== undefined && order.log.received > order.stable)) this.#mustFlush = true;
@@ -531,7 +535,7 @@ class MessagingEngine implements Engine {
   #submit({ handle, service, body }: Extract<EngineInput, { type: 'submit' }>): void {
     const membership = this.#membership;
     const { counters } = this.#context;
-    counters.add('messagesSubmitted');
+    counters.messagesSubmitted += 1;
     const { active, frozen, isVisible, isLeaving, order, fragmentSizes } = membership;
     const isOpen = active && !frozen && isVisible && !isLeaving;
     const reason = isOpen
@@ -540,7 +544,7 @@ class MessagingEngine implements Engine {
         ? 'leaving'
         : 'notActive';
     if (reason === undefined) return;
-    counters.add('messagesRejected');
+    counters.messagesRejected += 1;
     this.#context.emit({ type: 'rejected', handle, reason });
   }
 
@@ -576,7 +580,7 @@ class MessagingEngine implements Engine {
     this.#mustFlush = false;
     const membership = this.#membership;
     this.#waitingForName.tick();
-    this.#quorum.refresh();
+    this.#quorum.tick();
     membership.tick();
     this.#drainLoopback();
     this.#flushOrder();

@@ -101,7 +101,7 @@ export class FrameDispatcher {
     const membership = this.#membership;
     const rank = membership.rankOf(from);
     if (!sameTag(frame.view, membership.view.tag) || membership.view.members[rank]?.incarnation !== incarnation) {
-      this.#context.counters.add('misplaced');
+      this.#context.counters.misplaced += 1;
       return;
     }
     const { frozen } = membership;

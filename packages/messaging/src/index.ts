@@ -17,6 +17,7 @@ export type {
   EngineEffect,
   EngineInput,
   EngineStatus,
+  PreparedHeartbeats,
   SavedRecord,
   StateRecord,
 } from './context/contract.ts';

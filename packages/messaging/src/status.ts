@@ -63,7 +63,7 @@ export function statusOf(
       pendingBytes: bytes,
     },
     stallMs: facts.stallMs,
-    counters: context.counters.snapshot(),
+    counters: { ...context.counters },
   };
 }
 

@@ -53,7 +53,8 @@ function sealBy(node: Library): Seal {
   const algorithm: unknown = node.func('void *EVP_aes_256_gcm()')();
 
   const openedBytes = byteSource(); // messages are retained until all members have them
-  const nonce = Buffer.alloc(12);
+  const nonce = new Uint8Array(12);
+  const nonceView = new DataView(nonce.buffer);
   const tag = new Uint8Array(tagBytes);
   const written = new Int32Array(1);
   const must = (result: number): void => {
@@ -67,8 +68,8 @@ function sealBy(node: Library): Seal {
     must(begin(context, algorithm, null, null, null, direction));
     let present: Uint8Array | undefined;
     return (key, counter, header) => {
-      nonce.writeUInt32BE(Math.floor(counter / 2 ** 32), 4);
-      nonce.writeUInt32BE(counter >>> 0, 8);
+      nonceView.setUint32(4, Math.floor(counter / 2 ** 32));
+      nonceView.setUint32(8, counter >>> 0);
       must(begin(context, null, null, key === present ? null : key, nonce, direction));
       present = key;
       must(update(context, null, written, header, headerBytes));

@@ -154,6 +154,9 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     return receiver.bytes;
   };
 
+  const sendOne = (fd: number, bytes: Uint8Array, to: Uint8Array): boolean =>
+    sendTo(fd, bytes, bytes.length, 0, to, to.length) === bytes.length;
+
   const together = new Uint8Array(segmentedBytesMax);
   /**
    * Sends the longest run from `start` that can be segmented, falling back to single sends. Returns how many were sent.
@@ -178,8 +181,7 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     }
     let sent = start;
     do {
-      const one = datagrams[sent] as Uint8Array;
-      if (sendTo(fd, one, one.length, 0, to, to.length) !== one.length) break;
+      if (!sendOne(fd, datagrams[sent] as Uint8Array, to)) break;
       sent += 1;
     } while (sent < end);
     return sent - start;
@@ -224,6 +226,7 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     send: (fd, datagrams, address) => {
       const to = receiverAt(address);
       if (to === undefined) return 0;
+      if (datagrams.length === 1) return sendOne(fd, datagrams[0] as Uint8Array, to) ? 1 : 0;
       let sent = 0;
       while (sent < datagrams.length) {
         const more = sendRun(fd, datagrams, sent, to);

@@ -4,7 +4,7 @@
  */
 import { type NodeId, type Random, StepContext } from '@systole/kernel';
 import { type Configuration, type DerivedTiming, derivedTiming } from './configuration.ts';
-import { Counters } from './counters.ts';
+import { newCounters } from './counters.ts';
 import { type Generation, savedGeneration } from './generation.ts';
 import type { QuorumPolicy } from './quorum-policy.ts';
 import type { Seal } from '../wire/seal.ts';
@@ -39,7 +39,7 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly seal: Seal;
   readonly random: Random;
   readonly policy: QuorumPolicy;
-  readonly counters = new Counters();
+  readonly counters = newCounters();
   /** Distinguishes this run of the daemon from earlier runs on the same node. */
   readonly incarnation: number;
   /** The incarnation of the previous run; 0 if unknown. */

@@ -41,7 +41,7 @@ export class HeartbeatReceiver {
   /** Processes the heartbeat in an accepted datagram. */
   heartbeat({ peer, session, linkId }: AcceptedDatagram, written: HeartbeatFrame): void {
     const { arrivedAt, self, incarnation, counters, heartbeatNumber } = this.#context;
-    counters.add('heartbeatsReceived');
+    counters.heartbeatsReceived += 1;
     const number = peer.arrivedNumber === 0 ? written.number : nearestSerial(written.number, peer.arrivedNumber);
     const frame = number === written.number ? written : { ...written, number };
     this.#links.heard(peer, linkId, frame.number);

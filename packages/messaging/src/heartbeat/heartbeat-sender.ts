@@ -12,10 +12,11 @@
  * prepare most heartbeats in advance (`prepared-heartbeat.ts`).
  */
 import type { NodeId } from '@systole/kernel';
+import type { PreparedHeartbeats } from '../context/contract.ts';
 import { type EngineContext, forever, never } from '../context/engine-context.ts';
 import { buildHeartbeat } from './build-heartbeat.ts';
 import { isDifferent } from './heartbeat-changes.ts';
-import { arePeersPunctual, type PreparedHeartbeats, sealSuccessors } from './prepared-heartbeat.ts';
+import { arePeersPunctual, sealSuccessors } from './prepared-heartbeat.ts';
 import type { Links } from '../transport/links.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
 import type { Membership } from '../membership/membership.ts';
@@ -148,7 +149,7 @@ export class HeartbeatSender {
       wall: wallOffset === undefined ? 0 : Math.max(0, wallOffset + now),
     };
     const frame = buildHeartbeat(this.#context, this.#peers, this.#links, membership, this.#quorum, facts);
-    counters.add('heartbeatsSent');
+    counters.heartbeatsSent += 1;
     this.#urgentBeats =
       this.#last === undefined || isDifferent(this.#last, frame) ? urgentBeats : this.#urgentBeats - 1;
     this.#last = frame;
@@ -172,14 +173,15 @@ export class HeartbeatSender {
     this.#toRepeat = undefined;
     if (sent === undefined || until <= this.#nextHeartbeat || !arePeersPunctual(this.#context, this.#peers))
       return undefined;
-    return { remaining: sealSuccessors(this.#context, this.#outbox, sent, this.#membership.view.features), until };
+    const remaining = sealSuccessors(this.#context, this.#outbox, sent, this.#membership.view.features);
+    return { remaining, intervalMs: this.#context.timing.heartbeatMs, until };
   }
 
   /** Sends the first of the prepared heartbeats, and removes it. */
   sendPrepared({ remaining }: PreparedHeartbeats): void {
     const { now, timing, counters } = this.#context;
     this.#context.nextHeartbeat();
-    counters.add('heartbeatsSent');
+    counters.heartbeatsSent += 1;
     for (const datagram of remaining.shift() ?? []) this.#outbox.transmit(datagram);
     this.#lastHeartbeat = now;
     this.#nextHeartbeat = now + timing.heartbeatMs;

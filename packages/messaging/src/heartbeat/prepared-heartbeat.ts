@@ -7,17 +7,11 @@
  *
  * Any other engine step discards the prepared heartbeats. Their numbers are then reused, but their nonces never are.
  */
+import type { PreparedHeartbeats } from '../context/contract.ts';
 import { answersMulticastLoss, type EngineContext, preparedBeatsMax } from '../context/engine-context.ts';
 import type { Peers } from '../peers/peers.ts';
-import type { Outbox, Transmission } from '../transport/outbox.ts';
+import type { Outbox } from '../transport/outbox.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
-
-export interface PreparedHeartbeats {
-  /** The datagrams of each heartbeat that has not been sent yet, in order. */
-  readonly remaining: (readonly Transmission[])[];
-  /** The engine's next deadline other than a heartbeat. */
-  readonly until: number;
-}
 
 /** No heartbeat is prepared while a peer has been silent for more than this many intervals. */
 const silenceBeats = 1.5;

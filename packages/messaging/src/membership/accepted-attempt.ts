@@ -93,7 +93,7 @@ export class AcceptedAttempt {
     this.#asks += 1;
     this.#askedFor = Math.min(cut, first + requestEntries - 1);
     const ranges: Range[] = order.log.missing(this.#askedFor, rangesMax);
-    this.#context.counters.add('gapsReported');
+    this.#context.counters.gapsReported += 1;
     this.#send(holder.node, { type: 'gap', view: order.view.tag, ranges });
   }
 

@@ -108,10 +108,10 @@ export class Acceptor {
       return;
     }
     if (this.#initiator.attempt !== undefined && !sameTag(this.#initiator.attempt.tag, tag)) {
-      this.#context.counters.add('attemptsAbandoned');
+      this.#context.counters.attemptsAbandoned += 1;
       this.#initiator.attempt = undefined;
     }
-    this.#context.counters.add('proposalsAccepted');
+    this.#context.counters.proposalsAccepted += 1;
     this.#promised = { tag, initiator: from };
     this.#ownPromises.add(tag.number);
     this.#membership.highestNumber = Math.max(this.#membership.highestNumber, tag.number);

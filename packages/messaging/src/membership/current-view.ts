@@ -144,7 +144,7 @@ export class CurrentView {
     this.#hooks.installed(this.view);
     this.#quorum.installed();
     this.#outbox.setMembers(members.map(({ node }) => node));
-    this.#context.counters.add('viewsInstalled');
+    this.#context.counters.viewsInstalled += 1;
     this.show(departed);
   }
 
@@ -182,7 +182,7 @@ export class CurrentView {
         this.#quorum.isDurableOn(nodes),
       );
     }
-    this.#context.counters.add('viewsActivated');
+    this.#context.counters.viewsActivated += 1;
     this.#context.emit({ type: 'viewActive', view: this.view.tag });
   }
 }

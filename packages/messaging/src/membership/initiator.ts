@@ -88,7 +88,7 @@ export class Initiator {
   #abandon(why: string, node: NodeId | undefined, waitMs: number): void {
     const { attempt } = this;
     if (attempt === undefined) return;
-    this.#context.counters.add('attemptsAbandoned');
+    this.#context.counters.attemptsAbandoned += 1;
     this.#context.report('attemptAbandoned', { view: attempt.tag.number, phase: attempt.phase, why, node });
     this.attempt = undefined;
     this.backoffUntil = this.#context.now + waitMs;
@@ -105,7 +105,7 @@ export class Initiator {
     }));
     const number = Math.max(this.#membership.highestNumber, promisedNumber, this.#membership.view.tag.number) + 1;
     const tag = tagOf(number, this.#context.self, this.#context.incarnation, members);
-    this.#context.counters.add('attempts');
+    this.#context.counters.attempts += 1;
     this.#context.report('attempt', {
       view: number,
       members: ordered,

@@ -52,13 +52,13 @@ export class ProposalCheck {
   ): Pick<RefusalFrame, 'why' | 'missing'> | undefined {
     const { counters, self } = this.#context;
     if (tag.number <= promisedNumber || tag.number > numberMax) {
-      counters.add('refusedStale');
+      counters.refusedStale += 1;
       return { why: 'stale', missing: [] };
     }
     const isForeign = from !== self && !this.#membership.isMember(from);
     const missing = members.filter((member) => !this.#isAcceptable(member)).map(({ node }) => node);
     if (missing.length > 0) {
-      counters.add('refusedCannotHear');
+      counters.refusedCannotHear += 1;
       return { why: 'cannotHear', missing };
     }
     if (isForeign && this.#membership.active && !this.#membership.frozen && this.#quorum.isViewQuorate) {
@@ -73,7 +73,7 @@ export class ProposalCheck {
         );
       });
       if (dropped) {
-        counters.add('refusedWouldDrop');
+        counters.refusedWouldDrop += 1;
         return { why: 'wouldDrop', missing: [] };
       }
     }
@@ -82,7 +82,7 @@ export class ProposalCheck {
         ({ node }) => !this.#membership.isMember(node) && this.#membership.heldOutMs(node) > 0,
       );
       if (heldOut.length > 0) {
-        counters.add('refusedWouldDrop');
+        counters.refusedWouldDrop += 1;
         return { why: 'wouldDrop', missing: [] };
       }
     }

@@ -135,7 +135,7 @@ export class ViewOrder {
       const entry = frame.entries[index] as OrderedEntry;
       if (entry.rank >= this.view.members.length) continue;
       if (this.log.store(sequence, entry)) stored += 1;
-      else this.#context.counters.add('duplicateEntries');
+      else this.#context.counters.duplicateEntries += 1;
     }
     const before = this.log.received;
     this.#advance();
@@ -161,7 +161,7 @@ export class ViewOrder {
       const joined = this.#reassembly.take(entry);
       if (joined === 'dropped') {
         entry.dropped = true;
-        this.#context.counters.add('reassemblyDropped');
+        this.#context.counters.reassemblyDropped += 1;
         continue;
       }
       entry.message = joined;
@@ -276,7 +276,7 @@ export class ViewOrder {
       return;
     }
     this.#deliveriesLeft -= 1;
-    this.#context.counters.add('messagesDelivered');
+    this.#context.counters.messagesDelivered += 1;
     this.#context.emit({
       type: 'deliver',
       view: this.view.tag,
@@ -334,7 +334,7 @@ export class ViewOrder {
       if (other !== undefined) target = other.node;
     }
     if (target === self) return;
-    this.#context.counters.add('gapsReported');
+    this.#context.counters.gapsReported += 1;
     this.#outbox.toNodeEverywhere(target, { type: 'gap', view: this.view.tag, ranges });
   }
 
@@ -357,7 +357,7 @@ export class ViewOrder {
           durable,
           entries: run,
         });
-        this.#context.counters.add('gapsAnswered', run.length);
+        this.#context.counters.gapsAnswered += run.length;
         run = [];
         size = orderedHead;
       };
@@ -397,7 +397,7 @@ export class ViewOrder {
     this.#receiptWanted = false;
     this.#receiptReceived = received;
     this.#receiptDurable = durable;
-    this.#context.counters.add('receiptsSent');
+    this.#context.counters.receiptsSent += 1;
     const frame = { type: 'receipt', view: this.view.tag, received, durable } as const;
     if (wasAskedFor) this.#outbox.toNodeEverywhere(this.sequencer, frame);
     else this.#outbox.toNode(this.sequencer, frame);

@@ -217,7 +217,7 @@ export class Sequencer {
         size += takes;
         this.#unstableBytes += entry.bytes.length;
         any = true;
-        this.#context.counters.add('entriesOrdered');
+        this.#context.counters.entriesOrdered += 1;
       }
       if (intake.head === intake.queue.length) {
         intake.queue = [];
@@ -238,7 +238,7 @@ export class Sequencer {
     const { log, stable, durable, view } = this.#order;
     this.#announcedStable = stable;
     this.#announcedDurable = durable;
-    this.#context.counters.add('tailsSent');
+    this.#context.counters.tailsSent += 1;
     this.#outbox.toMembersEverywhere({
       type: 'tail',
       view: view.tag,

@@ -154,7 +154,7 @@ export class SubmissionQueue {
     }
     const oldest = this.#queue[this.#head];
     if (oldest !== undefined) oldest.sentAt = this.#context.now;
-    this.#context.counters.add('submissionsRepeated', entries.length);
+    this.#context.counters.submissionsRepeated += entries.length;
     this.#send(entries, budget, true);
   }
 
@@ -236,7 +236,7 @@ export class SubmissionQueue {
   }
 
   #reject(handle: Handle): void {
-    this.#context.counters.add('messagesRejected');
+    this.#context.counters.messagesRejected += 1;
     this.#context.emit({ type: 'rejected', handle, reason: 'viewEnded' });
   }
 

@@ -326,13 +326,16 @@ export class QuorumTracker {
     this.evaluate();
   }
 
-  /**
-   * Handles a new confirmation. While quorum is held, re-evaluation is deferred until shortly before the lease expires,
-   * to avoid extra wake-ups.
-   */
+  /** Handles a new confirmation. While quorum is held, it only extends the lease, which `tick` does in time. */
   confirmed(): void {
+    if (!this.isHeld) this.#isStale = true;
+  }
+
+  /** Like `refresh`, but also extends a lease that would otherwise expire, and wake the node, before its next read. */
+  tick(): void {
     const { now, timing } = this.#context;
-    if (!this.isHeld || this.#leaseEnds - now <= unreadBeatsMax * timing.heartbeatMs) this.#isStale = true;
+    if (this.isHeld && this.#leaseEnds - now <= unreadBeatsMax * timing.heartbeatMs) this.evaluate();
+    else this.refresh();
   }
 
   /** Revokes the confirmation of a member that has promised to another attempt or moved to another view. */

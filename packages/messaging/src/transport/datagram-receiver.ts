@@ -87,7 +87,7 @@ export class DatagramReceiver {
     const peer = this.#peers.get(header.sender) as Peer;
     const known = this.#known(peer, header);
     if (known !== undefined && !known.window.isFresh(header.counter)) {
-      counters.add('replayed');
+      counters.replayed += 1;
       return undefined;
     }
     if (known === undefined && peer.isRetired(header.session)) {
@@ -98,7 +98,7 @@ export class DatagramReceiver {
     if (cipher === undefined) return undefined;
     const plain = cipher.open(datagram.bytes, header.counter);
     if (plain === undefined || plain.length < prefixBytes) {
-      counters.add('unauthenticated');
+      counters.unauthenticated += 1;
       if (known === undefined) this.rejected.add('wrongKey', header, datagram.from);
       return undefined;
     }
@@ -128,19 +128,19 @@ export class DatagramReceiver {
     }
     const frames = decodeFrames(plain, prefixBytes);
     if (frames === undefined) {
-      counters.add('malformed');
+      counters.malformed += 1;
       return undefined;
     }
     const restarted = prefix.incarnation > peer.incarnation || isRight;
     if (restarted) {
       this.#names.restarted(peer, datagram.from);
       peer.restart(prefix.incarnation);
-      counters.add('restartsSeen');
+      counters.restartsSeen += 1;
     }
     const session = known ?? this.#remember(peer, header, cipher, prefix.sessionNumber);
     if (session === undefined) return undefined;
     if (session.supersededAt + overlapMs < this.#context.now) {
-      counters.add('staleSession');
+      counters.staleSession += 1;
       return undefined;
     }
     session.window.mark(header.counter);
@@ -152,8 +152,8 @@ export class DatagramReceiver {
     if (datagram.via === 'multicast') link.lastMulticast = this.#context.arrivedAt;
     else link.lastUnicast = this.#context.arrivedAt;
     if (session.proven || restarted || link.address === undefined) this.#noteAddress(link, datagram.from, restarted);
-    counters.add('datagramsReceived');
-    counters.add('bytesReceived', datagram.bytes.length);
+    counters.datagramsReceived += 1;
+    counters.bytesReceived += datagram.bytes.length;
     return {
       peer,
       session,
@@ -208,7 +208,7 @@ export class DatagramReceiver {
         version: 'datagramsVersion',
         reserved: 'datagramsReserved',
       } as const;
-      counters.add(counter[header]);
+      counters[counter[header]] += 1;
       return undefined;
     }
     if (configuration.clusterName !== this.#tagFor) {
@@ -216,11 +216,11 @@ export class DatagramReceiver {
       this.#tag = this.#context.seal.clusterTag(this.#tagFor);
     }
     if (header.clusterTag !== this.#tag) {
-      counters.add('datagramsOtherCluster');
+      counters.datagramsOtherCluster += 1;
       if (header.sender === self || this.#peers.get(header.sender) !== undefined)
         this.rejected.add('otherCluster', header, from);
     } else if (header.sender === self) {
-      counters.add('datagramsOwn');
+      counters.datagramsOwn += 1;
       this.#duplicateNodes.consider(
         header,
         bytes,
@@ -229,9 +229,9 @@ export class DatagramReceiver {
         () => this.rejected.add('ownName', header, from),
       );
     } else if (this.#peers.get(header.sender) === undefined) {
-      counters.add('datagramsUnknownNode');
+      counters.datagramsUnknownNode += 1;
       this.rejected.add('unknownNode', header, from);
-    } else if (!configuration.links.some(({ id }) => id === header.link)) counters.add('datagramsUnknownLink');
+    } else if (!configuration.links.some(({ id }) => id === header.link)) counters.datagramsUnknownLink += 1;
     else return header;
     return undefined;
   }
@@ -256,7 +256,7 @@ export class DatagramReceiver {
 
   /** Rejects a machine that claims the name of an established peer. */
   #answerClaim(peer: Peer, header: Header, from: Address): void {
-    this.#context.counters.add('duplicateNode');
+    this.#context.counters.duplicateNode += 1;
     this.#names.claimed(peer, header.link, from);
     if (this.#context.now - peer.lastTakenReply < takenReplyMs) return;
     peer.lastTakenReply = this.#context.now;
@@ -268,7 +268,7 @@ export class DatagramReceiver {
    * still running.
    */
   #answerStaleSession(peer: Peer, header: Header, from: Address): void {
-    this.#context.counters.add('staleIncarnation');
+    this.#context.counters.staleIncarnation += 1;
     if (this.#context.now - peer.lastStaleReply < staleReplyMs) return;
     peer.lastStaleReply = this.#context.now;
     this.#answerStale(peer, header.link, from);
@@ -287,7 +287,7 @@ export class DatagramReceiver {
     const { counters, configuration, now, seal } = this.#context;
     const key = configuration.keys.find(({ id }) => id === header.keyId);
     if (key === undefined) {
-      counters.add('datagramsUnknownKey');
+      counters.datagramsUnknownKey += 1;
       this.rejected.add('wrongKey', header, from);
       this.#noteUnknownKey(peer, header.keyId);
       return undefined;
@@ -300,7 +300,7 @@ export class DatagramReceiver {
     }
     ration.count += 1;
     if (ration.count > derivationsPerSecond) {
-      counters.add('sessionFlood');
+      counters.sessionFlood += 1;
       return undefined;
     }
     return seal.cipher(key, configuration.clusterName, header.sender, header.session);
@@ -323,7 +323,7 @@ export class DatagramReceiver {
 
   #remember(peer: Peer, header: Header, cipher: Session['cipher'], number: number): Session | undefined {
     if (number < peer.sessionNumber) {
-      this.#context.counters.add('staleSession');
+      this.#context.counters.staleSession += 1;
       return undefined;
     }
     if (number > peer.sessionNumber) {

@@ -73,7 +73,7 @@ export class DuplicateNodeDetector {
     if (theirs !== incarnation && frames.some((frame) => this.#hasQuorumNow(frame))) this.#nameIsTaken();
     const isLive = frames.some((frame) => frame.type === 'heartbeat' && this.#isLive(frame));
     if (!isLive || theirs === incarnation) return;
-    counters.add('duplicateNode');
+    counters.duplicateNode += 1;
     if (now - this.#firstProofAt > forgetMs) this.#firstProofAt = now;
     if (now - this.#firstProofAt < apartMs) return;
     if (now - this.#reportedAt < reportAgainMs) return;

@@ -119,7 +119,7 @@ export class Links {
   sendFailed(link: number, code: string): void {
     const state = this.#states.find(({ configuration }) => configuration.id === link);
     if (state === undefined) return;
-    this.#context.counters.add('sendFailures');
+    this.#context.counters.sendFailures += 1;
     state.failures += 1;
     state.failuresTotal += 1;
     state.failedAt = this.#context.now;

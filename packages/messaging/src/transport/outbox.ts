@@ -156,7 +156,7 @@ export class Outbox {
 
   #add(where: number, frame: Uint8Array, isMembership: boolean): void {
     if (this.#count >= outboxFrames && !isMembership) {
-      this.#context.counters.add('framesDropped'); // dropped data frames are retransmitted later
+      this.#context.counters.framesDropped += 1; // dropped data frames are retransmitted later
       return;
     }
     const list = this.#frames.get(where);
@@ -199,8 +199,8 @@ export class Outbox {
   }
 
   transmit(datagram: Transmission): void {
-    this.#context.counters.add('datagramsSent');
-    this.#context.counters.add('bytesSent', datagram.bytes.length);
+    this.#context.counters.datagramsSent += 1;
+    this.#context.counters.bytesSent += datagram.bytes.length;
     this.#context.emit(datagram);
   }
 
@@ -226,7 +226,7 @@ export class Outbox {
       }
       if (size + datagramOverhead <= datagramBytesMax) {
         for (const target of targets()) this.transmit(this.#seal(frames.slice(start, end), size, target, canWait));
-      } else this.#context.counters.add('framesDropped');
+      } else this.#context.counters.framesDropped += 1;
       start = end;
     }
   }

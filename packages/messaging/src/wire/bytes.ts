@@ -5,8 +5,14 @@
 
 const two32 = 2 ** 32;
 
-/** Size of the slab from which small buffers are allocated: about forty full datagrams. */
-const slabBytes = 64 * 1024;
+/** Larger buffers get an allocation of their own. */
+const smallBytesMax = 8 * 1024;
+/**
+ * A slab has room for this many buffers like its first. On an idle node it is then used up within seconds, and freed by
+ * a minor garbage collection.
+ */
+const buffersPerSlab = 48;
+const slabBytesMax = 64 * 1024;
 
 /**
  * Returns an allocator of zeroed buffers. Small buffers are carved from a slab, because a separate off-heap allocation
@@ -18,9 +24,9 @@ export function byteSource(): (size: number) => Uint8Array {
   let slab = new ArrayBuffer(0);
   let used = 0;
   return (size) => {
-    if (size > slabBytes / 8) return new Uint8Array(size);
+    if (size > smallBytesMax) return new Uint8Array(size);
     if (used + size > slab.byteLength) {
-      slab = new ArrayBuffer(slabBytes);
+      slab = new ArrayBuffer(Math.min(size * buffersPerSlab, slabBytesMax));
       used = 0;
     }
     const start = used;

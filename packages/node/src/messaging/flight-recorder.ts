@@ -8,14 +8,15 @@ import {
   type EngineEffect,
   type EngineInput,
   type EngineStatus,
+  type PreparedHeartbeats,
   recorded,
   type RecordingStart,
   type SavedRecord,
   EngineRecording,
   withoutKeys,
 } from '@systole/messaging';
-import type { NodePorts, MessagingPort, MessagingSetup } from '../context/node-start.ts';
-import { localMessaging } from './local-messaging.ts';
+import type { NodePorts, MessagingSetup } from '../context/node-start.ts';
+import { type LocalMessaging, localMessaging } from './local-messaging.ts';
 import { type Entry, RecorderTape } from './recorder-tape.ts';
 
 const statusEveryMs = 30_000;
@@ -35,8 +36,8 @@ const recordedTypes: ReadonlySet<EngineEffect['type']> = new Set([
 
 export const isRecorded = ({ type }: EngineEffect): boolean => recordedTypes.has(type);
 
-export class FlightRecorder implements MessagingPort {
-  readonly #port: MessagingPort;
+export class FlightRecorder implements LocalMessaging {
+  readonly #port: LocalMessaging;
   readonly #recording = new EngineRecording();
   readonly #start: RecordingStart & { readonly setup: unknown };
   readonly #tape = new RecorderTape();
@@ -93,6 +94,10 @@ export class FlightRecorder implements MessagingPort {
 
   isHeartbeatPrepared(now: Instant): boolean {
     return this.#port.isHeartbeatPrepared(now);
+  }
+
+  preparedHeartbeats(): PreparedHeartbeats | undefined {
+    return this.#port.preparedHeartbeats();
   }
 
   status(now: Instant): EngineStatus {

@@ -3,17 +3,19 @@
  * (`daemon/src/host/messaging`).
  */
 import { type Instant, invariant } from '@systole/kernel';
-import { createEngine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
+import { createEngine, type Engine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import type { MessagingPort, MessagingSetup, NodePorts } from '../context/node-start.ts';
 import { withDelayedSubmissions } from './delayed-submissions.ts';
+
+export type LocalMessaging = MessagingPort & Pick<Engine, 'preparedHeartbeats'>;
 
 export function localMessaging(
   setup: MessagingSetup,
   ports: Pick<NodePorts, 'random' | 'seal' | 'wallClock' | 'quorumPolicy' | 'submitDelayMs'>,
   saved: SavedRecord | undefined,
   now: Instant,
-): MessagingPort {
+): LocalMessaging {
   let policy = ports.quorumPolicy ?? policyOf(setup);
   const engine = createEngine({
     configuration: setup.configuration,
@@ -35,7 +37,10 @@ export function localMessaging(
     },
     isQuorumHeldNow: () => true, // in a single thread, the last reported state is always current
   };
-  return ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs);
+  return {
+    ...(ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs)),
+    preparedHeartbeats: () => engine.preparedHeartbeats(),
+  };
 }
 
 function policyOf({ quorum, names }: MessagingSetup): QuorumPolicy {

@@ -74,6 +74,7 @@ interface Page {
 
 export class RecorderTape {
   readonly #pages: Page[] = [];
+  #lastPage: Page | undefined;
   /** Total size of all pages except the last. */
   #closedSize = 0;
   /** Whether the recording still reaches back to the engine's start. */
@@ -111,11 +112,12 @@ export class RecorderTape {
 
   /** Returns a page with room for an entry of this size, accounts for the entry, and drops expired pages. */
   #pageFor(at: Instant, size: number): Page {
-    let page = this.#pages.at(-1);
+    let page = this.#lastPage;
     if (page === undefined || page.size + size > pageBytes) {
       this.#closedSize += page?.size ?? 0;
       page = { written: new ByteWriter(pageBytes), senders: [], objects: [], size: 0, lastAt: at };
       this.#pages.push(page);
+      this.#lastPage = page;
     }
     page.size += size;
     page.lastAt = at;

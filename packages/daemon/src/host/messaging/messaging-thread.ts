@@ -7,20 +7,20 @@
  * still unread. Effects are executed in order. The membership record is saved in the background, because this thread
  * must never wait for a disk.
  *
- * When idle, the thread wakes only for its own heartbeats. On every fourth heartbeat it also reads non-urgent datagrams,
- * checks its links and the main thread's liveness, and sends its status. In between it blocks in the kernel, and runs
- * the event loop only every ten seconds or when an event arrives.
+ * When idle, the thread wakes only for its own heartbeats. Only every fourth one takes a turn, which also reads non-urgent
+ * datagrams, checks the links and the main thread's liveness, and sends the status. In between the thread blocks in the
+ * kernel, and runs the event loop only every ten seconds or when an event arrives.
  */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
-import { type Instant, SystoleError } from '@systole/kernel';
+import { type Instant, invariant, SystoleError } from '@systole/kernel';
 import type { Departure, EngineEffect, EngineInput } from '@systole/messaging';
 import { FlightRecorder } from '@systole/node';
 import { Alarm, SleepWatch, systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
 import { isSameDevice, openDevice, type QuorumDeviceOptions } from '../quorum-device/open-device.ts';
-import { aliveWord, recordTurn, quorumWord, type Shared } from './shared-state.ts';
+import { aliveWord, readClocks, recordTurn, quorumWord, type Shared } from './shared-state.ts';
 import type {
   FromThread,
   MessagingCounters,
@@ -40,6 +40,7 @@ import { stateDirectoryError } from '../storage/record-store.ts';
 import { SlotRecord } from '../storage/slot-record.ts';
 import { useAddresses } from '../names/known-addresses.ts';
 import { MembershipWriter } from './membership-writer.ts';
+import { onTimeMs, sendPrepared, type Transmission } from './send-prepared.ts';
 import { LinkMonitor } from './link-monitor.ts';
 import { CorosyncLink } from '../corosync/corosync-link.ts';
 import type { Datagram, LinkSockets, Outgoing } from './udp.ts';
@@ -50,7 +51,6 @@ const backlogAfterMs = 75;
 const readsATurn = 32;
 /** Maximum number of queued datagrams. Further ones are dropped, as by a full socket buffer. */
 const inboxMax = 4096;
-const onTimeMs = 2;
 const statusEveryMs = 1000;
 /** How long a due status waits for a heartbeat's turn before the thread wakes just to send it. */
 const statusWaitsMs = 250;
@@ -63,10 +63,10 @@ const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
 /** One for a node loss and one requested by an operator. */
 const recordingsInProgressMax = 2;
-/**
- * Garbage collection interval. In this time an idle node discards about 2 MB of recorder pages and datagram buffers.
- */
-const collectEveryMs = 60_000;
+/** Garbage collection interval. In this time an idle node discards about 2 MB of recorder pages. */
+const collectEveryMs = 240_000;
+
+const tick = { type: 'tick' } as const;
 
 const port = parentPort;
 if (port === null) throw new Error('messaging must run as a worker thread of the daemon');
@@ -230,15 +230,38 @@ class MessagingLoop {
     const loop = this.#device === undefined ? this.#eventLoop : undefined;
     if (loop === undefined || !this.#isIdle || !loop.hasNoOtherTimer()) return;
     const until = this.#lastTurn + restMaxMs;
-    while (
-      this.#isIdle &&
-      !this.#isScheduled &&
-      this.#lastTurn < until &&
-      loop.staysIdle(this.#wakeAt - systemClock.now())
-    ) {
+    while (this.#isIdle && !this.#isScheduled && this.#lastTurn < until && this.#waitForTurn(loop)) {
       if (systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
       this.#turn();
     }
+  }
+
+  /** Blocks until the next turn is due, and sends the prepared heartbeats meanwhile. Returns false if interrupted. */
+  #waitForTurn(loop: EventLoop): boolean {
+    const prepared = this.#engine.preparedHeartbeats();
+    if (prepared === undefined) return loop.staysIdle(this.#wakeAt - systemClock.now());
+    const { sentAt, isInterrupted } = sendPrepared(prepared, this.#engine.wakeAt(), this.#statusDeadline, {
+      now: systemClock.now,
+      staysIdle: loop.staysIdle,
+      send: this.#sendHeartbeat,
+    });
+    for (const at of sentAt) {
+      invariant(this.#engine.isHeartbeatPrepared(at), 'the engine would have sent the same heartbeat');
+      this.#stepped(tick, at);
+      this.#lastTurn = at;
+    }
+    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusDeadline);
+    return !isInterrupted;
+  }
+
+  readonly #sendHeartbeat = (datagram: Transmission): boolean => {
+    this.counters.datagramsOut += 1;
+    this.counters.bytesOut += datagram.bytes.length;
+    return this.#links?.send(datagram.link, [datagram]) === true;
+  };
+
+  get #statusDeadline(): number {
+    return this.#statusSentAt + statusEveryMs + statusWaitsMs;
   }
 
   #setAlarm(): void {
@@ -254,6 +277,7 @@ class MessagingLoop {
   #turn(): void {
     this.#isScheduled = false;
     const begin = systemClock.now();
+    const clocks = readClocks(); // before the check for a suspend, so that a later one invalidates the shared state
     const inbox = this.#inbox;
     this.#inbox = [];
     this.#isIdle = inbox.length === 0;
@@ -265,8 +289,9 @@ class MessagingLoop {
     for (const one of inbox) this.#step(one);
     // Frames are sent on a tick, so tick until nothing is due. The engine bounds the work of each round.
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) {
-      this.#step({ input: { type: 'tick' } });
+      this.#step({ input: tick });
     }
+    recordTurn(this.#shared, Math.min(this.#nextTurnBy() - begin, statusEveryMs + statusWaitsMs), clocks);
     this.#execute();
     this.#device?.update(this.#engine.status(systemClock.now()));
     const end = systemClock.now();
@@ -274,15 +299,25 @@ class MessagingLoop {
     this.counters.turns += 1;
     this.counters.longestTurnMs = Math.max(this.counters.longestTurnMs, end - begin);
     if (end - this.#statusSentAt >= statusEveryMs) this.sendStatus();
-    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusSentAt + statusEveryMs + statusWaitsMs);
+    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusDeadline);
+  }
+
+  /** When the engine must run again, after any prepared heartbeats. */
+  #nextTurnBy(): number {
+    const prepared = this.#engine.preparedHeartbeats();
+    const wakeAt = this.#engine.wakeAt();
+    if (prepared === undefined) return wakeAt;
+    return Math.min(wakeAt + prepared.remaining.length * prepared.intervalMs, prepared.until);
   }
 
   /** Polls the sources that do not wake this thread. */
   #pollSources(now: Instant): void {
-    for (const datagram of this.#links?.readAside() ?? []) {
+    const datagrams = this.#links?.readAside() ?? [];
+    const readAt = systemClock.now();
+    for (const datagram of datagrams) {
       this.counters.datagramsIn += 1;
       this.counters.bytesIn += datagram.bytes.length;
-      this.#step({ input: datagram });
+      this.#step({ input: datagram }, readAt);
     }
     const alive = Atomics.load(this.#shared.words, aliveWord);
     if (alive !== this.#alive) this.#step({ input: { type: 'applicationAlive' } });
@@ -293,25 +328,24 @@ class MessagingLoop {
     if (this.#links?.checkIfNeeded?.() === true) this.#isIdle = false;
   }
 
-  #step({ input, view }: ThreadInput): void {
+  #step({ input, view }: ThreadInput, now = systemClock.now()): void {
     if (input.type === 'submit' && view !== undefined && view !== this.#viewNumber) {
       this.#effects.push({ type: 'rejected', handle: input.handle, reason: 'viewEnded' });
       return;
     }
-    const effects = this.#stepped(input);
-    for (const effect of effects) {
+    for (const effect of this.#stepped(input, now)) {
+      this.#effects.push(effect);
       if (effect.type === 'view') this.#noteDepartures(effect.departed);
       if (effect.type === 'view') this.#viewNumber = effect.view.tag.number;
       if (effect.type === 'quorum')
         Atomics.store(this.#shared.words, quorumWord, effect.state.state === 'held' ? 1 : 0);
     }
-    this.#effects.push(...effects);
   }
 
   /** Steps the engine. If an invariant fails, writes a recording before the error kills this thread. */
-  #stepped(input: EngineInput): readonly EngineEffect[] {
+  #stepped(input: EngineInput, now: Instant): readonly EngineEffect[] {
     try {
-      return this.#engine.step(input, systemClock.now());
+      return this.#engine.step(input, now);
     } catch (error) {
       const lines = this.#engine.lines(`internal error: ${String(error)}`);
       post({
@@ -361,7 +395,6 @@ class MessagingLoop {
   }
 
   #execute(): void {
-    recordTurn(this.#shared, Math.min(this.#engine.wakeAt() - systemClock.now(), statusEveryMs));
     for (const effect of this.#effects) this.#do(effect);
     this.#effects = [];
     for (const [link, datagrams] of this.#datagrams)

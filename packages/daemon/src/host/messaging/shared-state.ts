@@ -21,7 +21,7 @@ export const quorumWord = 1;
  */
 type Clocks = readonly [monotonicMs: bigint, wallMs: bigint];
 
-const clocks = (): Clocks => [process.hrtime.bigint() / 1_000_000n, BigInt(Date.now())];
+export const readClocks = (): Clocks => [process.hrtime.bigint() / 1_000_000n, BigInt(Date.now())];
 
 /** If messaging is this late, the process was paused and its quorum lease may have expired. */
 const lateMs = 150n;
@@ -32,13 +32,13 @@ export const makeShared = (): Shared => ({
 });
 
 /**
- * Records that messaging has run and will run again within `restMs`, which is no later than its quorum lease expires.
+ * Records that messaging ran at `now` and will run again within `sleepMs`, which is no later than its quorum lease expires.
  */
-export function recordTurn({ due }: Shared, sleepMs: number, now = clocks()): void {
+export function recordTurn({ due }: Shared, sleepMs: number, now: Clocks): void {
   const sleep = BigInt(Math.floor(sleepMs));
   Atomics.store(due, 0, now[0] + sleep);
   Atomics.store(due, 1, now[1] + sleep);
 }
 
-export const holdsQuorum = ({ words, due }: Shared, now = clocks()): boolean =>
+export const holdsQuorum = ({ words, due }: Shared, now = readClocks()): boolean =>
   now.every((ms, clock) => ms < Atomics.load(due, clock) + lateMs) && Atomics.load(words, quorumWord) === 1;

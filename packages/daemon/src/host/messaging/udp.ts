@@ -147,13 +147,14 @@ export class Link {
     }
     const { socket, native } = this.#own;
     const sent = native?.calls.send(native.descriptor, datagrams, { host, port }) ?? 0;
+    if (sent === datagrams.length) return true;
     // Hand the rest to Node, which waits for buffer space and reports errors.
     for (const bytes of datagrams.slice(sent)) {
       socket.send(bytes, port, host, (error) => {
         if (error !== null) this.#events.failed(link, (error as NodeJS.ErrnoException).code ?? 'UNKNOWN');
       });
     }
-    return sent === datagrams.length;
+    return false;
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */
