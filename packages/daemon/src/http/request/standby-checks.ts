@@ -12,7 +12,6 @@ import {
 } from '@systole/status/standby/published-problems';
 import type { Backend } from './backend.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
-import type { PeriodicCheck } from '../../host/periodic-check.ts';
 
 const checkEveryMs = 30_000;
 /** How soon a new DC or a change of the resources leads to a check. */
@@ -65,7 +64,10 @@ export async function problemsAhead(
 }
 
 /** Checks periodically while this node is the DC of an idle cluster. */
-export function periodicStandbyCheck(cluster: Cluster & Pick<Backend, 'now'>, log: Logger): PeriodicCheck {
+export function periodicStandbyCheck(
+  cluster: Cluster & Pick<Backend, 'now'>,
+  log: Logger,
+): { readonly intervalMs: number; readonly isNeeded: () => boolean; readonly run: () => void } {
   const { node, now } = cluster;
   let last: { readonly at: number; readonly configuration: Configuration } | undefined;
   let isChecking = false;
