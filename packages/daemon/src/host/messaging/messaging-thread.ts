@@ -487,7 +487,6 @@ async function start(data: MessagingThreadData): Promise<void> {
     post({ type: 'failed', text: refusal });
     return;
   }
-  const scheduling = isRealtime ? await becomeRealtime() : 'ordinary, as configured';
   const ownLoop = await eventLoop();
   const messagesBefore: ToThread[] = [];
   let take = (message: ToThread): unknown => messagesBefore.push(message);
@@ -504,7 +503,8 @@ async function start(data: MessagingThreadData): Promise<void> {
   });
   const reason = problem ?? (await nativeUdp()).problem ?? ownLoop.problem;
   const slower = reason === undefined ? '' : `; using a slower path for datagrams: ${reason}`;
-  freeMemory(); // no heartbeat is due yet
+  freeMemory(); // no heartbeat is due yet, and at normal priority this delays no other real-time thread
+  const scheduling = isRealtime ? await becomeRealtime() : 'ordinary, as configured';
   setInterval(collectIfQuick, collectEveryMs).unref();
   post({ type: 'started', status: engine.status(systemClock.now()), scheduling: `${scheduling}${slower}` });
 }
