@@ -13,19 +13,34 @@ const rootRetry = process.env['CI'] === 'true' ? 1 : 0;
 /** One more than the number of CPUs, because tests of disks, agents and terminals mostly wait. */
 const maxWorkers = availableParallelism() + 1;
 
-/** Tests that wait for real timeouts, or simulate for a long time. `npm test` skips them, and `npm run test:all` runs them too. */
+/**
+ * Tests that wait for real timeouts, start many programs, or simulate for a long time. `npm test` skips them, and
+ * `npm run test:all` runs them too.
+ */
 const slow = [
   'packages/cli/test/commands/cluster/join.test.ts',
+  'packages/cli/test/commands/sbd.test.ts',
   'packages/cli/test/examples.test.ts',
+  'packages/cli/test/{built,platform}.test.ts',
   'packages/compat/test/differential/**',
+  'packages/compat/test/helpers.test.ts',
+  'packages/daemon/test/host/alert-sender/alert-sender.test.ts',
+  'packages/daemon/test/host/answers/answers.test.ts',
   'packages/daemon/test/host/disk/watch.test.ts',
+  'packages/daemon/test/host/policy/policy.test.ts',
+  'packages/daemon/test/host/quorum-device/{check-witness,witness-transports}.test.ts',
   'packages/daemon/test/host/self-fencing/**',
+  'packages/daemon/test/usage.test.ts',
   'packages/pe/test/decision.property.ts',
+  'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/shells.test.ts',
+  'packages/{ra,stonith}/contract/agents.test.ts',
   'test/conformance/{executor,fencing-disk}.test.ts',
   'test/simulation/!(sample).test.ts',
   'test/terminal/**',
   'test/tidy/unused.test.ts',
+  'test/transcripts/options/effects.test.ts',
+  'test/transcripts/parity.test.ts',
 ];
 
 const isQuick = process.argv.includes('--mode=quick');

@@ -98,7 +98,8 @@ export class Terminal implements AsyncDisposable {
   }
 
   async #tmux(...words: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await tryRun(['tmux', '-L', this.#server, ...words]);
+    const environment = { ...process.env, NO_COLOR: undefined }; // each test decides for itself
+    const { code, stdout, stderr } = await tryRun(['tmux', '-L', this.#server, ...words], { environment });
     if (code !== 0) throw new Error(`tmux ${words.join(' ')} exited with ${code}: ${stderr}`);
     return stdout;
   }
