@@ -57,24 +57,24 @@ describe.skipIf(process.getuid?.() !== 0)('the exit of a service', () => {
     ['by polling, without koffi', 4323, () => Promise.resolve({ calls: undefined })],
   ])("is detected %s, while exits of its children and of the agent's other jobs are ignored", async (_, mark, open) => {
     const { calls: events } = await open();
-    const told: string[] = [];
+    const reports: string[] = [];
     const watch = new ResourceWatch({
       events,
       serviceManager: new ServiceManager(launchByFork),
-      onLoss: (resource, what) => told.push(`${resource}: ${what}`),
-      problem: (text) => told.push(text),
+      onLoss: (resource, what) => reports.push(`${resource}: ${what}`),
+      problem: (text) => reports.push(text),
     });
     const pid = await startService(mark);
     try {
       watch.watch({ ...wanted, mark });
       await sleep(1200);
-      expect(told).toEqual([]);
+      expect(reports).toEqual([]);
       process.kill(pid, 'SIGKILL');
-      await until('it is told', () => told.length > 0, 10_000, 5);
-      expect(told).toEqual([`web: process service (${pid}) ended`]);
+      await until('the exit is reported', () => reports.length > 0, 10_000, 5);
+      expect(reports).toEqual([`web: process service (${pid}) ended`]);
     } finally {
       watch.close();
-      if (told.length === 0) process.kill(pid, 'SIGKILL');
+      if (reports.length === 0) process.kill(pid, 'SIGKILL');
     }
   });
 });

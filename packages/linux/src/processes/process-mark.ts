@@ -9,16 +9,17 @@
  * Without CAP_SYS_NICE, as in some containers, the marks of other processes are unreadable. An agent's service is then
  * assumed to be any orphan that is younger than the agent. The daemon's DESIGN.md lists the alternatives.
  */
-import { closeSync, openSync, readdirSync, readFileSync, readSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from 'node:fs';
+import { basename } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type ProcessStat, statOf } from './process-stat.ts';
+import { hasExited, type ProcessStat, statOf } from './process-stat.ts';
 
 /** Number of processes scanned before yielding to the event loop; about 1 ms of work. */
 const processesATurn = 100;
 
 export interface MarkedProcess extends ProcessStat {
   readonly pid: number;
-  /** The command line. */
+  /** The command line, or no arguments if the process is exiting or in uninterruptible sleep. */
   readonly argv: readonly string[];
 }
 
@@ -96,13 +97,17 @@ export async function markedProcesses(marks: ReadonlyMap<number, number | undefi
   const marked = new Map<number, MarkedProcess[]>();
   const slack = ownSlack();
   if (slack === undefined) return { marked, scannedCount: 0 };
-  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  // Read parents first (unless pids have wrapped around), or a child whose parent exits during the scan looks orphaned.
+  const pids = readdirSync('/proc')
+    .map(Number)
+    .filter(Number.isInteger)
+    .toSorted((one, other) => one - other);
   for (const [index, pid] of pids.entries()) {
     if (index % processesATurn === processesATurn - 1) await nextTurn();
     const own = markOf(pid, slack.usual);
     if (seesMarks() && (own === undefined || !marks.has(own))) continue;
     const stat = statOf(pid);
-    if (stat === undefined || stat.state === 'Z') continue;
+    if (stat === undefined || hasExited(stat)) continue;
     for (const mark of own === undefined ? marksByBirth(marks, stat) : [own]) {
       const others = marked.get(mark) ?? [];
       marked.set(mark, others);
@@ -127,7 +132,7 @@ const marksByBirth = (
  */
 function commandOf(pid: number): readonly string[] {
   try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').filter(Boolean);
   } catch {
     return []; // it has exited
   }
@@ -167,6 +172,24 @@ export function mainProcesses(
 ): readonly MarkedProcess[] {
   const pids = new Set(processes.map(({ pid }) => pid));
   return processes
-    .filter((one) => one.parent !== daemon && !pids.has(one.parent) && !one.argv.includes(program))
+    .filter((one) => one.parent !== daemon && !pids.has(one.parent) && !runsAgent(one, program))
     .slice(0, watchedMax);
 }
+
+/**
+ * Whether a process is a subshell of the agent. Its command line is often unavailable, because `dash` is in state D
+ * while it starts a command. A script then still has its own name but its interpreter's executable, which distinguishes
+ * the agent `nginx` from the service `nginx`.
+ */
+function runsAgent({ pid, name, argv }: MarkedProcess, program: string): boolean {
+  if (argv.length > 0) return argv.includes(program);
+  if (name !== processName(program)) return false;
+  try {
+    return !basename(readlinkSync(`/proc/${pid}/exe`)).startsWith(name);
+  } catch {
+    return true; // it has exited
+  }
+}
+
+/** The kernel names a process after the first 15 bytes of its program's file name. */
+const processName = (program: string): string => Buffer.from(basename(program)).toString('utf8', 0, 15);

@@ -34,8 +34,11 @@ export function statOf(pid: number): ProcessStat | undefined {
   }
 }
 
+/** Whether the process is a zombie or is being reaped. If it is reaped during the read, it has no threads and no parent. */
+export const hasExited = ({ state, threads }: ProcessStat): boolean => state === 'Z' || state === 'X' || threads === 0;
+
 /** Whether the process has exited, even if it has not been reaped yet. */
 export function isOver(pid: number, startTicks: string): boolean {
   const stat = statOf(pid);
-  return stat?.startTicks !== startTicks || stat.state === 'Z' || stat.state === 'X';
+  return stat?.startTicks !== startTicks || hasExited(stat);
 }
