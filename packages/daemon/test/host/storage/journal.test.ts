@@ -82,6 +82,6 @@ test('an unwritable directory loses events, and is reported', async () => {
   const journal = new Journal(directory, ({ message }) => problems.push(message));
   rmSync(directory, { recursive: true });
   journal.append({ ...event(1), number: 1 });
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await journal.close();
   expect(problems[0]).toMatch(/ENOENT/);
 });

@@ -23,8 +23,11 @@ async function spoil(slot: string, ...copies: readonly number[]): Promise<void> 
 
 async function saved(...contents: readonly string[]): Promise<void> {
   const { record } = await SlotRecord.open(directory, 'record');
-  for (const content of contents) await record.save(content);
-  await record.close();
+  try {
+    for (const content of contents) await record.save(content);
+  } finally {
+    await record.close();
+  }
 }
 
 describe('a record in two slots', () => {
