@@ -286,6 +286,22 @@ describe('a page', () => {
     expect(asked).toHaveBeenCalledTimes(2);
   });
 
+  test("fetches the members' history again when a member joins, but not for other events", async () => {
+    const page = new Page();
+    const request = vi.spyOn(page.one.backend, 'request');
+    const fetchesAfter = async (event: string, node: string) => {
+      const at = page.one.backend.wall();
+      page.one.events.add({ at, level: 'info', subsystem: 'crm', event, text: event, fields: { node } });
+      request.mockClear();
+      await page.get(consoleRoutes.availability);
+      return request.mock.calls.filter(([{ type }]) => type === 'gather').length;
+    };
+    await page.get(consoleRoutes.availability);
+    expect(await fetchesAfter('node.joined', 'remote1')).toBe(0);
+    expect(await fetchesAfter('node.joined', 'n1')).toBe(1);
+    expect(await fetchesAfter('operation.done', 'n1')).toBe(0);
+  });
+
   test('receives the diff of a change, without secrets', async () => {
     const page = new Page();
     await page.does(unfenced);

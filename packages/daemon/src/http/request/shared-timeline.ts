@@ -60,7 +60,7 @@ export class SharedTimeline {
 
   #gather(): Gathering {
     const now = this.#backend.now();
-    if (this.#gathering === undefined || now - this.#gathering.at > cacheMs) {
+    if (this.#gathering === undefined || now - this.#gathering.at > cacheMs || this.#hasNewMember(this.#gathering)) {
       const number = this.#backend.events.from(0).at(-1)?.number ?? 0;
       const gathering: Gathering = { at: now, number, history: this.#ask(), answers: new Map() };
       this.#gathering = gathering;
@@ -70,6 +70,15 @@ export class SharedTimeline {
       });
     }
     return this.#gathering;
+  }
+
+  /** A member that has joined since has events that are not in the cache, such as its side of a partition. */
+  #hasNewMember({ number }: Gathering): boolean {
+    const { events, node } = this.#backend;
+    const { members } = node.controller.state;
+    return events
+      .from(number + 1)
+      .some(({ event, fields }) => event === 'node.joined' && members.some(({ name }) => name === fields['node']));
   }
 
   async #ask(): Promise<PackedHistory> {
