@@ -6,7 +6,7 @@ const seconds = 1000;
 
 /**
  * Only tests that need root are retried, once, and only in CI: they run in real time on a shared machine. The report names each
- * test that needed the retry. Everywhere else a retry could only hide nondeterminism or state shared between tests.
+ * test that needed the retry, and why. Everywhere else a retry could only hide nondeterminism or state shared between tests.
  */
 const rootRetry = process.env['CI'] === 'true' ? 1 : 0;
 
@@ -83,6 +83,7 @@ const rootProject = (name: string, include: readonly string[], more: object) => 
     name,
     include: [...include],
     globalSetup: ['test/netns/programs.ts'],
+    setupFiles: ['test/netns/report-retries.ts'],
     testTimeout: 180 * seconds,
     hookTimeout: 120 * seconds,
     retry: rootRetry,
