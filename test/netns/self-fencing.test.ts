@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run, tryRun } from '../lab/command.ts';
 import { type Guest, startGuest } from '../lab/guest/guest.ts';
+import { programs } from '../lab/pacemaker.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
@@ -40,7 +41,7 @@ afterAll(() => {
 const program = 'test/netns/guest/self-fencing.ts';
 
 const scene = (name: string, ...disks: readonly string[]): Guest =>
-  startGuest([program, name], { seconds: 300, ...(disks[0] === undefined ? {} : { disk: disks[0] }) });
+  startGuest([program, programs, name], { seconds: 300, ...(disks[0] === undefined ? {} : { disk: disks[0] }) });
 
 /** How long the guest keeps running, up to `limitMs`. */
 async function livesOn(guest: Guest, limitMs: number): Promise<number> {

@@ -1,12 +1,11 @@
 /**
- * A node with a real watchdog and a real fencing disk: `self-fencing SCENE`. `self-fencing.test.ts` runs it in a guest
- * and observes whether the guest is reset. It prints each result as a JSON line.
+ * A node with a real watchdog and a real fencing disk: `self-fencing PROGRAMS SCENE`. `self-fencing.test.ts` runs it in
+ * a guest and observes whether the guest is reset. It prints each result as a JSON line.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { run, sleep, tryRun, until } from '../../lab/command.ts';
-import { root } from '../../support/repository.ts';
 
 /** In User-Mode Linux, `/dev/watchdog` is a built-in device that does nothing. softdog is the second device. */
 const watchdog = '/dev/watchdog1';
@@ -16,7 +15,7 @@ const busyCountdownS = 10;
 /** The daemon's startup timeout. The guest is many times slower than the host. */
 const startMs = 120_000;
 const folder = '/run/lab';
-const systole = join(root, 'packages', 'cli', 'bin', 'systole.js');
+const [programs = '', scene = ''] = process.argv.slice(2);
 
 const found = (what: string, value: unknown = true): void =>
   void process.stdout.write(`${JSON.stringify({ found: what, value })}\n`);
@@ -42,7 +41,7 @@ function startDaemon(node: string, nodes: readonly string[], more: object = {}):
     ...more,
   };
   writeFileSync(file, JSON.stringify(configuration));
-  const child = spawn(process.execPath, [join(root, 'packages/daemon/src/main.ts'), '--config', file], {
+  const child = spawn(join(programs, 'systoled'), ['--config', file], {
     stdio: ['ignore', 2, 2],
     env: { ...process.env, HA_RSCTMP: join(own, 'agents') },
   });
@@ -51,7 +50,7 @@ function startDaemon(node: string, nodes: readonly string[], more: object = {}):
 }
 
 const shell = (daemon: Daemon, ...words: readonly string[]) =>
-  tryRun([process.execPath, systole, '--socket', daemon.socket, ...words]);
+  tryRun([join(programs, 'systole'), '--socket', daemon.socket, ...words]);
 
 async function quorate(daemon: Daemon): Promise<void> {
   await until(
@@ -129,9 +128,11 @@ const scenes: Readonly<Record<string, () => Promise<void>>> = {
   },
 };
 
+// The programs look for Node.js in PATH.
+process.env['PATH'] = `${dirname(process.execPath)}:${process.env['PATH'] ?? ''}`;
 mkdirSync(folder, { recursive: true });
 writeFileSync(join(folder, 'key'), `${'ab'.repeat(32)}\n`, { mode: 0o600 });
 // Debian builds watchdog drivers with nowayout. An operator who wants to be able to stop the daemon sets this option.
 await run(['modprobe', 'softdog', 'nowayout=0']);
 await run(['ip', 'link', 'set', 'lo', 'multicast', 'on']);
-await scenes[process.argv[2] ?? '']?.();
+await scenes[scene]?.();
