@@ -4,6 +4,7 @@
  */
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
+import { seesMarks } from '../../packages/linux/src/processes/process-mark.ts';
 
 /** The Debian package that provides each program. */
 const packages = {
@@ -28,7 +29,7 @@ const packages = {
   tmux: 'tmux',
 } as const;
 
-type Need = keyof typeof packages | 'root';
+type Need = keyof typeof packages | 'root' | 'CAP_SYS_NICE';
 
 export interface Needs {
   readonly areMissing: boolean;
@@ -38,7 +39,7 @@ export interface Needs {
 
 export function needs(...all: readonly Need[]): Needs {
   const missing = all.filter((need) => !isHere(need));
-  const programs = missing.filter((need) => need !== 'root');
+  const programs = missing.filter((need) => need !== 'root' && need !== 'CAP_SYS_NICE');
   const install = programs.map((program) => packages[program]).join(' ');
   const text = `needs ${missing.join(', ')}${install === '' ? '' : `: apt install ${install}`}`;
   // A full run does not show the titles of skipped tests.
@@ -48,6 +49,7 @@ export function needs(...all: readonly Need[]): Needs {
 
 function isHere(need: Need): boolean {
   if (need === 'root') return process.getuid?.() === 0;
+  if (need === 'CAP_SYS_NICE') return seesMarks();
   const folders = `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`.split(':');
   return folders.some((folder) => {
     try {

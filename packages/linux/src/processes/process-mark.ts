@@ -47,7 +47,7 @@ function ownSlack(): Own | undefined {
 const maySetPriorities = 23; // CAP_SYS_NICE
 let seesOthers: boolean | undefined;
 
-function seesMarks(): boolean {
+export function seesMarks(): boolean {
   if (seesOthers === undefined) {
     const [, capabilities = '0'] = /^CapEff:\s*(\w+)/mu.exec(readFileSync('/proc/self/status', 'latin1')) ?? [];
     seesOthers = ((BigInt(`0x${capabilities}`) >> BigInt(maySetPriorities)) & 1n) === 1n;
@@ -179,15 +179,15 @@ export function mainProcesses(
 /**
  * Whether a process is a subshell of the agent. Its command line is often unavailable, because `dash` is in state D
  * while it starts a command. A script then still has its own name but its interpreter's executable, which distinguishes
- * the agent `nginx` from the service `nginx`.
+ * the agent `nginx` from the service `nginx`. A subshell never leads a session.
  */
-function runsAgent({ pid, name, argv }: MarkedProcess, program: string): boolean {
+function runsAgent({ pid, session, name, argv }: MarkedProcess, program: string): boolean {
   if (argv.length > 0) return argv.includes(program);
-  if (name !== processName(program)) return false;
+  if (session === pid || name !== processName(program)) return false;
   try {
     return !basename(readlinkSync(`/proc/${pid}/exe`)).startsWith(name);
-  } catch {
-    return true; // it has exited
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT' || statOf(pid) === undefined; // it has exited
   }
 }
 

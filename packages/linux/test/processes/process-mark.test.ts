@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -44,7 +44,7 @@ async function startBlocked(program: string, ...args: string[]) {
   return { pid: child.pid, processes, stop };
 }
 
-const { areMissing, note } = needs('root', 'perl');
+const { areMissing, note } = needs('CAP_SYS_NICE', 'perl');
 
 describe.skipIf(areMissing)(`a process whose command line cannot be read${note}`, () => {
   test.each(['IPaddr2', 'a-name-that-the-kernel-truncates'])('is not watched if it runs the agent %s', async (name) => {
@@ -65,6 +65,13 @@ describe.skipIf(areMissing)(`a process whose command line cannot be read${note}`
     copyFileSync(perl(), service);
     const { pid, processes } = await startBlocked(service, '-e', waitInVfork);
     expect(mainProcesses(processes, { daemon: 0, program: writeAgent(name) })).toMatchObject([{ pid }]);
+  });
+
+  test("is watched if it has daemonized and its program is a symlink, like Debian's redis-server", async () => {
+    const service = join(mkdtempSync(join(directory, 'bin-')), 'redis-server');
+    symlinkSync(perl(), service);
+    const { pid, processes } = await startBlocked(service, '-MPOSIX', '-e', `setsid; ${waitInVfork}`);
+    expect(mainProcesses(processes, { daemon: 0, program: writeAgent('redis-server') })).toMatchObject([{ pid }]);
   });
 });
 
