@@ -147,7 +147,7 @@ function completions(write: Writer, { zsh }: InstallDirectories): void {
 function documents(tree: string, runtime: Runtime): void {
   const write = writerTo(tree);
   const directory = '/usr/share/doc/systole';
-  for (const path of ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs', 'examples'])
+  for (const path of ['README.md', 'CHANGELOG.md', 'NOTICE', 'SECURITY.md', 'docs', 'examples'])
     copy(tree, path, `${directory}/${path}`);
   write(
     `${directory}/copyright`,
