@@ -144,16 +144,22 @@ export function canSplitReboot(device: FenceDevice, description: AgentDescriptio
 export const mustRunOnTarget = (description: AgentDescription | undefined): boolean =>
   actionAttribute(description, 'on', 'on_target');
 
+/** What the fence-agents library prints, with exit code 0, for a device that cannot list its plugs. */
+const noListNotice = /^(?:N\/A$|NOTICE: )/;
+const powerStateColumn = /[,;\s](?:on|off|unknown)$/i;
+
 /**
- * Extracts target names from the output of `list`: every word made of letters, digits, `_`, `-` and `.`. It skips the
- * states `on` and `off`, and lines that look like error messages printed despite a successful exit.
+ * The plugs and their aliases in the output of `list` or `list-status`. The fence-agents library prints
+ * `plug,alias[,state]`, where a name may contain spaces. Other agents separate names or columns with whitespace.
  */
 export function listedTargets(output: string): readonly string[] {
-  return output
+  const names = output
     .split('\n')
-    .filter((line) => !/invalid|variable/i.test(line))
-    .flatMap((line) => line.split(/[,;\s]+/))
-    .filter((word) => /^[\w.-]+$/.test(word) && !/^(?:on|off)$/i.test(word));
+    .map((line) => line.trim())
+    .filter((line) => !noListNotice.test(line))
+    .flatMap((line) => line.replace(powerStateColumn, '').split(/[,;]/.test(line) ? /[,;]/ : /\s/))
+    .map((name) => name.trim());
+  return [...new Set(names)].filter((name) => name !== '');
 }
 
 /** A device's configuration and its state on this node. */
