@@ -49,6 +49,8 @@ const waitsMs = [5000, 30_000, 60_000, 300_000];
 /** The longest `Retry-After` that is honoured. It leaves time for another attempt before events expire. */
 const retryAfterMaxMs = retentionMs / 2;
 const settleMs = 2000;
+/** A membership that keeps changing delays an event for no longer than this. */
+const settleMaxMs = 30_000;
 /**
  * Delay before broadcasting delivered events in a new view. By then the view has agreed on a CIB and accepts messages.
  */
@@ -113,7 +115,12 @@ export class MessageSender {
    */
   #waitForDepartures(): void {
     const soon = later(this.#context.now, settleMs);
-    for (const outbox of this.#outboxes.values()) if (outbox.nextAt < soon) outbox.nextAt = soon;
+    for (const outbox of this.#outboxes.values()) {
+      const since = outbox.pending[0]?.since ?? this.#context.now;
+      const isOverdue = later(since, outbox.recipient.digestMs + settleMaxMs) < soon;
+      const isWaiting = outbox.nextAt > this.#context.now;
+      if (outbox.nextAt < soon && !(isOverdue && isWaiting)) outbox.nextAt = soon;
+    }
   }
 
   happened(event: NotifiableEvent): void {

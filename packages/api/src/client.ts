@@ -53,6 +53,9 @@ export interface TransportRequest {
   readonly timeoutMs?: number;
 }
 
+/** The daemon limits fencing to `fencing-timeout` for each device that it tries. This only catches a hung daemon. */
+const fenceTimeoutMs = 4 * 3_600_000;
+
 /**
  * Timeout for cluster-wide queries. Members have 8 s to reply, and compressing the replies is slow on a busy machine.
  */
@@ -144,7 +147,7 @@ export class Client {
 
   /** Resolves once the node is fenced, which can take minutes with some devices. */
   fence(request: FenceRequest): Promise<{ readonly target: string; readonly reason: string }> {
-    return this.#post(routes.fence, request, 180_000);
+    return this.#post(routes.fence, request, fenceTimeoutMs);
   }
 
   readmit(target: string): Promise<unknown> {

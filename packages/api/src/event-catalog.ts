@@ -31,7 +31,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'cib.rolledBack': 'An unacknowledged change was rolled back after a membership change.',
   'cib.takenOver': 'This node received the CIB from another member.',
   'cib.tooLarge': 'The CIB is too large to send to a joining node.',
-  'cluster.settled': 'The cluster has become idle.',
+  'cluster.settled': 'The cluster has become idle. Logged at level `debug` if there was nothing to do.',
   'console.certificate': 'The configured TLS certificate is about to expire, or cannot be used.',
   'console.failed': 'The web console or the monitoring port has a problem.',
   'controller.state': 'The controller changed its state (debug).',

@@ -229,7 +229,7 @@ export const stonithAdmin = defineProgram({
   ignored: {
     broadcast: 'all members have the same history',
     tag: 'the history records the real user',
-    timeout: "fencing is bounded by the devices' own timeouts",
+    timeout: "fencing is bounded by fencing-timeout and the devices' own timeouts",
   },
   unsupported: {
     delay: 'set pcmk_delay_base on the fence device',

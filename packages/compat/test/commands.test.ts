@@ -158,6 +158,17 @@ describe('attrd_updater', () => {
     ]);
   });
 
+  test('sends the published value again only if another one is pending', async () => {
+    const pending = new Map<string, string>();
+    const context = Object.assign(new VirtualContext(), { pendingAttributes: () => pending });
+    await run(context, 'attrd_updater -n pingd -v 1');
+    await run(context, 'attrd_updater -n pingd -v 1 -d 5s');
+    expect(context.requests).toHaveLength(1);
+    pending.set('pingd', '0');
+    await run(context, 'attrd_updater -n pingd -v 1 -d 5s');
+    expect(context.requests[1]).toMatchObject({ values: { pingd: '1' }, dampenMs: 5000 });
+  });
+
   test('runs the last command on the line, and queries by default', async () => {
     const context = new VirtualContext();
     // This is how fence_compute calls it.

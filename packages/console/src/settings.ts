@@ -37,7 +37,9 @@ export async function readPublished(directory: string): Promise<Published | unde
 export function watchPublished(directory: string, changed: () => void): void {
   let timer: NodeJS.Timeout | undefined;
   watch(directory, () => {
-    clearTimeout(timer);
-    timer = setTimeout(changed, debounceMs);
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      changed();
+    }, debounceMs);
   });
 }

@@ -181,6 +181,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#executor.refusalOf(operation, resource);
   }
 
+  /** The dampened updates of a node's attributes that this member has accepted, and that are not in the CIB yet. */
+  pendingAttributes(node: string): ReadonlyMap<string, string | null> {
+    return this.#requests.dampening.valuesOf(node);
+  }
+
   get cib(): Cib {
     return this.#replica.cib;
   }
@@ -538,7 +543,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   // ---- helpers ----------------------------------------------------------------------------------------------------
 
   #timerExpired(id: string): void {
-    if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id)) return;
+    if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id) || this.#requests.dampening.timerExpired(id))
+      return;
     const expired = this.#tickets.expired(id);
     if (expired !== undefined) {
       if (expired.length > 0) this.#loop.statusChanged(`not renewed in time: ticket ${expired.join(' ')}`);

@@ -10,7 +10,13 @@ import { type Epoch, describeOutcome, invariant, unreachable } from '@systole/ke
 import type { CrmInput, CrmOptions, Report } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
 import { holdsRemoteNodes } from './contract/feature-set.ts';
-import { checkMessage, clusterAuthor, type ControllerMessage, type Position } from './contract/messages.ts';
+import {
+  type Attributes,
+  checkMessage,
+  clusterAuthor,
+  type ControllerMessage,
+  type Position,
+} from './contract/messages.ts';
 import {
   configurationChanged,
   nodeFenced,
@@ -23,11 +29,13 @@ import type { DcLoop } from './dc/dc-loop.ts';
 import type { DcTransitions } from './dc/dc-transitions.ts';
 import { clearedCauses } from './dc/transition-history.ts';
 import type { OutageWatch } from './dc/outage-watch.ts';
+import { affectsPlanning } from './dc/planning-attributes.ts';
 import type { PlanningReadiness } from './dc/planning-readiness.ts';
 import { isTicketRenewal } from './dc/ticket-expiry.ts';
 import type { ClientRequests } from './member/client-requests.ts';
 import type { FencingGrace } from './member/fencing-grace.ts';
 import type { GracefulLeave } from './member/graceful-leave.ts';
+import { IdleState } from './member/idle-state.ts';
 import type { LocalExecutor } from './member/local-executor.ts';
 import type { LocalNodeState } from './member/local-node-state.ts';
 import type { RemoteConnections } from './member/remote-connections.ts';
@@ -45,7 +53,7 @@ import { alertEvents } from './status/alert-events.ts';
 import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
 import { fencingWithheld } from './status/fencing-failures.ts';
-import { nodeState } from './status/node-state.ts';
+import { attributeKey, nodeState } from './status/node-state.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { withNewRemoteNodes } from './status/remote-nodes.ts';
 import { noteOf, secondCopies } from './status/second-copies.ts';
@@ -71,10 +79,7 @@ export class MessageApplier {
   readonly #context: CrmContext;
   readonly #deps: Dependencies;
   #position: Position = { view: 0, sequence: 0 };
-  /** The position of the last message that may require a new plan. */
-  #lastChange: Position = { view: 0, sequence: 0 };
-  /** The position up to which the DC has declared the cluster idle. */
-  #settledAsOf: Position | undefined;
+  readonly #idle = new IdleState();
 
   constructor(context: CrmContext, deps: Dependencies) {
     this.#context = context;
@@ -92,20 +97,13 @@ export class MessageApplier {
 
   /** Whether the DC has declared the cluster idle in this view, and nothing has changed since. */
   get isSettled(): boolean {
-    const asOf = this.#settledAsOf;
     const { view } = this.#deps.agreement;
-    return (
-      view?.agreedAt !== undefined &&
-      asOf !== undefined &&
-      asOf.view === view.number &&
-      asOf.sequence >= this.#lastChange.sequence
-    );
+    return view?.agreedAt !== undefined && this.#idle.isIdleIn(view.number);
   }
 
   viewInstalled(number: number): void {
-    this.#settledAsOf = undefined;
     this.#position = { view: number, sequence: 0 };
-    this.#lastChange = this.#position;
+    this.#idle.viewInstalled(this.#position);
   }
 
   /** Records departed members in the CIB. Every survivor makes the same update, so no message is needed. */
@@ -136,7 +134,7 @@ export class MessageApplier {
       if (this.#deps.agreement.isReached) this.apply(delivered);
       else this.#deps.agreement.hold(delivered);
       // Only the DC can declare the cluster idle again, so every change that ends the idle state must make it plan.
-      if (this.#lastChange === position && this.#deps.loop.state === 'dc.idle')
+      if (this.#idle.wasEndedBy(position) && this.#deps.loop.state === 'dc.idle')
         this.#deps.loop.statusChanged('a CIB change');
     }
   }
@@ -152,7 +150,7 @@ export class MessageApplier {
     }
     if (message.type === 'gaveWay') {
       if (!recordSuperseded(this.#deps.replica, message)) return;
-      this.#lastChange = position;
+      this.#idle.changed(position);
       this.#context.emit({ type: 'cibChanged', before, after: this.#cib, isConfiguration: true, isWhole: false });
       return;
     }
@@ -175,8 +173,10 @@ export class MessageApplier {
     const applied = applyMessage(before, from, message, this.#deps.agreement.commonFeatureSet, position);
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);
-    const isPrivate = message.type === 'attributes' && message.isPrivate === true;
-    if (after !== before && !isPrivate) this.#lastChange = position;
+    if (message.type === 'attributes') {
+      this.#deps.requests.dampening.delivered(message, messageId);
+      if (after !== before) this.#idle.attributesChanged(position, this.#planningKeys(message));
+    } else if (after !== before) this.#idle.changed(position);
     // This must precede reporting the action's end to the transition, which could otherwise proceed to a start
     // elsewhere.
     if (applied.ok) this.#forget(applied.value);
@@ -207,7 +207,7 @@ export class MessageApplier {
     // Use the sender's clock, so that all members reach the same result.
     const isRenewal = accepted.ok && isTicketRenewal(before, accepted.value, message.at);
     if (accepted.ok && accepted.value !== before) {
-      if (!isRenewal) this.#lastChange = position;
+      if (!isRenewal) this.#idle.changed(position);
       this.#context.emit({ type: 'cibChanged', before, after: accepted.value, isConfiguration: true, isWhole: false });
       this.#context.emit(configurationChanged(from, message, accepted.value, isRenewal));
     }
@@ -227,7 +227,8 @@ export class MessageApplier {
     ) {
       this.#deps.dc.resetAttempts();
       const reason = message.command ?? 'a configuration change';
-      if (this.#cib.status.nodes === before.status.nodes) this.#deps.loop.settingsChanged(reason);
+      if (this.#cib.status.nodes === before.status.nodes)
+        this.#deps.loop.settingsChanged(reason, { kind: 'configuration' });
       else this.#deps.loop.statusChanged(reason);
     }
   }
@@ -295,18 +296,23 @@ export class MessageApplier {
         }
         const { operationId = '' } = message;
         const wasOurs = this.#deps.dc.actionEnded(operationId, true, undefined);
-        if (hasChanged && !wasOurs && message.isPrivate !== true)
-          this.#deps.loop.settingsChanged(`attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`);
+        const keys = hasChanged && !wasOurs ? this.#planningKeys(message) : [];
+        const reason = `attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`;
+        if (keys.length > 0) this.#deps.loop.settingsChanged(reason, { kind: 'attributes', keys });
         // The transition that cleared the failures was planned with them, so only the next one can start what they
         // blocked.
         if (hasChanged && wasOurs && message.failuresOf !== undefined)
           this.#deps.loop.replanAfterTransition(clearedCauses.failures);
         break;
       }
-      case 'cleaned':
+      case 'cleaned': {
         this.#deps.dc.resetAttempts();
-        this.#deps.loop.statusChanged(`cleanup of ${message.resource ?? 'all resources'}`);
+        const reason = `cleanup of ${message.resource ?? 'all resources'}`;
+        // A cleanup that found nothing to clear retries failed fencing, but does not invalidate a plan.
+        if (hasChanged || message.isWhole) this.#deps.loop.statusChanged(reason);
+        else this.#deps.loop.settingsChanged(reason, { kind: 'attributes', keys: [] });
         break;
+      }
       case 'markFailed':
         this.#deps.executor.run(message.node, { type: 'markFailed', resource: message.resource });
         break;
@@ -329,9 +335,10 @@ export class MessageApplier {
         break;
       case 'settled':
         this.#deps.loop.waitingDelivered(from);
-        if (position.view === this.#deps.agreement.view?.number) this.#settledAsOf = message.asOf;
-        if (this.isSettled) this.#report('info', 'cluster.settled', 'the cluster is idle');
-        if (this.isSettled) this.#deps.outages.idle();
+        if (position.view === this.#deps.agreement.view?.number) this.#idle.announced(message);
+        if (!this.isSettled) break;
+        this.#report(this.#idle.takeActivity() ? 'info' : 'debug', 'cluster.settled', 'the cluster is idle');
+        this.#deps.outages.idle();
         break;
       case 'outages':
         this.#deps.outages.delivered(message);
@@ -348,6 +355,14 @@ export class MessageApplier {
       default:
         unreachable(message);
     }
+  }
+
+  /** The attributes in an update that can affect a plan. */
+  #planningKeys({ node, values, isPrivate }: Attributes): readonly string[] {
+    if (isPrivate === true) return [];
+    return Object.keys(values)
+      .filter((name) => affectsPlanning(this.#cib.configuration, name))
+      .map((name) => attributeKey(node, name));
   }
 
   #stopCluster(requester: string): void {

@@ -138,7 +138,7 @@ export class Bus {
         this.#deliver(message);
         continue;
       }
-      if (!this.#answerSchedules()) return;
+      if (!this.answerSchedules()) return;
     }
     throw new Error('the controllers never become idle');
   }
@@ -160,6 +160,11 @@ export class Bus {
     const message = this.#order.shift();
     if (message === undefined) throw new Error('no message is queued');
     this.#deliver(message);
+  }
+
+  /** Delivers all messages, without answering scheduling requests. */
+  deliverAll(): void {
+    while (this.#order.length > 0) this.deliverOne();
   }
 
   #deliver({ from, effect }: QueuedMessage, only?: readonly string[]): void {
@@ -187,7 +192,8 @@ export class Bus {
 
   readonly #answered = new Set<CrmEffect>();
 
-  #answerSchedules(): boolean {
+  /** Answers one scheduling request. Returns false if there is none. */
+  answerSchedules(): boolean {
     for (const { name, effects } of this.nodes.values()) {
       const asked = effects.findLast((effect) => effect.type === 'schedule');
       if (asked?.type !== 'schedule' || this.#answered.has(asked) || !this.#view.members.includes(name)) continue;

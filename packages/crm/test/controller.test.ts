@@ -194,7 +194,7 @@ test('replicates a private attribute without replanning', () => {
   set('lsn', { isPrivate: true });
   expect(decisions()).toBe(before);
   expect(transientAttributes(nodeState(bus.cib('alpha'), 'gamma')).get('lsn')).toBe('1');
-  set('score', {});
+  set('master-db', {});
   expect(decisions()).toBeGreaterThan(before);
 });
 
@@ -330,8 +330,8 @@ describe('the DC', () => {
     bus.plan = (cib) => (isDone(cib) ? transition([]) : steps);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
     bus.run();
-    writeAttribute(bus, 'score');
-    writeAttribute(bus, 'log-position');
+    writeAttribute(bus, 'master-db');
+    writeAttribute(bus, 'master-log-position');
     expect(bus.wasAborted('alpha')).toBe(false);
 
     finish(bus, 'beta', 'web', 'start', 0, bus.effects('beta', 'execute')[0]?.operationId ?? '');
@@ -344,12 +344,12 @@ describe('the DC', () => {
 
   test('starts no more actions after an attribute change that affects the plan', () => {
     const bus = cluster();
-    const isMarked = (cib: Cib): boolean => transientAttributes(nodeState(cib, 'beta')).has('score');
+    const isMarked = (cib: Cib): boolean => transientAttributes(nodeState(cib, 'beta')).has('master-db');
     const then = (cib: Cib): string => (isMarked(cib) ? 'beta' : 'gamma');
     bus.plan = (cib) => transition([action('beta', 'start'), action(then(cib), 'start', 'db')], [[0, 1]]);
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
     bus.run();
-    writeAttribute(bus, 'score');
+    writeAttribute(bus, 'master-db');
     expect(bus.wasAborted('alpha')).toBe(true);
     finish(bus, 'beta', 'web', 'start', 0, bus.effects('beta', 'execute')[0]?.operationId ?? '');
     expect(bus.effects('gamma', 'execute')).toEqual([]);
@@ -382,7 +382,7 @@ describe('the DC', () => {
     bus.setOption('alpha', 'r1', 'cluster-name', 'x');
     bus.run();
     bus.planFailure = 'no memory';
-    writeAttribute(bus, 'score');
+    writeAttribute(bus, 'master-db');
     expect(bus.wasAborted('alpha')).toBe(true);
   });
 
@@ -815,3 +815,12 @@ function finish(
   });
   bus.run();
 }
+
+test('manual fencing uses fencing-timeout', () => {
+  const bus = cluster();
+  bus.setOption('alpha', 'r1', 'stonith-timeout', '900s');
+  bus.run();
+  const request = { type: 'fence', target: 'gamma', action: 'reboot', user: 'root' } as const;
+  bus.give('beta', { type: 'request', requestId: 'r2', request });
+  expect(bus.effects('beta', 'fence')).toMatchObject([{ timeoutMs: 900_000 }]);
+});

@@ -27,9 +27,9 @@ export type TransitionInput =
   | { readonly type: 'abort'; readonly reason: string; readonly priority: number; readonly then: AfterAbort }
   /**
    * Pauses the transition until `resume` or `abort`, while the caller decides whether an event invalidates it. Only
-   * actions that would survive an abort start meanwhile.
+   * actions that would survive an abort, and those in `except`, start meanwhile.
    */
-  | { readonly type: 'hold' }
+  | { readonly type: 'hold'; readonly except?: readonly TransitionAction[] }
   | { readonly type: 'resume' }
   | TimerExpired;
 

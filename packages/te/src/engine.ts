@@ -36,6 +36,8 @@ interface Execution {
   readonly progress: Progress;
   abort?: Abort;
   isHeld: boolean;
+  /** The actions that may start although the transition is on hold. */
+  exempt?: ReadonlySet<TransitionAction>;
 }
 
 /** An action that has not started. If `blocker` is absent, it is waiting for a concurrency limit. */
@@ -53,6 +55,11 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
   /** The transition that is being executed and has not been aborted. */
   get current(): { readonly id: string; readonly counts: Progress['counts'] } | undefined {
     return this.#current === undefined ? undefined : { id: this.#current.id, counts: this.#current.progress.counts };
+  }
+
+  /** The actions of the current transition whose predecessors are done, but that have not started. */
+  ready(): readonly TransitionAction[] {
+    return this.#current?.progress.ready() ?? [];
   }
 
   /** The actions of the current transition that have not started. */
@@ -82,7 +89,9 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
         break;
       case 'hold':
       case 'resume':
-        if (this.#current !== undefined) this.#current.isHeld = input.type === 'hold';
+        if (this.#current === undefined) break;
+        this.#current.isHeld = input.type === 'hold';
+        this.#current.exempt = new Set(input.type === 'hold' ? input.except : []);
         break;
       case 'timerExpired':
         this.#timerExpired(input.id, effects);
@@ -145,9 +154,10 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
 
   /** Starts every action that is ready, and ends the transition when nothing is running and nothing more can start. */
   #advance(execution: Execution, effects: TransitionEffect[]): void {
-    const { id, progress, abort, isHeld } = execution;
+    const { id, progress, abort, isHeld, exempt } = execution;
     const floor = abort?.priority ?? (isHeld ? abortAll : undefined);
-    const isAllowed = (action: TransitionAction): boolean => floor === undefined || survivesAbort(action, floor);
+    const isAllowed = (action: TransitionAction): boolean =>
+      floor === undefined || survivesAbort(action, floor) || (isHeld && exempt?.has(action) === true);
     for (let index = progress.begin(isAllowed); index !== undefined; index = progress.begin(isAllowed)) {
       const action = progress.transition.actions[index];
       invariant(action !== undefined, 'a started action belongs to the transition');

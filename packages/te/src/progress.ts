@@ -50,6 +50,10 @@ export class Progress {
     return [...this.#states.entries()].filter(([, state]) => state === 'running').map(([index]) => index);
   }
 
+  ready(): readonly TransitionAction[] {
+    return this.#ready.map((index) => this.#action(index));
+  }
+
   /** Whether any allowed action is ready to start. */
   hasReady(isAllowed: (action: TransitionAction) => boolean): boolean {
     return this.#ready.some((index) => isAllowed(this.#action(index)));

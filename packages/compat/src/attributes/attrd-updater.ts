@@ -32,7 +32,7 @@ const options = {
 async function run(call: Call<keyof typeof options>, context: CommandContext): Promise<CommandOutput> {
   const { args } = call;
   const action = args.last(['update', 'updateBoth', 'updateDelay', 'delete', 'query', 'refresh']) ?? 'query';
-  // The CIB always has every value, so there is nothing to write again.
+  // The CIB has every value whose delay has expired, so there is nothing to write again.
   if (action === 'refresh') return success();
   const name = args.value('name');
   if (name === undefined) return failure(exitCodes.usage, 'specify the attribute with --name');

@@ -151,10 +151,12 @@ export async function writeTransient(
   options: { readonly isPrivate?: true; readonly dampenMs?: number } = {},
 ): Promise<CommandOutput> {
   const current = transientAttributes(nodeState(context.cib, node));
+  const pending = context.pendingAttributes?.(node) ?? new Map<string, string | null>();
+  const latest = (name: string): string | undefined => (pending.has(name) ? pending : current).get(name) ?? undefined;
   const changes = names
-    .map((name) => [name, value === undefined ? null : expandIncrement('value', value, current.get(name))] as const)
+    .map((name) => [name, value === undefined ? null : expandIncrement('value', value, latest(name))] as const)
     // Agents write the same promotion score at every monitor, which needs no replication.
-    .filter(([name, next]) => !context.isCurrent || (current.get(name) ?? null) !== next);
+    .filter(([name, next]) => !context.isCurrent || pending.has(name) || (current.get(name) ?? null) !== next);
   if (changes.length === 0) return success();
   const answer = await context.request({
     type: 'setAttributes',

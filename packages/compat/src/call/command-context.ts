@@ -33,6 +33,8 @@ export interface CommandContext {
   readonly timeZone: string;
   /** False while the node is starting and `cib` is still the copy from its disk. */
   readonly isCurrent: boolean;
+  /** A node's dampened attribute updates that are not in the CIB yet; null is a deletion. Absent for a CIB file. */
+  readonly pendingAttributes?: (node: string) => ReadonlyMap<string, string | null>;
   /** Derived from the CIB by the policy engine, which takes a few milliseconds. */
   readonly status: () => StatusReport;
   readonly clusterState: () => ClusterState;

@@ -121,8 +121,8 @@ export type ClientRequest =
       readonly ifEpoch?: number;
     }
   /**
-   * Sets transient node attributes, or deletes those that are null. With `dampenMs`, waits until the node's attributes
-   * have been unchanged for that long.
+   * Sets transient node attributes, or deletes those that are null. With `dampenMs`, a change takes effect after that
+   * delay, unless it is reverted first.
    */
   | {
       readonly type: 'setAttributes';

@@ -158,6 +158,8 @@ export interface Attributes {
   readonly values: Readonly<Record<string, string | null>>;
   /** No decision depends on private attributes. */
   readonly isPrivate?: true;
+  /** The dampening delay of these attributes has expired, so other members publish their pending values too. */
+  readonly isDampened?: true;
   /** Set if this message completes an action of a transition. */
   readonly operationId?: string;
   /**
@@ -278,6 +280,8 @@ export interface Outages {
 interface Settled {
   readonly type: 'settled';
   readonly asOf: Position;
+  /** Attributes that change faster than the DC can plan, so far without effect. They do not end the idle state. */
+  readonly volatile?: readonly string[];
   readonly transitionId?: string;
 }
 
@@ -403,6 +407,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     node: text,
     values: Type.Record(text, Type.Union([Type.String({ maxLength: 65_536 }), Type.Null()])),
     isPrivate: Type.Optional(Type.Literal(true)),
+    isDampened: Type.Optional(Type.Literal(true)),
     operationId: Type.Optional(text),
     failuresOf: Type.Optional(text),
   }),
@@ -447,7 +452,11 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     unlisted: whole,
   }),
   outages: Type.Object({ down: Type.Array(text), begun: Type.Array(text), ended: Type.Array(text) }),
-  settled: Type.Object({ asOf: Type.Object({ view: whole, sequence: whole }), transitionId: Type.Optional(text) }),
+  settled: Type.Object({
+    volatile: Type.Optional(Type.Array(Type.String())),
+    asOf: Type.Object({ view: whole, sequence: whole }),
+    transitionId: Type.Optional(text),
+  }),
 };
 
 const ajv = new Ajv({ allErrors: false });

@@ -30,6 +30,9 @@ export type ControllerEvent =
   /** The current transition may continue, but another may be needed after it. */
   | { readonly type: 'outdated' }
   | { readonly type: 'scheduled'; readonly next: 'executing' | 'waiting' | 'idle' }
+  /** The result is stale, but all or part of it is executed anyway (`concurrent-changes.ts`). */
+  | { readonly type: 'staleAccepted' }
+  | { readonly type: 'staleDiscarded' }
   /** The policy engine failed on this CIB, so it is unknown whether anything is left to do. */
   | { readonly type: 'planFailed' }
   /** The transition has ended or was aborted. `isWaiting` is true if operation results are still expected. */
@@ -116,11 +119,12 @@ export const controllerMachine = setup({
             statusChanged: { actions: 'setStale' },
             unfit: { target: 'integrating', actions: { type: 'discardSchedule', params: {} } },
             scheduled: [
-              { guard: 'isStale', target: 'integrating' },
               { guard: 'isEmpty', target: 'idle' },
               { guard: 'mustWait', target: 'waiting' },
               { target: 'executing' },
             ],
+            staleAccepted: 'executing',
+            staleDiscarded: 'integrating',
             planFailed: [{ guard: 'isStale', target: 'integrating' }, { target: 'unplanned' }],
           },
         },

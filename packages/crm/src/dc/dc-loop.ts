@@ -2,10 +2,11 @@
  * Drives the state machine in `controller.machine.ts`: feeds it events, and executes its actions through
  * `dc-transitions.ts`, `planning-readiness.ts` and the CIB agreement.
  */
-import type { TransitionAction } from '@systole/pe';
+import type { Transition, TransitionAction } from '@systole/pe';
 import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
 import { membershipCause } from './transition-history.ts';
 import type { CrmInput, CrmOptions } from '../contract/contract.ts';
+import type { CibChange, Verdict } from './concurrent-changes.ts';
 import { type ControllerEvent, controllerMachine } from './controller.machine.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { DcTransitions } from './dc-transitions.ts';
@@ -102,7 +103,8 @@ export class DcLoop {
     this.#replan(reason);
   }
 
-  #replan(reason: string): void {
+  #replan(reason: string, change: CibChange = { kind: 'status' }): void {
+    this.#parts.dc.changes.note(change);
     if (this.state !== 'following') this.#parts.dc.noteCause(reason);
     if (this.#machine.matches('dc')) this.take({ type: 'statusChanged', reason }); // only the DC plans
   }
@@ -111,13 +113,11 @@ export class DcLoop {
    * Handles a change to the configuration or an attribute. A running transition continues if it would have been planned
    * the same.
    */
-  settingsChanged(reason: string): void {
+  settingsChanged(reason: string, change: CibChange): void {
     const { dc } = this.#parts;
-    if (this.state !== 'dc.executing') {
-      this.statusChanged(reason);
-      return;
-    }
     this.#delay.noteEvent();
+    if (this.state !== 'dc.executing') return this.#replan(reason, change);
+    dc.changes.note(change);
     this.replanAfterTransition(reason);
     dc.reconsider(reason);
   }
@@ -232,12 +232,32 @@ export class DcLoop {
     if (plan === undefined) return;
     dc.hasPlanned();
     this.#replanAt = later(context.now, replanPauseFactor * elapsed(this.#requestedAt ?? context.now, context.now));
-    const until = this.#machine.context.isStale ? undefined : this.#delay.delayOf(plan);
+    if (!this.#machine.matches({ dc: 'scheduling' })) return;
+    const verdict = dc.changes.runEnded();
+    if (!verdict.isCurrent) return this.#useStalePlan(plan, verdict);
+    const until = this.#delay.delayOf(plan);
     this.#delayed = until === undefined ? undefined : { actions: plan.actions, until };
     const isExecuted = until === undefined && plan.actions.length > 0;
     const next = isExecuted ? 'executing' : dc.pending.awaitsResults() || until !== undefined ? 'waiting' : 'idle';
     this.take({ type: 'scheduled', next });
     if (dc.needsFollowUp && this.state === 'dc.executing') this.take({ type: 'outdated' });
+  }
+
+  /** Uses as much of the plan as the verdict allows, and asks the policy engine about the changes that it missed. */
+  #useStalePlan(plan: Transition, { usable, volatile }: Verdict): void {
+    const { dc } = this.#parts;
+    const reason = 'a change during planning';
+    if (usable === 'all' && this.#delay.delayOf(plan) === undefined && plan.actions.length > 0) {
+      this.take({ type: 'staleAccepted' });
+      dc.reconsider(reason);
+    } else if (usable === 'fencing' && dc.keepOnlyFencing()) {
+      this.take({ type: 'staleAccepted' });
+      dc.abort(reason);
+    } else {
+      if (volatile !== undefined && plan.actions.length === 0 && !dc.pending.awaitsResults())
+        this.#settle({ volatile });
+      this.take({ type: 'staleDiscarded' });
+    }
   }
 
   /**
@@ -328,7 +348,7 @@ export class DcLoop {
     context.emit({ type: 'startTimer', id: recheckTimer, delayMs });
   }
 
-  #settle(): void {
+  #settle(exceptions: Pick<Verdict, 'volatile'> = {}): void {
     const { dc, context, position } = this.#parts;
     this.#becomeIdle();
     if (this.#parts.grace.forPlanning().length > 0) {
@@ -337,7 +357,12 @@ export class DcLoop {
       return;
     }
     const last = dc.records.at(-1)?.id;
-    context.post({ type: 'settled', asOf: position(), ...(last === undefined ? {} : { transitionId: last }) });
+    context.post({
+      type: 'settled',
+      asOf: position(),
+      ...exceptions,
+      ...(last === undefined ? {} : { transitionId: last }),
+    });
   }
 }
 

@@ -13,9 +13,10 @@ import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { Fenced } from '../contract/messages.ts';
 import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
-import { nodeId } from '../status/node-state.ts';
+import { isLost, nodeId, nodeState } from '../status/node-state.ts';
 import { ActionDispatcher } from './action-dispatcher.ts';
 import { Backoff } from './backoff.ts';
+import { ConcurrentChanges } from './concurrent-changes.ts';
 import { withFinalProbe, withStopsFirst } from './final-probe.ts';
 import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
@@ -23,12 +24,21 @@ import type { Ordered } from './in-flight.ts';
 import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
 import { membershipCause, TransitionHistory, type TransitionRecord } from './transition-history.ts';
+import { withoutActions } from './without-actions.ts';
 
 interface Running extends Ordered {
   readonly transitionId: string;
   readonly index: number;
   /** The id of the command's message, which messaging may still reject. */
   readonly messageId?: number;
+}
+
+/** A check of whether the current transition would be the same with the new settings. */
+interface Reconsideration {
+  readonly scheduleId: number;
+  readonly reason: string;
+  /** The actions that were ready when it began. It covers everything that their predecessors have written. */
+  readonly ready: readonly TransitionAction[];
 }
 
 const retryMs = 60_000; // retry delay after fencing has been given up
@@ -44,6 +54,7 @@ export class DcTransitions {
   #engine = new TransitionEngine();
   readonly pending: PendingWork;
   readonly backoff = new Backoff();
+  readonly changes = new ConcurrentChanges();
   readonly #history: TransitionHistory;
   readonly #dispatcher: ActionDispatcher;
   #planned: Transition | undefined;
@@ -54,8 +65,7 @@ export class DcTransitions {
   #plannedBy = 0;
   /** The CIB of the last scheduling request. */
   #asked: Cib | undefined;
-  /** The pending check of whether the current transition would be the same with the new settings. */
-  #reconsidered: { readonly scheduleId: number; readonly reason: string; hasChangedAgain: boolean } | undefined;
+  #reconsidered: Reconsideration | undefined;
   /** Whether the policy engine's last run failed. */
   #isFailing = false;
   #scheduleId = 0;
@@ -151,19 +161,34 @@ export class DcTransitions {
    * After a settings change, asks the policy engine whether it would have produced the same plan, and continues the
    * transition if so. Agents write attributes and options during start, promote and notify. If each write aborted the
    * transition, a database failover would repeatedly wait for the slowest agent and notify all instances again.
+   *
+   * The transition is on hold meanwhile, except for the `confirmed` actions and the fencing of lost nodes.
    */
-  reconsider(reason: string): void {
-    if (this.#reconsidered !== undefined) {
-      this.#reconsidered.hasChangedAgain = true;
-      return;
-    }
-    if (this.#asked === undefined || this.#engine.current === undefined) return;
+  reconsider(reason: string, confirmed: readonly TransitionAction[] = []): void {
+    if (this.#reconsidered !== undefined || this.#asked === undefined || this.#engine.current === undefined) return;
+    const isSameConfiguration = this.#asked.configuration === this.#context.cib().configuration;
+    const fencing = this.#executable?.actions.filter((action) => isSameConfiguration && this.#fencesLostNode(action));
+    this.#feed(this.#engine.step({ type: 'hold', except: [...confirmed, ...(fencing ?? [])] }, this.#context.now));
+    if (this.progress === undefined) return;
     this.#ask(withSettingsOf(this.#asked, asIfPresent(this.#context.cib(), this.#absent)));
-    this.#reconsidered = { scheduleId: this.#scheduleId, reason, hasChangedAgain: false };
-    this.#feed(this.#engine.step({ type: 'hold' }, this.#context.now));
+    this.#reconsidered = { scheduleId: this.#scheduleId, reason, ready: this.#engine.ready() };
+  }
+
+  /** Reduces the plan to the fencing of lost nodes. Returns false if nothing is left. */
+  keepOnlyFencing(): boolean {
+    if (this.#executable === undefined) return false;
+    this.#executable = withoutActions(this.#executable, (action) => !this.#fencesLostNode(action));
+    return this.#executable.actions.length > 0;
+  }
+
+  /** A lost member has no transient attributes, and those of other nodes cannot make its fencing unnecessary. */
+  #fencesLostNode({ kind, operation, node = '' }: TransitionAction): boolean {
+    const state = kind === 'fence' && operation !== 'on' ? nodeState(this.#context.cib(), node) : undefined;
+    return state !== undefined && state.isRemote !== true && isLost(state);
   }
 
   #ask(about: Cib): void {
+    this.changes.runStarted();
     this.#scheduleId += 1;
     const cib = withClusterFacts(withConstraints(about, this.#recoveryBans), this.#options.watchdogMs);
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
@@ -178,8 +203,9 @@ export class DcTransitions {
     if (question?.scheduleId !== scheduleId) return false;
     this.#reconsidered = undefined;
     const isSame = transition !== undefined && this.#planned !== undefined && isSamePlan(this.#planned, transition);
+    const { isCurrent, usable } = this.changes.runEnded();
     if (!isSame) this.abort(question.reason);
-    else if (question.hasChangedAgain) this.reconsider(question.reason);
+    else if (!isCurrent) this.reconsider(question.reason, usable === 'all' ? question.ready : []);
     else this.#feed(this.#engine.step({ type: 'resume' }, this.#context.now));
     return true;
   }
@@ -338,6 +364,7 @@ export class DcTransitions {
     }
     this.#engine = new TransitionEngine();
     this.pending.clear();
+    this.changes.reset();
     this.#aborted.clear();
     this.#ended = undefined;
     this.#lateFailure = undefined;

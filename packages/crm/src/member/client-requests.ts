@@ -8,6 +8,7 @@
  * applied it.
  */
 import {
+  clusterOption,
   clusterStopAttribute,
   type Conflict,
   formatVersion,
@@ -20,6 +21,7 @@ import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../co
 import type { CrmContext } from '../contract/crm-context.ts';
 import { stopsWholeCluster } from '../contract/feature-set.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
+import { AttributeDampening, dampenedMax } from './attribute-dampening.ts';
 import { outcomeIn } from './request-outcome.ts';
 
 interface Waiting {
@@ -51,12 +53,13 @@ export class ClientRequests {
   /** Confirmation messages in flight, each with the requests that it answers. */
   readonly #barriers = new Map<number, readonly string[]>();
   readonly #fencings = new Set<string>();
-  readonly #dampened = new Map<string, { readonly node: string; values: Record<string, string | null> }>();
+  readonly dampening: AttributeDampening;
 
   constructor(options: CrmOptions, context: CrmContext, commonFeatureSet: () => number) {
     this.#commonFeatureSet = commonFeatureSet;
     this.#options = options;
     this.#context = context;
+    this.dampening = new AttributeDampening(context);
   }
 
   take(requestId: string, request: ClientRequest): void {
@@ -100,7 +103,7 @@ export class ClientRequests {
           requestId,
           target,
           action,
-          timeoutMs: 60_000,
+          timeoutMs: clusterOption(this.#context.cib().configuration, 'fencing-timeout'),
           client: user,
           isManual: true,
           incarnation: targetIncarnation(this.#context.cib(), target),
@@ -264,12 +267,6 @@ export class ClientRequests {
   }
 
   timerExpired(id: string): void {
-    const dampened = this.#dampened.get(id);
-    if (dampened !== undefined) {
-      this.#dampened.delete(id);
-      this.#context.post({ type: 'attributes', node: dampened.node, values: dampened.values });
-      return;
-    }
     const messageId = Number(id.slice('crm.request.'.length));
     const waiting = this.#waiting.get(messageId);
     if (waiting === undefined) return;
@@ -309,16 +306,10 @@ export class ClientRequests {
     }
     if (requestsClusterStop(values)) return this.#stopCluster(requestId, node);
     if (dampenMs === 0) {
+      this.dampening.cancel(node, Object.keys(values));
       this.#post(requestId, { type: 'attributes', node, values, ...(isPrivate && { isPrivate }) });
-      return;
-    }
-    // Values that change rapidly, such as ping results, are sent together once none has arrived for `dampenMs`.
-    const id = `crm.request.dampen.${node}`;
-    const waiting = this.#dampened.get(id) ?? { node, values: {} };
-    waiting.values = { ...waiting.values, ...values };
-    this.#dampened.set(id, waiting);
-    this.#context.emit({ type: 'startTimer', id, delayMs: dampenMs });
-    this.#succeed(requestId);
+    } else if (this.dampening.update(node, values, dampenMs)) this.#succeed(requestId);
+    else this.#refuse(requestId, 'unavailable', `too many delayed attribute updates (${dampenedMax}); try again later`);
   }
 
   #stopCluster(requestId: string, node: string): void {

@@ -172,6 +172,9 @@ export const isOutlived = (
   { target, incarnation }: { readonly target: string; readonly incarnation?: number },
 ): boolean => incarnation !== undefined && incarnation !== targetIncarnation(cib, target);
 
+/** Identifies one attribute of one node. */
+export const attributeKey = (node: string, name: string): string => `${node} ${name}`;
+
 /** Transient attributes of a node by name. */
 export function transientAttributes(state: NodeState | undefined): ReadonlyMap<string, string> {
   const values = new Map<string, string>();

@@ -40,6 +40,7 @@ import { order } from './s5-order.ts';
 import { fencingEndsWhenOff, miswiredDeviceIsExposed, rebootIsCompleted } from './s50-power.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
 import { cibsAreIdentical } from './s6-identical-cibs.ts';
+import { dampensAttributes, recoversDespiteAttributes } from './s60-attributes.ts';
 import { fencedMeansOff, fencingNeedsQuorum } from './s7-fencing.ts';
 import { followsNoQuorumPolicy } from './s9-policy.ts';
 
@@ -94,6 +95,8 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   oneOperationPerResource(),
   sparesBootingNodes(),
   rebootsInTurn(),
+  dampensAttributes(),
+  recoversDespiteAttributes(),
   ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),
   ...(settings.careless === true ? [commandsAreHarmless()] : []),
   ...(settings.fencing ? [oneMachinePerName()] : []),

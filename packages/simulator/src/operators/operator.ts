@@ -17,6 +17,7 @@ import { applyCommand, commandsToEndMaintenance, requestOf } from './operator-co
 import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts';
 import { mistakeIn } from '../plan/mistakes.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
+import type { Fault } from '../plan/fault.ts';
 import type { FaultPlan } from '../plan/fault-plan.ts';
 import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
 import { foundersOf } from '../plan/settings.ts';
@@ -149,6 +150,17 @@ export class Operator {
         ? withOperation(cib, command, this.#parts.machines.get(machine).wall())
         : applyCommand(cib, command, plan.settings);
     if (wanted !== undefined) this.#change(machine, wanted, cib, undefined);
+  }
+
+  writeAttribute(fault: Extract<Fault, { kind: 'attribute' }>, count = 0): void {
+    const { daemons, events, see } = this.#parts;
+    const { node: machine, name, values, everyMs, dampenMs = 0, forMs } = fault;
+    if (this.#isStopped || count * everyMs >= forMs) return;
+    const value = values[count % values.length] ?? '';
+    see({ type: 'attributeWritten', machine, name, value, dampenMs });
+    const request = { type: 'setAttributes', node: machineName(machine), values: { [name]: value }, dampenMs } as const;
+    daemons.ask(machine, request, () => undefined);
+    events.after(everyMs, () => this.writeAttribute(fault, count + 1));
   }
 
   #stopCluster(machine: number, downMs: number): void {

@@ -114,6 +114,16 @@ export type Fault =
   | { readonly kind: 'dnsDown'; readonly forMs: number }
   | { readonly kind: 'diskSlow'; readonly node: number; readonly flushMs: number; readonly forMs: number }
   | { readonly kind: 'agent'; readonly fault: AgentFault; readonly forMs: number }
+  /** A client on the node writes one of its transient attributes every `everyMs`, cycling through `values`. */
+  | {
+      readonly kind: 'attribute';
+      readonly node: number;
+      readonly name: string;
+      readonly values: readonly string[];
+      readonly everyMs: number;
+      readonly dampenMs?: number;
+      readonly forMs: number;
+    }
   | { readonly kind: 'serviceDies'; readonly resource: string }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }
   /** All traffic is blocked between a remote node, given by its machine number, and these members. */

@@ -160,6 +160,14 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     ),
     forMs: ms,
   }),
+  attribute: Type.Object({
+    node,
+    name: Type.String({ minLength: 1 }),
+    values: Type.Array(Type.String(), { minItems: 1 }),
+    everyMs: Type.Integer({ minimum: 1 }),
+    dampenMs: Type.Optional(ms),
+    forMs: ms,
+  }),
   serviceDies: Type.Object({ resource: id }),
   fence: Type.Object({
     fault: Type.Object(

@@ -333,6 +333,7 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'power':
     case 'leave':
       return { kind, node, forMs };
+    case 'attribute':
     case 'aimed':
     case 'stun':
     case 'copy':

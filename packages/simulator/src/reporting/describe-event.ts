@@ -46,6 +46,10 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `the mistake is ${event.isAccepted ? 'accepted' : 'refused'}`;
     case 'answered':
       return `OPERATOR ${event.text}: ${event.problem ?? 'done'}`;
+    case 'attributeWritten':
+      return event.dampenMs === 0
+        ? undefined
+        : `writes ${event.name}=${event.value}, dampened for ${event.dampenMs} ms`;
     case 'remarked':
       return `OPERATOR ${event.text}`;
     case 'disaster':

@@ -91,6 +91,14 @@ export type WorldEvent =
       readonly machine: number;
       readonly step: 'retiring' | 'abandoned' | 'removed' | 'adding' | 'joined';
     }
+  /** A client writes a transient attribute of its own node. */
+  | {
+      readonly type: 'attributeWritten';
+      readonly machine: number;
+      readonly name: string;
+      readonly value: string;
+      readonly dampenMs: number;
+    }
   /** A command has printed a warning. */
   | { readonly type: 'remarked'; readonly machine: number; readonly text: string }
   /** All machines are off, and the cluster is about to be restored from a backup. */

@@ -123,6 +123,9 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
       network.limit(fault.bytes);
       undo(fault.forMs, () => network.limit(Infinity));
       break;
+    case 'attribute':
+      operator.writeAttribute(fault);
+      break;
     case 'replay':
       network.replay();
       break;

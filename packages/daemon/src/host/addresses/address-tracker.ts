@@ -122,7 +122,10 @@ export class AddressTracker {
   #checkAt(at: number): void {
     if (this.#isStopped || (this.#timer !== undefined && this.#timer.at <= at)) return;
     clearTimeout(this.#timer?.handle);
-    this.#timer = { at, handle: setTimeout(() => this.#check(), Math.ceil(at - performance.now())).unref() };
+    this.#timer = {
+      at,
+      handle: setTimeout(() => this.#check(), Math.max(0, Math.ceil(at - performance.now()))).unref(),
+    };
   }
 
   #check(): void {

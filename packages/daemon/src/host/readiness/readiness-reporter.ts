@@ -64,8 +64,10 @@ export class ReadinessReporter {
   update(): void {
     const { configuration } = this.#parts.sources.node.cib;
     if (configuration === this.#seen) return;
+    // Further changes do not postpone a check that is already due.
+    const isDue = this.#seen !== this.#checked;
     this.#seen = configuration;
-    this.#schedule(afterChangeMs);
+    if (!isDue) this.#schedule(afterChangeMs);
   }
 
   stop(): void {

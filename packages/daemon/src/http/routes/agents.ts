@@ -82,6 +82,7 @@ async function answered(
     dc: node.controller.state.dc,
     timeZone,
     isCurrent: /^(?:dc\.|following)/.test(node.controller.state.state),
+    pendingAttributes: (name) => node.controller.pendingAttributes(name),
     status,
     clusterState,
     lastChange: () => (access.isBound ? undefined : node.controller.replica.state.records.at(-1)),
