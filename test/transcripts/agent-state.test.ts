@@ -17,7 +17,7 @@ const ban = (id: string): readonly string[] => [
 async function writeState(cluster: OperatedCluster, round: number): Promise<void> {
   const calls: readonly (readonly [string | readonly string[], instance?: string])[] = [
     [`crm_attribute -t crm_config -s SAPHanaSR -n hana_h1_site_srHook_B -v round${round}`],
-    [`crm_attribute -t crm_config -n hook-value -v round${round}`],
+    [`crm_attribute -t crm_config -n db-source -v round${round}`, 'db'],
     [`crm_attribute -N n2 -l forever -n db-position -v round${round}`, 'db'],
     [ban(`drbd-fence-by-handler-round${round}`)],
     [ban(`lagging-round${round}`), 'db'],
@@ -96,3 +96,65 @@ test('a cluster without resources takes the state from the file', async () => {
   expect(await cluster.shell('cib import -', files.xml)).toBeUndefined();
   expect(stateOf(cluster)).toEqual(newState.map(() => 'round1'));
 });
+
+test.for(['-n release', '-n hana_h1_mode', '-N n1 -l forever -n hana_h1_site', '-N n2 -l forever -n db-position'])(
+  "undo reverts an operator's crm_attribute %s, and keeps what an agent has written since",
+  async (address) => {
+    const { cluster } = await prepared();
+    const before = cluster.configuration;
+    expect(await cluster.tool(`crm_attribute ${address} -v manual`)).toBeUndefined();
+    await cluster.tool('crm_attribute -n db-source -v round3', 'db');
+    expect(await cluster.shell('configure undo')).toBeUndefined();
+    expect(cluster.configuration).toBe(before.replace('db-source=round2', 'db-source=round3'));
+  },
+);
+
+test('undo after a restart does not revert an older change', async () => {
+  const { cluster } = await prepared();
+  expect(await cluster.shell('resource restart extra')).toBeUndefined();
+  expect(await cluster.shell('configure undo')).toMatch(/resource restart extra.* nothing to undo/);
+  expect(cluster.configuration).toContain('extra');
+});
+
+test('load update sets the values that an operator wrote, but not those of a saved file', async () => {
+  const { cluster, files } = await prepared();
+  for (const site of ['A', 'B'])
+    await cluster.shell(
+      'configure load update -',
+      `node n1 attributes hana_h1_site=${site}\nproperty hana_h1_mode=${site}`,
+    );
+  expect(cluster.configuration).toMatch(/hana_h1_site=B[^]*hana_h1_mode=B/);
+  expect(await cluster.shell('configure load update -', files.text)).toBeUndefined();
+  expect(stateOf(cluster)).toEqual(newState);
+});
+
+test('apply keeps a custom property that the file omits, and sets one that it has', async () => {
+  const { cluster } = await prepared();
+  await cluster.tool('crm_attribute -n release -v 42');
+  await cluster.shell('apply -', definitions);
+  expect(cluster.configuration).toContain('release=42');
+  await cluster.shell('apply -', definitions.replace('site=east', 'release=43'));
+  expect(cluster.configuration).toContain('release=43');
+});
+
+const replicated = (primitive: string, clone: string): string => `
+property fencing-enabled=false
+primitive ${primitive} ocf:test:any params drbd_resource=r0
+clone ${clone} ${primitive} meta promotable=true target-role=Stopped
+`;
+
+test.for([
+  ['apply -', replicated('disk', 'mirrors')],
+  ['apply -', replicated('mirror', 'mirrors')],
+  ['configure load replace -', replicated('disk', 'mirrors')],
+  ['configure rename disks mirrors', ''],
+] as const)(
+  "renaming a clone with %s keeps DRBD's constraint, with the id that its handler removes",
+  async ([line, file]) => {
+    const cluster = new OperatedCluster();
+    await cluster.shell('apply -', replicated('disk', 'disks'));
+    await cluster.tool(ban('drbd-fence-by-handler-r0-disks').map((word) => word.replace('"db"', '"disks"')));
+    expect(await cluster.shell(line, file)).toBeUndefined();
+    expect(cluster.configuration.match(/drbd-fence.*/g)).toEqual(['drbd-fence-by-handler-r0-mirrors mirrors -inf: n3']);
+  },
+);

@@ -15,16 +15,21 @@ import {
   pendingOperations,
   withoutOperations,
 } from '@systole/cib';
+import { drbdResourceOf, isDrbdFence } from './drbd-fence.ts';
 import { fromConfiguration, isResource, type Item, type ItemOf, keyOf, toConfiguration } from './items.ts';
+import { followRename } from './rename.ts';
 import { readValue, readValues, withValue } from './values.ts';
 
 /** A comment that begins with this word marks a constraint, or lists the names that agents own in a set or a node. */
 const mark = 'agent-state';
 
-/** DRBD's fence-peer handlers. */
-const knownConstraint = /^drbd-fence-by-/;
 /** SAP HANA's agents and hooks, and the replication state of MySQL, MariaDB, Redis and PostgreSQL. */
 const knownName = /^(?:hana|lpa)_|_REPL_INFO$|-data-status$/;
+/** The part of that state that SAP HANA's hooks write. */
+const hookName = /^hana_.*_(?:site_|glob_|gsh$)|srHook/i;
+
+/** Ends the command in the history if an operator has changed such state with Pacemaker's tools. */
+const operatorSuffix = ' (operator)';
 
 const nodeFields = ['attributes', 'utilization'] as const;
 
@@ -57,28 +62,48 @@ const agentNamesOf = (item: Item): readonly string[] => [
 ];
 
 const isAgentConstraint = (item: Item): item is ItemOf<'constraint'> =>
-  item.kind === 'constraint' && (knownConstraint.test(item.id) || marksOf(item).length > 0);
+  item.kind === 'constraint' && (isDrbdFence(item) || marksOf(item).length > 0);
 
 const byKey = (items: readonly Item[]): ReadonlyMap<string, Item> =>
   new Map(items.map((item) => [keyOf(item.kind, item.id), item]));
+
+const relevant = (whole: Configuration): Item[] => fromConfiguration({ ...whole, resources: [] });
+
+function writtenNames(before: Item | undefined, after: Item): readonly string[] {
+  const [from, to] = [valuesOf(before), valuesOf(after)];
+  return [...from.keys(), ...to.keys()].filter((name) => from.get(name) !== to.get(name));
+}
+
+/** The history's text for a change through Pacemaker's tools whose caller is not an agent. */
+export function externalCommand(command: string, before: Configuration, after: Configuration): string {
+  const earlier = byKey(relevant(before));
+  const written = relevant(after).flatMap((item) =>
+    writtenNames(earlier.get(keyOf(item.kind, item.id)), item).filter(
+      (name) => knownName.test(name) || markedNames(item).includes(name),
+    ),
+  );
+  return written.length === 0 || written.some((name) => hookName.test(name)) ? command : command + operatorSuffix;
+}
+
+/** Whether a command in the history may come from an agent or a hook. They use only Pacemaker's tools. */
+export const mayWriteAgentState = (command = ''): boolean =>
+  /^(?:cibadmin|crm_attribute) /.test(command) && !command.endsWith(operatorSuffix);
 
 /**
  * Marks what a change through Pacemaker's tools has written. A property that Systole does not know counts even if the
  * caller is not an agent, because that is how hooks store their state.
  */
 export function withAgentMarks(before: Configuration, after: Configuration, isAgent: boolean): Configuration {
-  const relevant = (whole: Configuration): Item[] => fromConfiguration({ ...whole, resources: [] });
   const earlier = byKey(relevant(before));
   const isOwn = (item: Item, name: string): boolean =>
     item.kind === 'options'
       ? findOption(clusterOptions, name) === undefined
-      : isAgent && name !== 'standby' && name !== 'maintenance';
+      : (isAgent || knownName.test(name)) && name !== 'standby' && name !== 'maintenance';
   const marked = relevant(after).map((item) => {
     const old = earlier.get(keyOf(item.kind, item.id));
     if (item.kind === 'constraint')
       return isAgent && old === undefined && !isTemporary(item.id) ? withMarks(item, [mark]) : item;
-    const [from, to] = [valuesOf(old), valuesOf(item)];
-    const written = [...from.keys(), ...to.keys()].filter((name) => from.get(name) !== to.get(name));
+    const written = writtenNames(old, item);
     const names = new Set([...markedNames(item), ...written.filter((name) => /^\S+$/.test(name) && isOwn(item, name))]);
     return names.size === 0 ? item : withMarks(item, [[mark, ...names].join(' ')]);
   });
@@ -101,15 +126,57 @@ export interface Merged {
   readonly ignored: readonly string[];
 }
 
-/** Gives `wanted` the state of the agents in `live`. A cluster without resources has none, and takes `wanted` whole. */
-export function withAgentState(live: readonly Item[], wanted: readonly Item[]): Merged {
-  const [kept, ignored]: [string[], string[]] = [[], []];
-  if (!live.some(isResource)) return { items: wanted, kept, ignored };
+/** Selects the values of a node or of the cluster properties that are replaced although they count as state. */
+type Overrides = (owner: Item, name: string) => boolean;
+
+/**
+ * The values that an operator has written into a file, as opposed to those that were saved with their mark. An update
+ * sets them all. A whole configuration may be applied again at any time, so it sets only custom properties.
+ */
+export function overridesIn(file: readonly Item[], isUpdate: boolean): Overrides {
+  const owners = file.filter(({ kind }) => kind === 'options' || kind === 'node');
+  return ({ kind, id }, name) =>
+    (isUpdate || (kind === 'options' && !knownName.test(name))) &&
+    owners.some(
+      (item) =>
+        item.kind === kind &&
+        (kind === 'options' || item.id === id) &&
+        valuesOf(item).has(name) &&
+        !markedNames(item).includes(name),
+    );
+}
+
+/** Renames the clones that `wanted` has under another name, so that the agents' constraints on them are kept. */
+function withClonesRenamed(live: readonly Item[], wanted: readonly Item[]): readonly Item[] {
   const [present, given] = [byKey(live), byKey(wanted)];
+  const added = wanted.filter((item) => item.kind === 'clone').filter(({ id }) => !present.has(id));
+  return live.reduce((items, old) => {
+    if (old.kind !== 'clone' || given.has(old.id)) return items;
+    const data = drbdResourceOf(present.get(old.value.member));
+    const successor = added.find(
+      ({ value: { member } }) =>
+        member === old.value.member || (data !== undefined && drbdResourceOf(given.get(member)) === data),
+    );
+    if (successor === undefined) return items;
+    return items.map((item) => (item === old ? successor : (followRename(item, old.id, successor.id) ?? item)));
+  }, live);
+}
+
+/** Gives `wanted` the state of the agents in `stored`. A cluster without resources has none, and takes `wanted` whole. */
+export function withAgentState(
+  stored: readonly Item[],
+  wanted: readonly Item[],
+  overrides = overridesIn(wanted, false),
+): Merged {
+  const [kept, ignored]: [string[], string[]] = [[], []];
+  if (!stored.some(isResource)) return { items: wanted, kept, ignored };
+  const live = withClonesRenamed(stored, wanted);
+  const [present, given] = [byKey(live), byKey(wanted)];
+  const protectedNames = (item: Item): readonly string[] => agentNamesOf(item).filter((name) => !overrides(item, name));
   const sets = live.filter((item) => item.kind === 'options');
-  const properties = new Set(sets.flatMap(agentNamesOf));
+  const properties = new Set(sets.flatMap(protectedNames));
   const merge = (item: Item, now: Item | undefined): Item => {
-    const names = item.kind === 'options' ? properties : new Set(now === undefined ? [] : agentNamesOf(now));
+    const names = item.kind === 'options' ? properties : new Set(now === undefined ? [] : protectedNames(now));
     const current = item.kind === 'options' ? new Map(sets.flatMap((set) => [...valuesOf(set)])) : valuesOf(now);
     const owner = item.kind === 'options' ? 'property' : `node ${item.id}:`;
     for (const [name, value] of valuesOf(item))
@@ -129,7 +196,7 @@ export function withAgentState(live: readonly Item[], wanted: readonly Item[]): 
     const names = item.kind === 'options' ? [...valuesOf(item).keys()].filter((name) => properties.has(name)) : [];
     kept.push(...names.filter((name) => !valuesOf(other).has(name)).map((name) => `property ${name}`));
     if (other !== undefined) continue;
-    if (item.kind === 'options' && agentNamesOf(item).length > 0)
+    if (item.kind === 'options' && protectedNames(item).length > 0)
       items.push(withLiveValues({ ...item, value: { ...item.value, pairs: [] } }, item, properties));
     if (!isAgentConstraint(item) || !namedResources(item.value).every((id) => given.has(id))) continue;
     items.push(item);
@@ -138,9 +205,13 @@ export function withAgentState(live: readonly Item[], wanted: readonly Item[]): 
   return { items, kept, ignored };
 }
 
-/** Replaces the values of these names, and the marks, with those of `live`. */
+/** Replaces the values of these names with those of `live`. A value that then equals the live one keeps its mark. */
 function withLiveValues(item: Item, live: Item | undefined, names: ReadonlySet<string>): Item {
-  let merged = withMarks(item, live === undefined ? [] : marksOf(live));
+  const [given, current] = [valuesOf(item), valuesOf(live)];
+  const marked = (live === undefined ? [] : markedNames(live)).filter(
+    (name) => names.has(name) || given.get(name) === current.get(name) || markedNames(item).includes(name),
+  );
+  let merged = withMarks(item, marked.length === 0 ? [] : [[mark, ...marked].join(' ')]);
   if (merged.kind === 'options') {
     const { pairs } = merged.value;
     const own = live?.kind === 'options' ? live.value.pairs.filter(({ name = '' }) => names.has(name)) : [];
@@ -165,22 +236,25 @@ export const ignoredText = (what: string): string =>
 export function replacementOf(
   live: Configuration,
   earlier: Configuration,
+  overrides?: Overrides,
 ): { readonly configuration: Configuration; readonly ignored: readonly string[] } {
   const wanted = withoutOperations(earlier, pendingOperations(earlier));
-  const { items, ignored } = withAgentState(fromConfiguration(live), fromConfiguration(wanted));
+  const { items, ignored } = withAgentState(fromConfiguration(live), fromConfiguration(wanted), overrides);
   return { configuration: { ...toConfiguration(items, wanted), resources: wanted.resources }, ignored };
 }
 
 /**
- * The result of a rollback to `earlier`. `commands` are those of the changes since. Agents and hooks use only Pacemaker's
- * tools, so without such a change the rollback also reverts what an operator has done to their state.
+ * The result of a rollback to `earlier`. `commands` are those of the changes since. It keeps the state that agents and
+ * hooks may have written since, and reverts what an operator has done to the rest.
  */
 export function rolledBack(
   live: Configuration,
   earlier: Configuration,
   commands: readonly (string | undefined)[],
 ): Configuration {
-  return commands.some((command = '') => /^(?:cibadmin|crm_attribute) /.test(command))
-    ? replacementOf(live, earlier).configuration
-    : withoutOperations(earlier, pendingOperations(earlier));
+  const writes = commands.filter(mayWriteAgentState);
+  if (writes.length === 0) return withoutOperations(earlier, pendingOperations(earlier));
+  const isWritten = (name: string): boolean =>
+    writes.some((command = '') => command.startsWith('cibadmin ') || command.split(/[ =]/)[1] === name);
+  return replacementOf(live, earlier, (_owner, name) => !isWritten(name)).configuration;
 }

@@ -351,7 +351,8 @@ export class Draft {
       const changed = followRename(other, from, to);
       if (changed === undefined) continue;
       this.#store.remarks.push(`${kindWords[other.kind]} ${other.id} now refers to ${to}`);
-      this.#store.put(changed);
+      if (changed.id === other.id) this.#store.put(changed);
+      else this.#store.substitute(other, changed);
     }
   }
 

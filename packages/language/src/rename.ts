@@ -1,5 +1,6 @@
 /** Updates references to a renamed item. */
 import { namedResources } from '@systole/cib';
+import { withFenceIdsRenamed } from './drbd-fence.ts';
 import type { Item } from './items.ts';
 import { renameIn } from './references.ts';
 
@@ -18,7 +19,9 @@ export function followRename(item: Item, from: string, to: string): Item | undef
     case 'bundle':
       return item.value.primitive === from ? { ...item, value: { ...item.value, primitive: to } } : undefined;
     case 'constraint':
-      return namedResources(item.value).includes(from) ? { ...item, value: renameIn(item.value, from, to) } : undefined;
+      return namedResources(item.value).includes(from)
+        ? withFenceIdsRenamed({ ...item, value: renameIn(item.value, from, to) }, from, to)
+        : undefined;
     case 'tag':
       return item.value.members.includes(from)
         ? { ...item, value: { ...item.value, members: item.value.members.map(swap) } }

@@ -13,7 +13,7 @@ import { LanguageProblem, LanguageProblems, type Place } from './problem.ts';
 import { changedItems, selectItems } from './select.ts';
 import { didYouMean } from './suggest.ts';
 import { placeOf, readText, type Statement, type Word } from './words.ts';
-import { ignoredText, withAgentState } from './agent-state.ts';
+import { ignoredText, overridesIn, withAgentState } from './agent-state.ts';
 
 export interface SessionHost {
   /** Reads a file, or standard input for `-`. @throws LanguageProblem if it cannot be read. */
@@ -215,9 +215,9 @@ export class Session {
     cursor.finish();
     const text = this.#readFile(path.text, placeOf(cursor.statement.source, path));
     const live = this.#draft.items;
-    this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
+    const file = this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
     const loaded = new Set(this.#draft.items);
-    const { items, ignored } = withAgentState(live, [...loaded]);
+    const { items, ignored } = withAgentState(live, [...loaded], overridesIn(file, method === 'update'));
     for (const item of items) if (!loaded.has(item)) this.#draft.update(item);
     const left = new Set(items.map(({ id }) => id));
     this.#draft.remove([...loaded].filter(({ id }) => !left.has(id)).map(({ id }) => id));
@@ -236,11 +236,12 @@ export class Session {
   }
 
   /** Merges the definitions of a text into the draft. */
-  load(text: string, name: string, method: 'replace' | 'update' | 'push', isXml = false): void {
+  load(text: string, name: string, method: 'replace' | 'update' | 'push', isXml = false): readonly Item[] {
     const items = isXml
       ? itemsOfXml(text, name, (note) => this.#draft.remark(note))
       : itemsOfText(text, name, this.#draft.nodeNames);
     this.#draft.load(items, method);
+    return items;
   }
 
   /** Pipes the selected items through a program as text, and loads the result. */

@@ -13,7 +13,7 @@ import {
   success,
   unnamedCaller,
 } from './command-context.ts';
-import { withAgentMarks } from '@systole/language/agent-state';
+import { externalCommand, withAgentMarks } from '@systole/language/agent-state';
 
 /** How often a change is attempted if it conflicts with a concurrent one. */
 const attemptsMax = 5;
@@ -51,7 +51,7 @@ export async function changeCib(
       type: 'change',
       change: diff(cib, { ...after, configuration }),
       user: unnamedCaller,
-      command,
+      command: isAgent ? command : externalCommand(command, cib.configuration, configuration),
     } as const;
     const answer = await context.request(override === undefined ? request : { ...request, override });
     if (answer.ok || answer.code !== 'conflict' || attempt === attemptsMax) return outputOf(answer);

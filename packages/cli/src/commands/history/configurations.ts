@@ -15,7 +15,7 @@ import type { Context } from '../../shell/context.ts';
 import { printWarnings } from '../../shell/admission.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { rolledBack } from '@systole/language/agent-state';
+import { mayWriteAgentState, rolledBack } from '@systole/language/agent-state';
 
 export async function configurations(context: Context): Promise<void> {
   const rows = await context.client.configurations();
@@ -74,17 +74,26 @@ export async function restore(context: Context, args: readonly string[]): Promis
   context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
-/** Reverts the last change that is still in effect. Repeating the command reverts the change before that. */
+/** Whether a change may come from an agent, a hook, the cluster itself or its ticket manager. */
+const isAutomatic = ({ user, command }: ConfigurationRow): boolean =>
+  user === 'systole' || user === 'sites' || mayWriteAgentState(command);
+
+/** Reverts the last change by an operator, and never an older one. Repeating the command reverts the change before that. */
 export async function undo(context: Context): Promise<void> {
   const rows = await context.client.configurations();
   const live = await context.client.cib();
   let last = inForce(rows, rows.length - 1);
-  // Changes by agents, and restarts and moves that have finished, leave nothing to undo.
   for (; last > 0; last = inForce(rows, last - 1)) {
     const earlier = await context.client.configurationAt(rows[last - 1]?.version.epoch ?? 0);
     const commands = rows.slice(last).map(({ command }) => command);
     if (diff(live, { ...live, configuration: rolledBack(live.configuration, earlier, commands) }).edits.length > 0)
       break;
+    const skipped = rows[last];
+    if (skipped !== undefined && !isAutomatic(skipped))
+      throw new SystoleError(
+        'refused',
+        `the last change, "${skipped.command ?? 'unnamed'}", has left nothing to undo; to revert an earlier one, find it with systole history configurations, and use systole history restore`,
+      );
   }
   const row = rows[last];
   const before = rows[last - 1];
