@@ -30,7 +30,7 @@ URL: ${description.homepage}
 # Node.js and its modules are bundled: do not derive dependencies from them, and do not strip them.
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), (iproute or iproute2)
-Recommends: resource-agents, fence-agents, openssl
+Recommends: resource-agents, fence-agents, gawk, openssl
 %global _binary_payload ${isQuick ? 'w0.gzdio' : 'w7.xzdio'}
 %global debug_package %{nil}
 %global __os_install_post %{nil}

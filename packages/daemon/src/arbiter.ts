@@ -13,6 +13,7 @@ import { isIPv6 } from 'node:net';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { arbiterKey } from '@systole/messaging';
+import { prepareSandbox } from './host/quorum-device/arbiter-sandbox.ts';
 import { ArbiterService } from './host/quorum-device/arbiter-service.ts';
 import { VoterService } from './host/sites/voter-service.ts';
 import { systemClock } from '@systole/linux/system/clock';
@@ -31,6 +32,7 @@ async function main(): Promise<number> {
       cluster: { type: 'string' },
       key: { type: 'string' },
       check: { type: 'boolean' },
+      'prepare-sandbox': { type: 'boolean' },
       help: { type: 'boolean' },
     },
   });
@@ -49,6 +51,10 @@ async function main(): Promise<number> {
   const { state, address, port, clusters, sites } = read.value;
   if (values.check === true) {
     for (const { key } of sites === undefined ? clusters : [...clusters, sites]) await readKeys(key);
+    return 0;
+  }
+  if (values['prepare-sandbox'] === true) {
+    await prepareSandbox(read.value);
     return 0;
   }
   const log = createLogger('info', 'arbiter', 'arbiter');

@@ -62,9 +62,12 @@ export function extractOptions<Table extends readonly Option[]>(args: readonly s
   const positionals: string[] = [];
   for (let at = 0; at < args.length; at += 1) {
     const arg = args[at] ?? '';
-    const name = arg.slice(2);
+    const [name = '', value] = arg.slice(2).split('=');
     if (!arg.startsWith('--') || !Object.hasOwn(options, name)) positionals.push(arg);
-    else given.push(options[name]?.type === 'string' && at + 1 < args.length ? `${arg}=${args[++at]}` : arg);
+    else
+      given.push(
+        options[name]?.type === 'string' && value === undefined && at + 1 < args.length ? `${arg}=${args[++at]}` : arg,
+      );
   }
   return { values: readCommandOptions(given, table).values, positionals };
 }

@@ -90,9 +90,8 @@ describe('commands', () => {
   });
 
   test.each([
-    ...['--port 6000', '--peers a,b', '--two-node', '--name other'].map((option) => `cluster join TOKEN ${option}`),
-    'cluster token --node n1',
-    'cluster token --port 6000',
+    'cluster join TOKEN --revoke',
+    'cluster token --expires 5m',
     'configure get-property --false maintenance-mode',
   ])('refuse an option that would have no effect: %s', async (line) => {
     const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');

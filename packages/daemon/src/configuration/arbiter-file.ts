@@ -5,6 +5,8 @@ import { arbiterPort } from './address.ts';
 import { checkHost } from './check-addresses.ts';
 import { clusterName, loadSettings, optional, port, required, siteName, strict, text } from './settings-file.ts';
 
+export const defaultArbiterState = '/var/lib/systole-arbiter';
+
 const sitesSchema = Type.Object(
   {
     name: required(siteName, "This arbiter's name in the `site.voters` setting of the sites."),
@@ -61,7 +63,7 @@ export function readArbiterFile(path: string): Result<ArbiterSettings, readonly 
       file.refuse(['clusters', index], `is a second entry for the cluster ${name}`);
   checkHost(file, ['address'], written.address);
   return file.result({
-    state: absolute(written.state ?? '/var/lib/systole-arbiter'),
+    state: absolute(written.state ?? defaultArbiterState),
     address: written.address ?? '::',
     port: written.port ?? arbiterPort,
     sites: sites && { name: sites.name, key: absolute(sites.key) },

@@ -2,7 +2,7 @@
  * Has Systole's own agents validate the parameters that a change gives them. An agent that rejects its parameters fails
  * on every node, so a typo would stop the service. Other agents are not asked: many check the machine, or have side effects.
  */
-import type { AttributeSet, Configuration } from '@systole/cib';
+import { type AttributeSet, type Configuration, type Resource, resourcesWithin } from '@systole/cib';
 import { formatAgentName, type Validation, type Verdict } from '@systole/ra';
 import { changedPrimitives } from './parameters.ts';
 import { suspicious, type Violation, warning } from './violation.ts';
@@ -15,6 +15,8 @@ export interface ParameterChange {
   readonly now: readonly Validation[];
   /** The same for the stored parameters. */
   readonly earlier: readonly Validation[];
+  /** The resource is configured to be stopped, so its parameters can be completed later. */
+  readonly isStopped: boolean;
 }
 
 type Resolved = ReturnType<typeof changedPrimitives>[number];
@@ -23,15 +25,32 @@ type Resolved = ReturnType<typeof changedPrimitives>[number];
 export function parameterChanges(before: Configuration, after: Configuration): readonly ParameterChange[] {
   const changed = changedPrimitives(before, after).filter(isOwn);
   const stored = new Map(changed.length === 0 ? [] : changedPrimitives(after, before).map((one) => [one.id, one]));
+  const stopped = new Set(changed.length === 0 ? [] : stoppedIn(after));
   return changed.flatMap((one) => {
     const old = stored.get(one.id);
     const [now, earlier] = [
       validationsOf(one),
       old?.agent.type === one.agent.type && isOwn(old) ? validationsOf(old) : [],
     ];
-    return JSON.stringify(now) === JSON.stringify(earlier) ? [] : [{ id: one.id, now, earlier }];
+    return JSON.stringify(now) === JSON.stringify(earlier)
+      ? []
+      : [{ id: one.id, now, earlier, isStopped: stopped.has(one.id) }];
   });
 }
+
+const hasStoppedRole = ({ meta }: Resource): boolean =>
+  meta.some(
+    ({ rule, pairs }) =>
+      rule === undefined &&
+      pairs.some(({ name, value }) => name === 'target-role' && value?.toLowerCase() === 'stopped'),
+  );
+
+const stoppedIn = ({ resources }: Configuration): readonly string[] =>
+  resources
+    .flatMap(resourcesWithin)
+    .filter(hasStoppedRole)
+    .flatMap(resourcesWithin)
+    .map(({ id }) => id);
 
 const isOwn = ({ agent }: Resolved): boolean => agent.class === 'ocf' && agent.provider === 'systole';
 
@@ -56,13 +75,13 @@ function validationsOf({ agent, sets }: Resolved): readonly Validation[] {
 /** Parameters that were invalid before do not block a change, which may be one step of the repair. */
 export function rejectedParameters(changes: readonly ParameterChange[], validate: Validate): readonly Violation[] {
   const unchecked: string[] = [];
-  const violations = changes.flatMap(({ id, now, earlier }): readonly Violation[] => {
+  const violations = changes.flatMap(({ id, now, earlier, isStopped }): readonly Violation[] => {
     for (const validation of now) {
       const verdict = validate(validation);
       if (verdict.type === 'unknown') unchecked.push(id);
       if (verdict.type !== 'rejected') continue;
       const agent = formatAgentName(validation.agent);
-      const violation = earlier.every((one) => validate(one).type === 'accepted') ? suspicious : warning;
+      const violation = !isStopped && earlier.every((one) => validate(one).type === 'accepted') ? suspicious : warning;
       const text = `${id}: ${agent} rejects this configuration: ${verdict.reason}`;
       const parameter = blamed(verdict.reason, validation, earlier[0]);
       return [{ ...violation(id, text, `correct it; see systole ra info ${agent}`), parameter }];

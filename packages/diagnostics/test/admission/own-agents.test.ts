@@ -57,3 +57,10 @@ test('an agent that does not answer causes a warning', () => {
     warnings: [{ text: expect.stringContaining('were not validated') as string }],
   });
 });
+
+test.for([' meta target-role=Stopped', '\ngroup g a meta target-role=Stopped'])(
+  'a stopped resource causes only a warning',
+  (stopped) => {
+    expect(admit('', stored + stopped)).toMatchObject({ errors: [], warnings: [{ id: 'a' }] });
+  },
+);

@@ -12,7 +12,7 @@ import {
   withSharedSettings,
 } from '@systole/api';
 import { counted, formatDuration, parseDuration, SystoleError } from '@systole/kernel';
-import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
+import { type OptionValues, extractOptions, type Option, readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -158,8 +158,19 @@ function initialGrace(given: string | undefined): { readonly ms: number; readonl
   };
 }
 
+/** Scripts pass the options of `cluster init` to `join` and `token` too, because releases up to 0.3.0 ignored them. */
+function withoutInitOptions(context: Context, args: readonly string[], own: readonly Option[]): readonly string[] {
+  const unused = initOptions.filter(([syntax]) => !own.some(([other]) => other === syntax));
+  const { values, positionals } = extractOptions(args, unused);
+  for (const name of Object.keys(values))
+    context.remark(`warning: --${name} is ignored; it is an option of cluster init`);
+  return positionals;
+}
+
 export async function join(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readCommandOptions(args, joinOptions, { allowPositionals: true });
+  const { values, positionals } = readCommandOptions(withoutInitOptions(context, args, joinOptions), joinOptions, {
+    allowPositionals: true,
+  });
   const { 'token-file': tokenFile } = values;
   const [word, extra] = tokenFile === undefined ? positionals : [tokenFile, ...positionals];
   if (extra !== undefined) throw new UsageError('cluster join: expected only one token');
@@ -317,10 +328,11 @@ ${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
 
 /** Prints the join token of this machine's cluster. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
-  const { values } = readCommandOptions(args, tokenOptions);
-  const needless = ['expires', 'port'].find((name) => name in values);
-  if (needless !== undefined && values['single-use'] !== true)
-    throw new UsageError(`--${needless} requires --single-use`);
+  const { values } = readCommandOptions(withoutInitOptions(context, args, tokenOptions), tokenOptions);
+  if (values['single-use'] !== true) {
+    if (values.expires !== undefined) throw new UsageError('--expires requires --single-use');
+    if (values.port !== undefined) context.remark('warning: --port is ignored without --single-use');
+  }
   const file = context.options.config ?? joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   const { parse } = await import('yaml');
   let settings: NodeFile;
