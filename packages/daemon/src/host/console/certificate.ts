@@ -3,7 +3,14 @@
  * that all nodes share. The `openssl` program does the X.509 work.
  */
 import { execFile } from 'node:child_process';
-import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  X509Certificate,
+} from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -47,7 +54,7 @@ export async function ensureCertificate(
   now = Date.now(),
 ): Promise<Certificate & { readonly authority: string }> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const authority = await ensureAuthority(directory, holder.cluster, makeAuthorityKey);
+  const authority = await ensureAuthority(directory, holder.cluster, makeAuthorityKey, now);
   const place = { certificate: join(directory, 'certificate.pem'), key: join(directory, 'key.pem') };
   const existing = await readPair(place.certificate, place.key);
   if (existing !== undefined && isGood(existing.certificate, authority.certificate, holder, now)) {
@@ -59,16 +66,21 @@ export async function ensureCertificate(
   return { ...made, authority: authority.certificate };
 }
 
-/** The authority is kept when the cluster key changes, because clients that trust it would have to be reconfigured. */
+/**
+ * The authority keeps its key when the cluster key changes, because clients that trust it would have to be reconfigured.
+ * Its certificate is renewed, with the same key and name, early enough to outlast every certificate that it signs.
+ */
 async function ensureAuthority(
   directory: string,
   cluster: string,
   makeKey: () => Promise<KeyObject>,
+  now: number,
 ): Promise<{ readonly certificate: string; readonly key: string }> {
   const place = { certificate: join(directory, 'authority.pem'), key: join(directory, 'authority-key.pem') };
   const existing = await readPair(place.certificate, place.key);
-  if (existing !== undefined) return existing;
-  const secret = await makeKey();
+  const leftMs = existing === undefined ? 0 : Date.parse(new X509Certificate(existing.certificate).validTo) - now;
+  if (existing !== undefined && leftMs > certificateDays * 86_400_000) return existing;
+  const secret = existing === undefined ? await makeKey() : createPrivateKey(existing.key);
   const key = pem(secret);
   // The same key yields the same name on all nodes, so trusting any node's authority certificate covers every node.
   const print = tokenDigest(createPublicKey(secret).export({ type: 'spki', format: 'pem' }).toString()).slice(0, 8);

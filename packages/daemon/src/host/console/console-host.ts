@@ -303,7 +303,11 @@ export class ConsoleHost {
   async #renew(): Promise<void> {
     try {
       const certificate = await this.#readCertificate(this.#wanted);
-      if (certificate.certificate !== this.#certificate?.certificate) await this.#publish(this.#wanted, certificate);
+      if (
+        certificate.certificate !== this.#certificate?.certificate ||
+        certificate.authority !== this.#certificate.authority
+      )
+        await this.#publish(this.#wanted, certificate);
       this.#problem = endingSoon(certificate);
     } catch (error) {
       const problem = `the previous certificate remains in use: ${(error as Error).message}`;

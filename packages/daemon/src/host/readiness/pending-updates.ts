@@ -56,6 +56,9 @@ async function modificationTimes(paths: readonly string[]): Promise<readonly num
   return times;
 }
 
+const isPlaceholder = (commandLine: string): boolean =>
+  /(?:^|\/)sleep infinity $/.test(commandLine.replaceAll('\0', ' '));
+
 async function outdatedAmong(units: readonly string[]): Promise<readonly string[]> {
   const outdated = new Set<string>();
   // A process may exit at any moment.
@@ -64,6 +67,8 @@ async function outdatedAmong(units: readonly string[]): Promise<readonly string[
   for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
     const groups = (await read(pid, 'cgroup')).split(/[/\n]/);
     const unit = units.find((name) => !outdated.has(name) && groups.includes(name));
+    // This process only keeps the unit's cgroup alive, and no restart of a service replaces it.
+    if (unit === resourcesUnit && isPlaceholder(await read(pid, 'cmdline'))) continue;
     if (unit !== undefined && runsReplacedCode(await read(pid, 'maps'))) outdated.add(unit);
   }
   return [...outdated].toSorted();

@@ -59,6 +59,14 @@ describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
     expect((await made('n1', {}, 1, later)).certificate).not.toBe(named.certificate);
   });
 
+  test('gets a renewed authority in its last year, and is still trusted through the old one', async () => {
+    const first = await made('n1');
+    const renewed = await made('n1', {}, 2, Date.now() + 3300 * day);
+    expect(renewed.authority).not.toBe(first.authority);
+    const [read, by] = [new X509Certificate(renewed.certificate), new X509Certificate(first.authority)];
+    expect([read.checkIssued(by), read.verify(by.publicKey)]).toEqual([true, true]);
+  });
+
   test('is rejected, naming the file, if it is supplied externally and is invalid', async () => {
     const [one, two] = [await made('n1'), await made('n2')];
     const file = (name: string, text: string): string => {

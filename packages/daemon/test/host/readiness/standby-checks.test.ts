@@ -130,3 +130,9 @@ describe('standby-check', () => {
     ]);
   });
 });
+
+test('the output of a standby check has no secrets of the configuration', async () => {
+  const database = 'primitive db ocf:heartbeat:Dummy params password=hunter22';
+  const { results } = await check('n2', 'standby-check="echo cannot log in with hunter22; false"', [database]);
+  expect(results[0]?.failure?.text).toMatch(/cannot log in with \*+"$/);
+});

@@ -1,5 +1,6 @@
 /** Keeps the kernel's table in line with the pools. All changes that are pending are applied in one batch. */
 import { applyCommands, describeRefusal, readTable, type Refusal, Restorer } from './ipvsadm.ts';
+import { log } from './log.ts';
 import type { IpvsSocket } from './netlink.ts';
 import { commands, type Pool, type WantedServer } from './pool.ts';
 import type { StateFiles } from './state-files.ts';
@@ -9,11 +10,6 @@ import { partOf, tableLines } from './table.ts';
 const retryMs = 10_000;
 
 export const now = (): number => Math.floor(performance.now());
-
-export const log = (lines: readonly string[]): void => {
-  const time = new Date().toISOString();
-  if (lines.length > 0) process.stderr.write(lines.map((line) => `${time} ${line}\n`).join(''));
-};
 
 export class TableWriter {
   /** The servers in the kernel. A pool whose service the kernel has refused is absent. */

@@ -13,7 +13,8 @@ import { isNamedIn, notifyCommands, type Rules } from './rules.ts';
 import { after } from './slots.ts';
 import type { StateFiles } from './state-files.ts';
 import type { Table } from './table.ts';
-import { log, now, TableWriter } from './table-writer.ts';
+import { log } from './log.ts';
+import { now, TableWriter } from './table-writer.ts';
 
 /** The polling interval of the maintenance directories. */
 const maintenanceMs = 1000;
