@@ -182,6 +182,7 @@ const controller = {
     node: 'n1',
     values: { a: 'b', c: null },
     isPrivate: true,
+    isDampened: true,
     operationId: 'o1',
     failuresOf: 'web',
   },
@@ -234,7 +235,7 @@ const controller = {
     ],
     unlisted: 0,
   },
-  settled: { type: 'settled', asOf: { view: 1, sequence: 2 }, transitionId: 'tr_1' },
+  settled: { type: 'settled', volatile: ['n1 master-db'], asOf: { view: 1, sequence: 2 }, transitionId: 'tr_1' },
 } satisfies OneOfEach<ControllerMessage, 'type'>;
 
 const fencer = {
