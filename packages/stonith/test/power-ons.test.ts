@@ -32,7 +32,7 @@ function cluster(...devices: readonly FenceDevice[]): VirtualFencers {
 }
 
 const power = (agent: string, parameters: Readonly<Record<string, string>> = {}, id = 'power'): FenceDevice =>
-  device(id, agent, { pcmk_host_list: 'gamma epsilon', ...parameters });
+  device(id, agent, { pcmk_host_list: 'gamma epsilon', pcmk_cuts_power: 'true', ...parameters });
 
 const statesOn = (fencers: VirtualFencers, node: string): readonly string[] =>
   fencers
@@ -63,6 +63,8 @@ describe('a reboot', () => {
     ['pcmk_reboot_action=reboot', power('fence_quick', { pcmk_reboot_action: 'reboot' }), 'reboot'],
     ['pcmk_off_action=reboot', power('fence_quick', { pcmk_off_action: 'reboot' }), 'reboot'],
     ['method=cycle', power('fence_quick', { method: 'cycle' }), 'reboot'],
+    ['an unknown agent', device('power', 'fence_quick', { pcmk_host_list: 'gamma' }), 'reboot'],
+    ['network fencing', power('fence_quick', { 'network-fencing': 'on' }), 'reboot'],
     ['SBD', power('fence_sbd'), 'reboot'],
     ['an agent without on', power('fence_resets'), 'reboot'],
     ['storage fencing', power('fence_fabric'), 'reboot'],

@@ -47,6 +47,13 @@ export const fenceParameterEffects: Effects = {
   pcmk_host_map: effect('n3:7', 'n3', '7', parameter('plug')),
   pcmk_host_check: effect('none', [], ['reboot n3'], (setting) => fencings(afterCrash(`pcmk_host_list=n1 ${setting}`))),
   pcmk_host_argument: effect('socket', undefined, 'n3', parameter('socket')),
+  pcmk_cuts_power: effect('true', 0, 1, (setting) => afterCrash(`method=onoff ${setting}`).callsOf('off').length),
+  pcmk_shared_plug: effect(
+    'true',
+    0,
+    1,
+    (setting) => afterCrash(`plug=7 ${setting}`).callsOf('reboot').slice(0, 1).length,
+  ),
   pcmk_delay_base: effect('2s', false, true, isDelayed),
   pcmk_delay_max: effect('1h', false, true, isDelayed),
   pcmk_action_limit: effect('2', false, true, (setting) => {

@@ -10,10 +10,12 @@ export function isFenceHost(parameters: Readonly<Record<string, string>>, node: 
   return names.length === 0 || names.some((name) => name.toLowerCase() === node.toLowerCase());
 }
 
-/** Parses `pcmk_host_map`: `node:port;node=port,port`. A list of ports is passed on as one string. */
+/**
+ * Parses `pcmk_host_map`: `node:port;node=port,port`. A list of ports is passed on as one string. A backslash escapes
+ * a separator in a port, as in `n1:Web\ 1`.
+ */
 export const readHostMap = (text = ''): readonly (readonly [node: string, port: string])[] =>
-  text
-    .split(/[;\s]+/)
+  (text.match(/(?:\\[;\s]|[^;\s])+/g) ?? [])
     .map((entry) => /^([^:=]+)[:=](.+)$/.exec(entry))
     .filter((match) => match !== null)
-    .map((match) => [match[1] ?? '', match[2] ?? ''] as const);
+    .map(([, node = '', port = '']) => [node, port.replaceAll(/\\([;:=\s])/g, '$1')] as const);

@@ -1,6 +1,6 @@
 /** The parameters that every fence device has. The cluster reads them; the fence agent never sees them. */
 import type { OptionDefinition, OptionTable } from './definition.ts';
-import { choice, duration, durationPerNode, integer, text } from './value-types.ts';
+import { boolean, choice, duration, durationPerNode, integer, text } from './value-types.ts';
 
 const actions = ['reboot', 'off', 'on', 'list', 'monitor', 'status'] as const;
 
@@ -27,6 +27,16 @@ export const fenceParameters = {
     type: text,
     defaultHelp: 'plug or port, whichever the agent has',
     help: 'The agent parameter that receives the target; "none" omits it',
+  },
+  pcmk_cuts_power: {
+    type: boolean,
+    defaultHelp: 'true for the known agents of BMCs, PDUs, hypervisors and clouds',
+    help: 'Whether the machine is off when the agent confirms "off". If so, recovery does not wait for the power-on. Systole only',
+  },
+  pcmk_shared_plug: {
+    type: boolean,
+    default: 'false',
+    help: 'Allows the device to switch the same machine or outlet for several nodes. Systole only',
   },
   pcmk_delay_base: { type: durationPerNode, default: '0s', help: 'Fixed delay before a node is fenced' },
   pcmk_delay_max: { type: duration, default: '0s', help: 'Upper limit of a random delay before a node is fenced' },

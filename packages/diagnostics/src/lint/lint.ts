@@ -17,6 +17,7 @@ import { type Item, fromConfiguration, isOptions } from '@systole/language/items
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
 import { outletViolations } from './fence-outlets.ts';
+import { conflictingPlugs, unconfirmedCycles } from './fence-parameters.ts';
 import { addedFindings, type Finding } from './finding.ts';
 import { grace } from './grace.ts';
 import { scriptChecks } from './ipvs.ts';
@@ -62,6 +63,8 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
       ? []
       : fencing(items, primitives)),
     ...grace(configuration, items, primitives),
+    ...unconfirmedCycles(configuration),
+    ...conflictingPlugs(configuration),
     ...quorum(items),
     ...split(configuration, items, facts),
     ...primitives.flatMap(monitors),

@@ -3,17 +3,12 @@
  * the one with the important resources. The first to fence survives, so fencing of the preferred node must be delayed
  * by longer than a device takes.
  */
-import {
-  allPrimitives,
-  type Configuration,
-  isFenceHost,
-  optionValue,
-  readFenceDelays,
-  resourceMeta,
-} from '@systole/cib';
+import { type Configuration, optionValue, resourceMeta } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
 import { fromConfiguration, type Item } from '@systole/language/items';
+import { agentDelayMs, type DeviceDefinition, firstAttempts, levelsFor, totalDelays } from '@systole/stonith/devices';
+import { configuredDevices, fenceTargets } from './configured-fencing.ts';
 import { type Finding, isDevice, values } from './finding.ts';
 
 /** The quorum settings from the nodes' configuration files. They are unknown when checking a file. */
@@ -31,11 +26,14 @@ export const quorumFacts = ({ quorum: { isTwoNode, device } }: StatusReport): Qu
 
 /** A conservative estimate of how long a device takes to power off its target. */
 const deviceMs = 5000;
-const amount = '15s';
+const advisedMs = 15_000;
 
-interface Device {
-  readonly id: string;
-  readonly parameters: Readonly<Record<string, string>>;
+/** How one of the two nodes is fenced, and the bounds of the total delay. */
+interface Side {
+  readonly node: string;
+  readonly attempts: ReturnType<typeof firstAttempts>;
+  readonly baseMs: number;
+  readonly maxMs: number;
 }
 
 export function split(configuration: Configuration, items: readonly Item[], facts: QuorumFacts): readonly Finding[] {
@@ -44,21 +42,21 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   if (members.length !== 2 || one === undefined || two === undefined) return [];
   if (facts.hasDevice === true || facts.isTwoNode === false || !clusterOptionsOf(items).get('fencing-enabled'))
     return [];
-  const devices = fenceDevices(configuration, items);
+  const devices = configuredDevices(configuration);
   if (devices.length === 0) return [];
 
   const priorityMs = clusterOptionsOf(items).get('priority-fencing-delay');
   const candidate = mostImportant(configuration, items);
   const [top, next] = priorities(configuration);
   const hasPriorities = top !== undefined;
-  const [first, second] = [delaysOf(devices, one), delaysOf(devices, two)];
+  const [first, second] = [sideOf(one, devices, configuration), sideOf(two, devices, configuration)];
   const isRandom = first.maxMs > first.baseMs || second.maxMs > second.baseMs;
-  const apartMs = Math.abs(first.baseMs - second.baseMs);
+  const apartMs = Math.max(0, first.baseMs - second.maxMs, second.baseMs - first.maxMs);
   const longestMs = Math.max(first.maxMs, second.maxMs);
 
-  const byDevice = delayFor(devices, one, two);
+  const byDevice = delayFor(first, second, advisedMs);
   const setPriority = candidate === undefined ? '' : `systole resource meta ${candidate} set priority 10`;
-  const byPriority = `systole configure property priority-fencing-delay=${amount}`;
+  const byPriority = `systole configure property priority-fencing-delay=${Math.max(advisedMs, 2 * longestMs) / 1000}s`;
   const arbiter = 'or add an arbiter, so that only one node can fence';
   const warn = (text: string, advice: string): readonly Finding[] => [{ level: 'warning', text, advice }];
   const both = 'in a split brain';
@@ -74,16 +72,16 @@ export function split(configuration: Configuration, items: readonly Item[], fact
     if (priorityMs >= neededMs && top === next && apartMs < deviceMs) {
       return warn(
         `priority-fencing-delay has no effect while both nodes run a resource with priority ${top}: ${both}, both nodes may be fenced`,
-        delayFor(devices, one, two, '5s'),
+        delayFor(first, second, deviceMs),
       );
     }
     if (priorityMs >= neededMs) return [];
     return warn(
       `priority-fencing-delay is ${priorityMs / 1000} s, but must exceed both the time that a fence device takes and twice the device's own delay: ${both}, both nodes may be fenced`,
-      `systole configure property priority-fencing-delay=${Math.max(15, neededMs / 1000)}s`,
+      byPriority,
     );
   }
-  if (apartMs >= deviceMs && (!isRandom || apartMs > longestMs - Math.max(first.baseMs, second.baseMs))) return [];
+  if (apartMs >= deviceMs) return [];
   const advice = hasPriorities
     ? `${byPriority}; ${arbiter}`
     : candidate === undefined
@@ -106,34 +104,33 @@ export function split(configuration: Configuration, items: readonly Item[], fact
 export const splitBrainFindings = (configuration: Configuration): readonly Finding[] =>
   split(configuration, fromConfiguration(configuration), { isTwoNode: true });
 
-export function fenceDevices(configuration: Configuration, items: readonly Item[]): readonly Device[] {
-  return allPrimitives(configuration.resources)
-    .filter((primitive) => isDevice(primitive, items))
-    .map(({ id, parameters }) => {
-      const pairs = parameters.flatMap((set) => set.pairs);
-      return { id, parameters: Object.fromEntries(pairs.map(({ name = '', value = '' }) => [name, value])) };
-    });
+function sideOf(node: string, devices: readonly DeviceDefinition[], configuration: Configuration): Side {
+  const levels = levelsFor(node, configuration.fencingLevels, fenceTargets(configuration));
+  const attempts = firstAttempts(node, devices, levels);
+  return { node, attempts, ...totalDelays(node, attempts) };
 }
 
-const isFor = ({ parameters }: Device, node: string): boolean => isFenceHost(parameters, node);
-
-/** Returns the effective delays for fencing a node: those of the device with the shortest delay. */
-function delaysOf(devices: readonly Device[], node: string): ReturnType<typeof readFenceDelays> {
-  const all = devices
-    .filter((device) => isFor(device, node))
-    .map(({ parameters }) => readFenceDelays(parameters, node));
-  const least = (name: 'baseMs' | 'maxMs'): number =>
-    all.length === 0 ? 0 : Math.min(...all.map((each) => each[name]));
-  return { baseMs: least('baseMs'), maxMs: least('maxMs') };
-}
-
-/** Returns the commands that delay the fencing of `node` relative to `other`. */
-function delayFor(devices: readonly Device[], node: string, other: string, delay = amount): string {
-  return devices
-    .filter((device) => isFor(device, node))
-    .map((device) => {
-      const value = isFor(device, other) ? `"${node}:${delay};${other}:0s"` : delay;
-      return `systole resource param ${device.id} set pcmk_delay_base ${value}`;
+/**
+ * Returns the commands after which one node's fencing is delayed by `delayMs`, and the other's not at all. They remove
+ * all other delays, which could cancel that lead. The node that already has the longer delay keeps its advantage.
+ */
+function delayFor(first: Side, second: Side, delayMs: number): string {
+  const [favored, other] = second.maxMs > first.maxMs ? [second, first] : [first, second];
+  const delayed = new Set(favored.attempts.map((devices) => devices.at(-1)));
+  const others = other.attempts.flat();
+  const delay = `${delayMs / 1000}s`;
+  return [...new Set([...favored.attempts.flat(), ...others])]
+    .flatMap((device) => {
+      const value = others.includes(device) ? `"${favored.node}:${delay};${other.node}:0s"` : delay;
+      const obsolete = [
+        ...(agentDelayMs(device) > 0 ? ['delay'] : []),
+        'pcmk_delay_max',
+        ...(delayed.has(device) ? [] : ['pcmk_delay_base']),
+      ];
+      return [
+        ...(delayed.has(device) ? [`set pcmk_delay_base ${value}`] : []),
+        ...obsolete.filter((name) => name in device.parameters).map((name) => `delete ${name}`),
+      ].map((edit) => `systole resource param ${device.id} ${edit}`);
     })
     .join('; ');
 }

@@ -45,6 +45,16 @@ test.for([
     'p1 and p2',
   ],
   [devices('fence_ipmilan ipaddr=b1 pcmk_host_list=n1', 'fence_idrac ip=b1 ipport=623 pcmk_host_list=n2'), 'p1 and p2'],
+  [devices('fence_pdu ip=a port=n1 pcmk_host_list="n1 n2"'), 'the same plug for n1 and n2'],
+  [devices('fence_pdu ip=a port=vm'), 'the same plug for n1 and n2'],
+  [
+    devices(
+      'fence_redfish ip=a systems-uri=/1 pcmk_host_list=n1',
+      'fence_redfish ipaddr=a systems_uri=/1 pcmk_host_list=n2',
+    ),
+    'p1 and p2',
+  ],
+  [`${devices('fence_kdump timeout=9', 'fence_ipmilan ip=b1')}\nfencing_topology p1 p2`, oneMachine],
 ])('is refused, even with --force, but can be imported: %s', ([script = '', message = '']) => {
   const after = configured(script, nodes);
   expect(errorsOf(nodes, after, 'force')).toContain(message);
@@ -61,6 +71,12 @@ test.for([
   devices('fence_bmc ip=b1 pcmk_host_list=n1', 'fence_bmc ip=b1 pcmk_host_list=n1'),
   devices('fence_pdu ip=a', 'fence_pdu ip=b pcmk_host_map="n1:1;n2:2"', 'fence_pdu ip=c pcmk_host_map="n1:2;n2:1"'),
   `${devices('fence_bmc ip=b1', 'fence_bmc ip=b2', 'fence_bmc ip=b3')}\nfencing_topology n1: p1 n2: p2 n3: p3`,
+  devices('fence_gce port=n1 zone=a', 'fence_gce port=n2 zone=a', 'fence_gce plug=n3 zone=b'),
+  devices('fence_pdu ip=a port=443 pcmk_host_map="n1:1;n2:2"'),
+  devices(String.raw`fence_pdu ip=a pcmk_host_map="n1:Web\ 1;n2:Web\ 2"`),
+  devices('fence_redfish ip=a pcmk_host_argument=systems_uri pcmk_host_map="n1:/1;n2:/2"'),
+  devices('fence_bmc ip=host pcmk_host_list="n1 n2" pcmk_shared_plug=true'),
+  `${devices('fence_virsh ip=host', 'fence_ipmilan ip=b1 pcmk_host_list="n1 n2"')}\nfencing_topology n1: p1 p2 n2: p1 p2`,
 ])('is accepted: %s', (script) => {
   expect(errorsOf(nodes, configured(script, nodes))).toBe('');
 });

@@ -15,6 +15,7 @@ import {
 import { isUnguarded, knownIncarnation, nodeState, reportedWatchdogMs, transientAttributes } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
+import { withImpliedHost } from '@systole/stonith/devices';
 
 /** The time at which rules are evaluated. */
 interface RuleTime {
@@ -51,9 +52,8 @@ export function fenceDevices(cib: Cib, self: string, { at, timeZone }: RuleTime)
     const meta = values(primitive.meta, template?.meta ?? [], { agent });
     const parameters = values(primitive.parameters, template?.parameters ?? [], { agent });
     const isStopped = optionValue(resourceMeta['target-role'], meta['target-role']) === 'Stopped';
-    return [
-      { id: primitive.id, agent, parameters, meta, isAllowedHere: !isStopped && !isBanned(cib, primitive.id, self) },
-    ];
+    const isAllowedHere = !isStopped && !isBanned(cib, primitive.id, self);
+    return [withImpliedHost({ id: primitive.id, agent, parameters, meta, isAllowedHere }, configuration)];
   });
   return { devices, ...(change === Infinity ? {} : { changeAt: change }) };
 }

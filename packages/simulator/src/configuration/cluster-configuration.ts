@@ -129,6 +129,7 @@ const fenceDevice = (id: string, delay?: FenceDelay): Primitive => ({
   parameters: attributeSets(`${id}-parameters`, {
     device: id,
     pcmk_host_check: 'none',
+    pcmk_cuts_power: 'true',
     ...(delay === undefined ? {} : delayParameters[delay]),
   }),
   operations: { list: [] },
@@ -163,7 +164,11 @@ const disksDevice = (disks: readonly string[]): Primitive => ({
 /** Remote nodes do not watch the fencing disks, so they need a power switch. */
 const remotesDevice = (remotes: readonly string[]): Primitive => ({
   ...fenceDevice('fence1'),
-  parameters: attributeSets('fence1-parameters', { device: 'fence1', pcmk_host_list: remotes.join(' ') }),
+  parameters: attributeSets('fence1-parameters', {
+    device: 'fence1',
+    pcmk_cuts_power: 'true',
+    pcmk_host_list: remotes.join(' '),
+  }),
 });
 
 const people: Alert = {

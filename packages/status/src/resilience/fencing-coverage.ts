@@ -5,7 +5,7 @@ import { fixOf } from '@systole/diagnostics/findings/fence-devices';
 import { sh } from '@systole/kernel';
 import { fenceDevices, fencerNodes } from '@systole/node';
 import { type FenceDevice, levelsFor, watchdogDevice, whyWatchdogFails } from '@systole/stonith';
-import { isSingleMachine } from '@systole/stonith/outlets';
+import { isSingleMachine } from '@systole/stonith/devices';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 

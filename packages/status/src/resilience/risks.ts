@@ -1,6 +1,8 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
 import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
+import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
+import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
 import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
@@ -11,6 +13,7 @@ import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints }
 export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...fencingDisabled(facts),
   ...splitBrainWeakPoints(facts),
+  ...riskyFenceDevices(facts),
   ...standbyProblems(facts.cib, facts.report.nodes).map(({ text, fix }) => ({ text, fix })),
   ...unfenceableOfflineNodes(facts),
   ...enabledServices(facts),
@@ -24,6 +27,13 @@ function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   const text =
     'fencing is disabled, so a node that hangs or is cut off may run a second copy of its resources (split brain)';
   return [{ text, fix: enableFencing }];
+}
+
+function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {
+  if (!clusterOption(configuration, 'fencing-enabled')) return [];
+  return [...unconfirmedCycles(configuration), ...outletViolations(configuration)]
+    .filter(({ level }) => level === 'warning')
+    .map(({ text, advice }) => ({ text, fix: advice }));
 }
 
 /** After a restart of the whole cluster, a node that has not been seen is fenced before anything starts. */

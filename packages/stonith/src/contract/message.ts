@@ -39,7 +39,7 @@ export interface OfferedDevice {
   /** The maximum delay before `off` or `reboot` for this target. */
   readonly delayMs: number;
   readonly supports: readonly FenceAction[];
-  /** The device is configured to power off instead of rebooting. */
+  /** A reboot must leave the device off, because it is configured so or because `on` would lift the fence. */
   readonly isRebootOff: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
  * The configured fence devices as seen from this node: their agents, their metadata and the nodes that they can fence.
  */
+import { isFenceHost } from '@systole/cib';
 import { type Instant, type ProcessEnded, sameName, type StartProcess } from '@systole/kernel';
 import {
   type AgentCommand,
@@ -29,8 +30,10 @@ import {
   ownTimeoutMs,
   portOf,
   supports,
-  targetArgument,
 } from './device.ts';
+import { agentInput } from './agent-input.ts';
+import { effectOf } from './device-effect.ts';
+import { ignoresTarget } from './outlets.ts';
 import type { OfferedDevice } from '../contract/message.ts';
 
 const describeTimeoutMs = 30_000;
@@ -144,7 +147,11 @@ export class Catalog {
     } else if (!supports(description, 'off') && !supports(description, action)) {
       return 'no';
     }
-    switch (this.checkOf(device)) {
+    const check = this.checkOf(device);
+    // Such a device would confirm any target when asked, and then switch its own machine.
+    if (check !== 'none' && ignoresTarget(device.config, description) && !isFenceHost(device.config.parameters, target))
+      return 'no';
+    switch (check) {
       case 'static-list':
         return isListed(device.config, target) ? 'yes' : 'no';
       case 'dynamic-list': {
@@ -190,7 +197,7 @@ export class Catalog {
       timeoutMs: Object.fromEntries(timeouts),
       delayMs: delayBounds(config, target).maxMs,
       supports: (['off', 'reboot', 'on'] as const).filter((action) => supports(description, action)),
-      isRebootOff: agentAction(config, 'reboot') === 'off',
+      isRebootOff: agentAction(config, 'reboot') === 'off' || effectOf(config, description) === 'isolation',
     };
   }
 
@@ -203,21 +210,11 @@ export class Catalog {
   command(device: DeviceState, action: DeviceAction, target?: string): AgentCommand | undefined {
     const { config, located } = device;
     if (located === undefined) return undefined;
-    const argument = targetArgument(config, this.description(device));
     return fenceCommand({
       located,
       places: this.#places,
       action: agentAction(config, action),
-      parameters: config.parameters,
-      ...(target === undefined
-        ? {}
-        : {
-            target: {
-              node: target,
-              value: portOf(config, target),
-              ...(argument === undefined ? {} : { argument }),
-            },
-          }),
+      ...agentInput(config, this.description(device), target),
     });
   }
 }

@@ -21,7 +21,8 @@ import {
 } from '@systole/ra';
 import type { FenceDevice } from '../contract/contract.ts';
 import { causeOfFailure } from './agent-output.ts';
-import { listedTargets, portOf, targetArgument } from './device.ts';
+import { agentInput } from './agent-input.ts';
+import { listedTargets, portOf } from './device.ts';
 
 export interface FenceTrial {
   readonly device: FenceDevice;
@@ -137,20 +138,10 @@ async function attempt(
   target: string | undefined,
 ): Promise<Tried> {
   const { device, located, places } = trial;
-  const argument = targetArgument(device, description);
-  const command = fenceCommand({
-    located,
-    places,
-    action,
-    // An explicitly configured plug belongs to the real target, so omit it for the nonexistent node.
-    parameters:
-      target === noSuchNode
-        ? Object.fromEntries(Object.entries(device.parameters).filter(([name]) => name !== argument))
-        : device.parameters,
-    ...(target === undefined
-      ? {}
-      : { target: { node: target, value: portOf(device, target), ...(argument === undefined ? {} : { argument }) } }),
-  });
+  const input = agentInput(device, description, target);
+  // A configured plug belongs to the real target, and must not be switched for the nonexistent node.
+  const unknown = target === noSuchNode ? { target: { ...input.target, node: target, value: target } } : {};
+  const command = fenceCommand({ located, places, action, ...input, ...unknown });
   const { outcome, stdout, stderr, durationMs } = await trial.run(command, trial.timeoutMs);
   const last = causeOfFailure({ stdout, stderr });
   const ended =

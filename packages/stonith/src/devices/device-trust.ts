@@ -17,7 +17,8 @@ import {
   type UnusableDevice,
 } from '../contract/records.ts';
 import type { Catalog } from './catalog.ts';
-import { agentAction, cutsPower } from './device.ts';
+import { mustEndBoot } from './device-effect.ts';
+import { agentAction } from './device.ts';
 import { outletsOf, sharedOutlets } from './outlets.ts';
 import { levelsFor } from './topology.ts';
 
@@ -79,11 +80,13 @@ export class DeviceTrust {
     const { levels, nodes } = this.#context;
     const devices = this.#catalog.all().map(({ config }) => config);
     const shared = sharedOutlets(devices, levels, nodes, (config) => this.#catalog.description({ config }));
-    const all = shared.flatMap(({ users, text: reason, fix }) =>
-      users.map(
-        ({ node, device }) => ({ kind: 'sharedOutlet', target: node, device: device.id, reason, fix }) as const,
-      ),
-    );
+    const all = shared
+      .filter(({ isMistake }) => isMistake)
+      .flatMap(({ users, text: reason, fix }) =>
+        users.map(
+          ({ node, device }) => ({ kind: 'sharedOutlet', target: node, device: device.id, reason, fix }) as const,
+        ),
+      );
     return [...Map.groupBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1));
   }
 
@@ -121,7 +124,7 @@ export class DeviceTrust {
     const { config, located } = device;
     const actions = [agentAction(config, 'reboot'), agentAction(config, 'off'), config.parameters['method']];
     return {
-      cutsPower: located !== undefined && cutsPower(config, this.#catalog.description(device)),
+      cutsPower: located !== undefined && mustEndBoot(config, this.#catalog.description(device)),
       digest: md5(JSON.stringify([config.agent.type, sortedEntries(new Map(Object.entries(config.parameters)))])),
       // Without metadata, so that it is the same on nodes that lack the agent.
       outletDigest: md5(JSON.stringify([outletsOf(config, undefined, target), actions])),

@@ -30,7 +30,7 @@ export type HostCheck = 'static-list' | 'dynamic-list' | 'status' | 'none' | 'in
 const parametersOf = ({ parameters }: FenceDevice): OptionValues<typeof fenceParameters> =>
   new OptionValues(fenceParameters, new Map(Object.entries(parameters)));
 
-const hostList = ({ parameters }: FenceDevice): readonly string[] => readHostList(parameters['pcmk_host_list']);
+const hostList = ({ parameters }: DeviceDefinition): readonly string[] => readHostList(parameters['pcmk_host_list']);
 
 const hostMap = ({ parameters }: DeviceDefinition): ReturnType<typeof readHostMap> =>
   readHostMap(parameters['pcmk_host_map']);
@@ -50,6 +50,8 @@ export const portOf = (device: DeviceDefinition, target: string): string =>
 export const isListed = (device: FenceDevice, target: string): boolean =>
   hostList(device).some((name) => sameName(name, target)) || hostMap(device).some(([node]) => sameName(node, target));
 
+export const hasHostList = (device: DeviceDefinition): boolean => hostList(device).length + hostMap(device).length > 0;
+
 const offers = (description: AgentDescription | undefined, action: string): boolean =>
   description?.actions.some(({ name }) => name === action) === true;
 
@@ -63,20 +65,9 @@ export function supports(description: AgentDescription | undefined, action: stri
 export function hostCheck(device: FenceDevice, description: AgentDescription | undefined): HostCheck {
   const explicit = device.parameters['pcmk_host_check'];
   if (explicit !== undefined) return optionValue(fenceParameters.pcmk_host_check, explicit) ?? 'invalid';
-  if (hostList(device).length > 0 || hostMap(device).length > 0) return 'static-list';
+  if (hasHostList(device)) return 'static-list';
   if (offers(description, 'list') || offers(description, 'list-status')) return 'dynamic-list';
   return offers(description, 'status') ? 'status' : 'none';
-}
-
-/** The name of the parameter that passes the target to the agent, if it takes one. */
-export function targetArgument(
-  device: DeviceDefinition,
-  description: AgentDescription | undefined,
-): string | undefined {
-  const explicit = device.parameters['pcmk_host_argument'];
-  if (explicit !== undefined) return explicit === 'none' ? undefined : explicit;
-  if (description === undefined) return 'port';
-  return ['plug', 'port'].find((name) => description.parameters.some((parameter) => parameter.name === name));
 }
 
 /** The value of `pcmk_<action>_timeout`, or undefined if no valid one is configured. */
@@ -113,32 +104,6 @@ export const isUnfencing = (device: FenceDevice, description: AgentDescription |
   actionAttribute(description, 'on', 'automatic') ||
   actionAttribute(description, 'on', 'required') ||
   optionValue(resourceMeta.provides, device.meta['provides']) === 'unfencing';
-
-/** Agents whose `off` and `on` write and clear a message, or wait for a watchdog, instead of switching power. */
-const messageAgent = /(?:^|[_/])(?:sbd|disk|watchdog)$/;
-
-/** Whether success of the device means that the machine has lost power. Agents for storage fabrics cannot reboot. */
-export const cutsPower = (device: FenceDevice, description: AgentDescription | undefined): boolean =>
-  supports(description, 'reboot') && !isUnfencing(device, description) && !messageAgent.test(device.agent.type);
-
-/**
- * Whether `off` followed by `on` is equivalent to the agent's `reboot`. It is not if the configuration chooses the
- * agent's actions, or if the agent resets the machine in one step. `fence_virt` cannot start a transient guest again.
- */
-export function canSplitReboot(device: FenceDevice, description: AgentDescription | undefined): boolean {
-  const { agent, parameters } = device;
-  const method = parameters['method'] ?? description?.parameters.find(({ name }) => name === 'method')?.default;
-  return (
-    cutsPower(device, description) &&
-    ['off', 'on', 'status'].every((action) => offers(description, action)) &&
-    !mustRunOnTarget(description) &&
-    parameters['pcmk_reboot_action'] === undefined &&
-    agentAction(device, 'off') === 'off' &&
-    agentAction(device, 'on') === 'on' &&
-    method?.toLowerCase() !== 'cycle' &&
-    !['fence_virt', 'fence_xvm'].includes(agent.type)
-  );
-}
 
 /** Whether `on` must be executed on the target node itself. */
 export const mustRunOnTarget = (description: AgentDescription | undefined): boolean =>

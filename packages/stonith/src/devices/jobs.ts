@@ -42,6 +42,8 @@ export interface JobRequest {
   readonly priority?: 'urgent' | 'low';
   /** Called just before the agent first runs. */
   readonly onBegin?: () => void;
+  /** Replaces the command once all its tries have failed, for one attempt in the remaining time. */
+  readonly fallback?: Pick<JobRequest, 'command' | 'onBegin'>;
 }
 
 export interface JobResult {
@@ -59,6 +61,7 @@ type Phase = 'delayed' | 'queued' | 'running' | 'resting';
 interface Job extends JobRequest {
   phase: Phase;
   attempt: number;
+  isFallingBack?: true;
   /** How many attempts an urgent job has cut short. They do not count as tries. */
   interruptions: number;
   /** When the job entered its device's queue. */
@@ -146,12 +149,14 @@ export class Jobs {
 
   #run(job: Job, now: Instant): void {
     const timeoutMs = Math.max(1, job.timeoutMs - (now - (job.begunAt ?? now)));
+    const fallback = job.isFallingBack === true ? job.fallback : undefined;
+    fallback?.onBegin?.();
     job.attempt += 1;
     job.phase = 'running';
     this.#emit({
       type: 'startProcess',
       id: `${prefix}${job.id}#${job.attempt}`,
-      ...job.command,
+      ...(fallback ?? job).command,
       timeoutMs,
       killAfterMs,
       outputLimitBytes,
@@ -183,7 +188,9 @@ export class Jobs {
       return this.#finish(job, 'ok', exitCode, input, lastLine(input), now);
     }
     const spentMs = now - (job.begunAt ?? now);
-    if (job.attempt - job.interruptions < job.tries && spentMs < retryShare * job.timeoutMs) {
+    const canRetry = job.attempt - job.interruptions < job.tries && spentMs < retryShare * job.timeoutMs;
+    if (canRetry || (job.fallback !== undefined && job.isFallingBack !== true)) {
+      if (!canRetry) job.isFallingBack = true;
       job.phase = 'resting';
       this.#emit({ type: 'startTimer', id: `${prefix}${job.id}`, delayMs: retryDelayMs });
       return undefined;

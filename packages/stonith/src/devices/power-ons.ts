@@ -10,10 +10,11 @@ import type { FencerContext } from '../contract/fencer-context.ts';
 import type { Perform } from '../contract/message.ts';
 import { type PowerOn, powerOnStates } from '../contract/records.ts';
 import type { Catalog } from './catalog.ts';
+import { effectOf } from './device-effect.ts';
 import { actionLimit, ownTimeoutMs, tries } from './device.ts';
 import type { JobResult, Jobs } from './jobs.ts';
 
-/** Unless the device has `pcmk_on_timeout`. */
+/** Unless the device has `pcmk_on_timeout`, or a longer `pcmk_reboot_timeout`. */
 const onTimeoutMs = 60_000;
 /** The interval between members' turns to take over, so that normally only the first does. */
 const turnMs = 1000;
@@ -235,6 +236,11 @@ export class PowerOns {
       this.#fail(record, `${self} no longer has the device`);
       return;
     }
+    // The record may come from release 0.4.0, or the device may have been reconfigured.
+    if (effectOf(device.config, this.#catalog.description(device)) === 'isolation') {
+      this.#fail(record, 'that would reconnect a machine that may still be running');
+      return;
+    }
     if (this.#isOutdated(record)) {
       this.#fail(record, 'it was postponed for too long');
       return;
@@ -248,7 +254,7 @@ export class PowerOns {
         device: config.id,
         limit: actionLimit(config),
         command,
-        timeoutMs: ownTimeoutMs(config, 'on') ?? onTimeoutMs,
+        timeoutMs: ownTimeoutMs(config, 'on') ?? Math.max(onTimeoutMs, ownTimeoutMs(config, 'reboot') ?? 0),
         delayMs: 0,
         tries: tries(config, 'on'),
         goodCodes: [0],

@@ -2,7 +2,8 @@
 import type { FencerContext } from '../contract/fencer-context.ts';
 import type { PowerAnswer, PowerQuery, PowerState } from '../contract/message.ts';
 import type { Catalog } from './catalog.ts';
-import { actionLimit, isUnfencing, ownTimeoutMs, supports } from './device.ts';
+import { reportsPower } from './device-effect.ts';
+import { actionLimit, ownTimeoutMs } from './device.ts';
 import type { JobResult, Jobs } from './jobs.ts';
 import { statusCodes } from './target-queries.ts';
 
@@ -30,9 +31,7 @@ export class PowerQueries {
       return;
     }
     const { config } = device;
-    const description = this.#catalog.description(device);
-    // The status of storage fencing describes a reservation or a disk slot, not the machine.
-    if (!supports(description, 'status') || isUnfencing(config, description) || config.agent.type === 'fence_disk') {
+    if (!reportsPower(config, this.#catalog.description(device))) {
       this.#answer(from, query, 'unsupported');
       return;
     }

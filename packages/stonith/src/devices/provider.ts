@@ -8,7 +8,6 @@ import { Catalog } from './catalog.ts';
 import type { AskDevice, FindDevices } from '../contract/contract.ts';
 import {
   actionLimit,
-  canSplitReboot,
   delayBounds,
   type DeviceState,
   isUnfencing,
@@ -17,7 +16,8 @@ import {
   ownTimeoutMs,
   tries,
 } from './device.ts';
-import { type JobResult, Jobs } from './jobs.ts';
+import { canSplitReboot, usesCycle } from './device-effect.ts';
+import { type JobRequest, type JobResult, Jobs } from './jobs.ts';
 import { fencingJob } from './orphaned-agents.ts';
 import { mustComeBack, type OfferedDevice, type Perform, type PowerAnswer, type Query } from '../contract/message.ts';
 import { DeviceTrust } from './device-trust.ts';
@@ -120,9 +120,8 @@ export class Provider {
     const { operation, step, target, device: id } = message;
     const device = this.catalog.get(id);
     const action = device === undefined ? message.action : this.catalog.effective(device, message.action);
-    const isSplit = device !== undefined && this.#powersOnLater(device, message);
-    const command = device === undefined ? undefined : this.catalog.command(device, isSplit ? 'off' : action, target);
-    if (device === undefined || command === undefined || !device.config.isAllowedHere) {
+    const commands = device === undefined ? undefined : this.#commandsFor(device, message);
+    if (device === undefined || commands === undefined || !device.config.isAllowedHere) {
       this.#performed(from, message, 'failed', `${this.#context.self} does not have the device ${id}`);
       return;
     }
@@ -145,20 +144,35 @@ export class Provider {
         id: job,
         device: id,
         limit: actionLimit(device.config),
-        command,
+        ...commands,
         timeoutMs: ownTimeoutMs(device.config, action) ?? message.timeoutMs,
         delayMs: this.#delayMs(device, message),
         tries: tries(device.config, action),
         goodCodes: [0],
         isHeld: () => this.#context.cancellations.isAwaited(operation, this.#context.now),
         priority: 'urgent',
-        ...(isSplit ? { onBegin: () => this.powerOns.offBegins(message) } : {}),
       },
       this.#context.now,
     );
   }
 
-  /** Whether the step runs only the `off` of a reboot, and leaves the `on` to `power-ons.ts`. */
+  /** Undefined if the agent is not installed. */
+  #commandsFor(
+    device: DeviceState,
+    message: Perform,
+  ): Pick<JobRequest, 'command' | 'onBegin' | 'fallback'> | undefined {
+    const { action, target } = message;
+    const command = this.catalog.command(device, this.catalog.effective(device, action), target);
+    const off = this.catalog.command(device, 'off', target);
+    if (command === undefined || off === undefined) return undefined;
+    if (!this.#powersOnLater(device, message)) return { command };
+    const split = { command: off, onBegin: (): void => this.powerOns.offBegins(message) };
+    // Many devices refuse to cycle a machine that is already off.
+    const cyclesFirst = action === 'reboot' && usesCycle(device.config, this.catalog.description(device));
+    return cyclesFirst ? { command, fallback: split } : split;
+  }
+
+  /** Whether the step may run only the `off` of a reboot, and leave the `on` to `power-ons.ts`. */
   #powersOnLater(device: DeviceState, { operation, action, target }: Perform): boolean {
     const { sharesRecords, history, self } = this.#context;
     if (!sharesRecords) return false;

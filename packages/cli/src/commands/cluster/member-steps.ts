@@ -1,6 +1,7 @@
 /** What the operator still has to do after `cluster add`, `replace` and `remove`. */
 import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@systole/cib';
-import { fenceDevices, split } from '@systole/diagnostics/lint/split';
+import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
+import { split } from '@systole/diagnostics/lint/split';
 import { fromConfiguration } from '@systole/language/items';
 import type { ClusterSettings } from '@systole/language/procedures/host';
 import { secretMark } from '../../shell/secret-files.ts';
@@ -57,16 +58,13 @@ function secretSteps({ node, configuration }: MemberChange): readonly string[] {
   return commands.length === 0 ? [] : [`On ${node}, store the secrets: ${commands.join('; ')}`];
 }
 
-const devicesIn = (configuration: Configuration): ReturnType<typeof fenceDevices> =>
-  fenceDevices(configuration, fromConfiguration(configuration));
-
 const usesWatchdog = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'fencing-watchdog-timeout') !== 0;
 
 /** These come before the node joins, because the loss of a member that cannot be fenced blocks all recovery. */
 function fenceDeviceSteps({ node, configuration }: MemberChange, isReplacement: boolean): readonly string[] {
   if (!clusterOption(configuration, 'fencing-enabled')) return [];
-  const devices = devicesIn(configuration);
+  const devices = configuredDevices(configuration);
   const own = devices.filter(({ parameters }) => isFenceHost(parameters, node)).map(({ id }) => id);
   const check = 'systole stonith verify';
   if (own.length === 0)
@@ -82,7 +80,7 @@ function fenceDeviceSteps({ node, configuration }: MemberChange, isReplacement: 
 export function stepsAfterRemoval(change: MemberChange): string[] {
   const { node, settings, configuration } = change;
   // A device without a host list matches every name, including the empty one.
-  const devices = devicesIn(configuration).filter(
+  const devices = configuredDevices(configuration).filter(
     ({ parameters }) => isFenceHost(parameters, node) && !isFenceHost(parameters, ''),
   );
   const isShared = ({ parameters }: (typeof devices)[number]): boolean =>
@@ -101,7 +99,7 @@ export function stepsAfterRemoval(change: MemberChange): string[] {
 function pairSteps({ pair, configuration }: MemberChange): readonly string[] {
   if (pair === undefined) return [];
   if (pair === 'bothNeeded') return [bothNeededStep];
-  if (usesWatchdog(configuration) && devicesIn(configuration).length === 0)
+  if (usesWatchdog(configuration) && configuredDevices(configuration).length === 0)
     return [
       'In two-node mode, a watchdog does not fence a node, so a failed node blocks recovery. Add an arbiter (systole quorum device add) or fence devices',
     ];
