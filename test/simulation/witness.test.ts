@@ -48,6 +48,29 @@ describe.for(['disk', 'http'] as const)('a witness: %s', (witness) => {
     expect(untilQuiet.some((line) => line.includes(`web${3 - node}: started →`))).toBe(false);
   });
 
+  test.for([1, 2])('lets the survivor keep quorum if requests fail briefly when node %i dies', (node) => {
+    // The later failures overlap the claim of the node without the tie-breaker's head start.
+    for (const failsAfter of [0, 0.5, 1]) {
+      const faults = plan(
+        [
+          [later, { kind: 'power', node, forMs: 20_000 }],
+          [
+            later + failsAfter,
+            { kind: 'witness', fault: { kind: 'fails' }, forMs: witness === 'http' && failsAfter === 1 ? 2000 : 600 },
+          ],
+          [later + 8, { kind: 'replay' }],
+        ],
+        { ...two, noQuorumPolicy: 'stop' },
+      );
+      const { violation, transcript } = run(faults, shipped);
+
+      expect(violation).toBeUndefined();
+      expect(transcript.lines(later * 1000, (later + 8) * 1000).filter((line) => line.includes('quorum lost'))).toEqual(
+        [],
+      );
+    }
+  });
+
   test.for(['leave', 'power'] as const)('lets n2 keep quorum after a %s of n1, which has just run alone', (kind) => {
     const faults = plan(
       [

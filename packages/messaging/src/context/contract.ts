@@ -146,6 +146,8 @@ export type EngineInput =
        * one.
        */
       readonly mustExceed?: number;
+      /** For `wait`: until when the vote is worth waiting for. Such a verdict changes nothing else. */
+      readonly expectedBy?: number;
     }
   /** The operator changed the quorum memory (`quorum proceed`, `quorum force`), so quorum must be re-evaluated. */
   | { readonly type: 'quorumMemory'; readonly memory: QuorumMemory }

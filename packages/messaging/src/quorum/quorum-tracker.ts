@@ -26,7 +26,8 @@ const exclusiveAfter = (leaseMs: number): number => Math.ceil(1.01 * leaseMs) + 
  * How long a new view that depends on the device's vote waits for it before quorum counts as lost. An arbiter learns of
  * the view immediately, but waits up to 1.5 s for voters that it has not heard from, and denies the vote while the last
  * reports of departed nodes still support the previous view. Without this wait, every failover in a two-node cluster
- * with an arbiter would stop and restart resources. `withoutQuorumMs` in package `stonith` must be longer.
+ * with an arbiter would stop and restart resources. `withoutQuorumMs` in package `stonith` must be longer. An HTTP
+ * witness extends the wait while its vote is free, because a claim takes several slow requests.
  */
 const deviceWaitMs = 2000;
 
@@ -50,6 +51,7 @@ export class QuorumTracker {
   #deviceUntil = never;
   #deviceView: ViewTag = noView;
   #deviceExclusiveMs = 0;
+  #deviceExpectedBy = never;
   /** The device has recorded that only this view's members have the newest state, or does not track that. */
   #isNoted = false;
   /** The last view whose state the application has stored. */
@@ -193,6 +195,7 @@ export class QuorumTracker {
     this.#view = view;
     this.#isNoted = false;
     this.#newestOn = undefined;
+    this.#deviceExpectedBy = never;
     this.#reports = reports;
     this.#activeSince = this.#context.now;
     this.#frozen = false;
@@ -266,6 +269,11 @@ export class QuorumTracker {
 
   deviceVerdict(input: Extract<EngineInput, { type: 'deviceVerdict' }>): void {
     if (this.#view === undefined || !sameTag(input.view, this.#view.tag)) return;
+    if (input.expectedBy !== undefined) {
+      if (this.#state.state !== 'uncertain') return;
+      this.#deviceExpectedBy = input.expectedBy;
+      return this.evaluate();
+    }
     const wasNewestOn = this.#newestOn?.join();
     this.#newestOn = input.newestOn;
     if (input.vote === 'grant')
@@ -372,7 +380,7 @@ export class QuorumTracker {
     if (this.#decidedWithDevice !== this.#deviceGranted) return this.#decide();
     if (!decision.ok) {
       this.#leaseEnds = this.#deviceGranted ? this.#deviceUntil : forever;
-      const waitsUntil = this.#activeSince + deviceWaitMs;
+      const waitsUntil = Math.max(this.#activeSince + deviceWaitMs, this.#deviceExpectedBy);
       if (this.#isDeviceNeeded && this.#context.now < waitsUntil) {
         this.#leaseEnds = Math.min(this.#leaseEnds, waitsUntil);
         return this.#becomeUncertain(view, `${decision.reason}; waiting for the device`);

@@ -109,8 +109,8 @@ export class WitnessConnection<Request extends object, Answer> {
     return this.#core.step(input, now).flatMap((effect): WitnessConnectionEffect<Request>[] => {
       if (!isVerdict(effect)) return [{ type: 'ask', request: effect }];
       const { reason, ...verdict } = effect;
-      const isNewReason = reason !== this.#lastReason;
-      this.#lastReason = reason;
+      const isNewReason = reason !== this.#lastReason && verdict.expectedBy === undefined;
+      if (isNewReason) this.#lastReason = reason;
       return [
         { ...verdict, leaseUntil: instant(verdict.leaseUntil) },
         ...(isNewReason ? [{ type: 'told', vote: verdict.vote, reason } as const] : []),

@@ -61,6 +61,8 @@ export interface WitnessVerdict {
   readonly newestOn?: readonly NodeId[];
   /** For `wait`: the same members may proceed once they form a view with a number above this. */
   readonly mustExceed?: number;
+  /** For `wait`: until when the vote is worth waiting for. Such a verdict changes nothing else. */
+  readonly expectedBy?: number;
 }
 
 /** When two halves race for the vote, the half with the tie-breaker node gets this head start. */
@@ -71,7 +73,7 @@ export const CLOCK_MARGIN = 1.2;
 const NEW_VIEW_MS = 2000;
 const NEW_VIEW_POLL_MS = 250;
 
-/** The delay until the next read while a view is denied the vote. */
+/** The delay until the next read while a view is denied the vote, or cannot read it. */
 export const pollWhileDeniedMs = (viewAgeMs: number, intervalMs: number): number =>
   viewAgeMs < NEW_VIEW_MS ? NEW_VIEW_POLL_MS : intervalMs;
 

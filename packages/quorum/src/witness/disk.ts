@@ -180,7 +180,10 @@ export class DiskWitness {
         this.#problem = input.problem;
         this.#checks.failed({ kind: 'failed', problem: input.problem }, now);
         this.#step = 'poll';
-        return this.#wait(now, DISK_INTERVAL_MS);
+        return this.#wait(
+          now,
+          this.#view?.isNeeded === true ? pollWhileDeniedMs(now - this.#viewSince, DISK_INTERVAL_MS) : DISK_INTERVAL_MS,
+        );
     }
   }
 

@@ -63,6 +63,15 @@ import {
 
 const HTTP_LEASE_MS = 15_000;
 const HTTP_INTERVAL_MS = 3000;
+/**
+ * How long a new view may wait for a vote that is free: the tie-breaker's head start, and two claims of three slow
+ * requests each. It leaves time to stop resources before a watchdog of 5 s expires.
+ */
+const CLAIM_WAIT_MS = 4000;
+/** The delay after a failed request during that wait. */
+const CLAIM_RETRY_MS = 100;
+
+const requesting = "requesting the witness's vote";
 
 export type HttpInput = WitnessView | HttpAnswer | { readonly type: 'tick' };
 export type HttpEffect = HttpRequest | WitnessVerdict;
@@ -146,8 +155,10 @@ export class HttpWitness {
     const claim = this.#claim;
     this.#claim = undefined;
     switch (answer.type) {
-      case 'read':
-        return this.#read(answer.etag, answer.body, now);
+      case 'read': {
+        const effects = this.#read(answer.etag, answer.body, now);
+        return [...this.#outlook(now), ...effects];
+      }
       case 'written':
         // After a note, further members may have stored the CIB.
         return claim === undefined ? this.#wait(now, 0) : this.#claimed(claim, answer.etag, now);
@@ -155,9 +166,30 @@ export class HttpWitness {
         return claim?.etag === undefined ? this.#wait(now, 0) : this.#hold(claim, claim.etag, now);
       case 'failed':
         this.#problem = answer.problem;
+        if (this.#awaitsVote(now)) return this.#wait(now, CLAIM_RETRY_MS);
         this.#checks.failed({ kind: 'failed', problem: answer.problem }, now);
         return this.#wait(now, HTTP_INTERVAL_MS);
     }
+  }
+
+  /** Whether a new view needs the vote, and would lose quorum if it took much longer. */
+  #awaitsVote(now: number): boolean {
+    return this.#view?.isNeeded === true && now < this.#viewSince + CLAIM_WAIT_MS && !this.#isHeldBy(this.#view, now);
+  }
+
+  /** After a read, extends the view's wait if it can expect the vote. A node that is cut off gets no extension. */
+  #outlook(now: number): readonly HttpEffect[] {
+    const view = this.#view;
+    if (view?.active !== true || !this.#awaitsVote(now)) return [];
+    const holder = this.#seen?.record?.view;
+    const isExpected =
+      (this.#problem ?? this.problem) === undefined &&
+      startAfterMs(view, this.#options.device) !== undefined &&
+      mayKnowNewest(this.#newest, view) &&
+      (this.#takenMs === 0 || (holder !== undefined && sameView(holder, view.view)));
+    return [
+      { ...verdictFor(view, 'wait', requesting), expectedBy: this.#viewSince + (isExpected ? CLAIM_WAIT_MS : 0) },
+    ];
   }
 
   #begin(now: number): readonly HttpEffect[] {
@@ -339,7 +371,7 @@ export class HttpWitness {
       return [verdictFor(view, 'deny', 'this partition has fewer than half of the votes')];
     if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
     if (unusable !== undefined) return [verdictFor(view, 'wait', unusable)];
-    if (this.#takenMs === 0) return [verdictFor(view, 'wait', "requesting the witness's vote")];
+    if (this.#takenMs === 0) return [verdictFor(view, 'wait', requesting)];
     const members = this.#seen?.record?.members ?? [];
     return [verdictFor(view, 'deny', `the witness votes for the partition with node ${members.join(', ')}`)];
   }
