@@ -319,7 +319,7 @@ export const configurationSchema = Type.Object(
     ),
     environment_file: optional(
       text,
-      'File of `NAME=value` lines for agents, fence agents, alert agents and webhooks, such as `https_proxy`, `SSL_CERT_FILE` or cloud credentials. Values may be quoted, and are not expanded. Give it mode 0600 if it holds secrets. `systole takeover begin` creates it from the environment files of Pacemaker and sbd.',
+      'File of `NAME=value` lines for agents, fence agents, alert agents, webhooks and HTTP witnesses, such as `https_proxy`, `SSL_CERT_FILE` or cloud credentials. Values may be quoted, and are not expanded. Give it mode 0600 if it holds secrets. `systole takeover begin` creates it from the environment files of Pacemaker and sbd.',
     ),
     api: optional(api, 'Access to the daemon from this machine.'),
     console: optional(webConsole, 'The web console. `systole console enable` writes this section.'),

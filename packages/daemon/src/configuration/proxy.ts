@@ -27,6 +27,20 @@ export function readProxy(protocol: 'http' | 'https', environment: Environment):
     : fail(`${name} is not an HTTP proxy; write ${name}=http://HOST:PORT`);
 }
 
+/** Whether requests to the URL are meant to use a proxy. */
+export const hasProxy = (url: URL, environment: Environment): boolean =>
+  valueOf(environment, `${protocolOf(url)}_proxy`) !== '' && !bypassesProxy(url, environment);
+
+const protocolOf = (url: URL): 'http' | 'https' => (url.protocol === 'https:' ? 'https' : 'http');
+
+/** The options of an HTTP agent for requests to the URL. @throws if the proxy setting is invalid. */
+export function proxyOptions(url: URL, environment: Environment): { readonly proxyEnv?: Environment } {
+  if (!hasProxy(url, environment)) return {};
+  const proxy = readProxy(protocolOf(url), environment);
+  if (!proxy.ok) throw new Error(`environment_file: ${proxy.error}`);
+  return { proxyEnv: { [`${protocolOf(url)}_proxy`]: proxy.value?.href } };
+}
+
 /** Whether `no_proxy` names the URL's host: by itself, with its port, by its domain, or by its network. */
 export function bypassesProxy(url: URL, environment: Environment): boolean {
   const host = url.hostname.replaceAll(/^\[|\]$|\.$/gu, '');

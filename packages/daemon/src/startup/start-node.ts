@@ -152,7 +152,11 @@ export async function startNode(
         later.daemon?.fail(String(error));
       },
     },
-    (current) => quorumDeviceOptions({ wireName: configuration.wireName, quorum: networkFile.quorum }, current),
+    (current) =>
+      quorumDeviceOptions(
+        { wireName: configuration.wireName, quorum: networkFile.quorum, environment: networkFile.witnessEnvironment },
+        current,
+      ),
   );
   hostNames.follow((addresses) => messaging.useAddresses(addresses));
   const { calls: events, problem: whyPolling } = await kernelEvents();

@@ -6,7 +6,7 @@ import { Agent as PlainAgent, type IncomingMessage, request as requestPlain } fr
 import { Agent as SecureAgent, request as requestSecure } from 'node:https';
 import process from 'node:process';
 import { isWebhookFormat } from '@systole/api/webhook-formats';
-import { bypassesProxy, readProxy } from '../../configuration/proxy.ts';
+import { proxyOptions } from '../../configuration/proxy.ts';
 import type { AlertJob } from './job.ts';
 import { webhookBodies } from './webhook-bodies.ts';
 
@@ -35,16 +35,8 @@ export async function sendWebhook(job: AlertJob): Promise<void> {
   const format = settings.get('format') ?? 'json';
   // `verify` reports an unknown format. An alert in the default format is better than none.
   const bodies = webhookBodies[isWebhookFormat(format) ? format : 'json'](job);
-  const agent = agentFor(url);
+  const agent = new (url.protocol === 'https:' ? SecureAgent : PlainAgent)(proxyOptions(url, process.env));
   for (const body of bodies) await post(url, JSON.stringify(body), agent, settings);
-}
-
-function agentFor(url: URL): PlainAgent {
-  const [protocol, Agent] =
-    url.protocol === 'https:' ? (['https', SecureAgent] as const) : (['http', PlainAgent] as const);
-  const proxy = bypassesProxy(url, process.env) ? undefined : readProxy(protocol, process.env);
-  if (proxy?.ok === false) throw new Error(`environment_file: ${proxy.error}`);
-  return new Agent(proxy?.value === undefined ? {} : { proxyEnv: { [`${protocol}_proxy`]: proxy.value.href } });
 }
 
 async function post(url: URL, body: string, agent: PlainAgent, settings: AlertJob['settings']): Promise<void> {

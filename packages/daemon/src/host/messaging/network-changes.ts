@@ -43,6 +43,8 @@ export class NetworkFile {
   peerHosts: readonly string[];
   /** The quorum section that is in effect. */
   quorum: DaemonConfiguration['quorum'];
+  /** The variables of `environment_file` when the daemon started, or when the witness was added. */
+  witnessEnvironment: DaemonConfiguration['environment'];
   /** The cluster-wide settings that are in effect, as written. */
   shared: SharedSettings;
 
@@ -53,6 +55,7 @@ export class NetworkFile {
     this.#links = sockets;
     this.peerHosts = peerHostsOf(links);
     this.quorum = configuration.quorum;
+    this.witnessEnvironment = configuration.environment;
     this.shared = this.#sharedOf(configuration);
     this.#parts = parts;
   }
@@ -106,6 +109,7 @@ export class NetworkFile {
   async #takeEffect(configuration: DaemonConfiguration, change: FileEdit, takesQuorum: boolean): Promise<Outcome> {
     this.#clusterName = configuration.cluster;
     if (change.type === 'rename') return {};
+    if (this.quorum.device === undefined) this.witnessEnvironment = configuration.environment;
     if (takesQuorum) this.quorum = configuration.quorum;
     const quorum = takesQuorum ? { quorum: quorumSettings(this) } : {};
     if (change.type === 'setQuorum') return quorum;
@@ -136,7 +140,10 @@ export class NetworkFile {
   async #check(change: FileEdit): Promise<Outcome> {
     const result = await this.#file.check(change);
     if (!result.ok) return { problem: result.error };
-    const problem = this.#addsDevice(change) || isWitnessTest(change) ? await witnessProblem(result.value) : undefined;
+    const settings = this.#addsDevice(change)
+      ? result.value
+      : { ...result.value, environment: this.witnessEnvironment };
+    const problem = this.#addsDevice(change) || isWitnessTest(change) ? await witnessProblem(settings) : undefined;
     if (problem !== undefined) return { problem };
     if (affectsQuorum(change)) return { quorum: quorumSettings(result.value) };
     const missing = preparedLinks(result.value).sockets.find(

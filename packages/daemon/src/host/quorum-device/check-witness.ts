@@ -15,7 +15,7 @@ import type { DiskThreadData, DiskThreadRequest } from './disk-thread.ts';
 import { type HttpWitnessAddress, HttpWitnessClient } from './http-client.ts';
 import { httpWitnessAddress } from './quorum-settings.ts';
 
-type Settings = Pick<DaemonConfiguration, 'quorum' | 'wireName' | 'node' | 'nodes'>;
+type Settings = Pick<DaemonConfiguration, 'quorum' | 'wireName' | 'node' | 'nodes' | 'environment'>;
 
 /** All nodes check at the same time. One whose write conflicts with another's backs off, and tries again this long. */
 const conflictsForMs = 10_000;
@@ -28,7 +28,7 @@ const diskPollMs = 200;
 export async function witnessProblem(settings: Settings): Promise<string | undefined> {
   const { device } = settings.quorum;
   if (device?.disk !== undefined) return onDisk(device.disk, settings, (ask) => ask({ type: 'check' }));
-  const address = device && httpWitnessAddress(device);
+  const address = device && httpWitnessAddress(device, settings.environment);
   return address && explained(address.url, await httpProblem(address, settings.wireName));
 }
 

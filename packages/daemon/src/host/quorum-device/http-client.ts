@@ -3,6 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorText } from '@systole/linux/system/error-text';
 import type { HttpAnswer, HttpRequest } from '@systole/node';
+import { hasProxy } from '../../configuration/proxy.ts';
+import { HttpAgents, type Route } from './http-agents.ts';
 import { type Authorize, requestWitness, type WitnessResponse } from './http-request.ts';
 import { parseS3Credentials, signedHeaders } from './s3-signature.ts';
 
@@ -12,6 +14,8 @@ export interface HttpWitnessAddress {
   /** The file with the bearer token. */
   readonly tokenFile?: string | undefined;
   readonly s3CredentialsFile?: string | undefined;
+  /** The variables of `environment_file`. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 /** The request timeout is a third of the lease, which leaves time for two more attempts. */
@@ -19,21 +23,50 @@ const requestMs = 5000;
 /** If reading the credentials takes longer, the previous ones are used. */
 const credentialsWaitMs = 200;
 
+const unknownAuthority = /SELF_SIGNED_CERT|UNABLE_TO_(?:GET_ISSUER_CERT|VERIFY_LEAF)/u;
+
 export class HttpWitnessClient {
   readonly #address: HttpWitnessAddress;
+  readonly #agents: HttpAgents;
+  /** The route on which the witness first responded. */
+  #route: Route | undefined;
   #credentials: string | undefined;
   #reading: Promise<string> | undefined;
 
   constructor(address: HttpWitnessAddress) {
     this.#address = address;
+    this.#agents = new HttpAgents(address.environment ?? {});
   }
 
-  /** Never rejects. */
+  /**
+   * Never rejects. A proxy that was configured for agents may not reach a witness on the local network, so a direct
+   * connection is tried if the first read through it fails.
+   */
   async request(request: HttpRequest): Promise<HttpAnswer> {
+    if (this.#route !== undefined) return await this.#requestBy(this.#route, request);
+    const url = URL.parse(this.#address.url);
+    const isProxied = url !== null && hasProxy(url, this.#address.environment ?? {});
+    const problems: string[] = [];
+    for (const route of isProxied ? (['proxy', 'direct'] as const) : (['direct'] as const)) {
+      const answer = await this.#requestBy(route, request);
+      if (answer.type !== 'failed') {
+        this.#route = route;
+        return answer;
+      }
+      problems.push(answer.problem);
+    }
+    return { type: 'failed', problem: problems.join('; without the proxy: ') };
+  }
+
+  async #requestBy(route: Route, request: HttpRequest): Promise<HttpAnswer> {
     const signal = AbortSignal.timeout(requestMs);
     try {
       const url = new URL(this.#address.url);
-      const common = { signal, authorize: await this.#authorization() };
+      const common = {
+        signal,
+        agentFor: (to: URL) => this.#agents.agentFor(to, route),
+        authorize: await this.#authorization(),
+      };
       if (request.type === 'get')
         return readAnswer(
           await requestWitness(url, { ...common, method: 'GET', headers: { 'cache-control': 'no-cache' } }),
@@ -43,6 +76,12 @@ export class HttpWitnessClient {
       return writeAnswer(await requestWitness(url, { ...common, method: 'PUT', headers, body: request.body }));
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
+      if (unknownAuthority.test(code ?? '')) {
+        this.#agents.reloadTrust();
+        const fix =
+          "add its certificate authority to the system's trust store, or set SSL_CERT_FILE in environment_file";
+        return { type: 'failed', problem: `the server's certificate is not trusted (${code}); ${fix}` };
+      }
       const problem = signal.aborted ? `timeout after ${requestMs / 1000} s` : message || String(code);
       return { type: 'failed', problem };
     }

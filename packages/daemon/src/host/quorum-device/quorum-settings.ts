@@ -44,16 +44,15 @@ function deviceSettings(written: WrittenDevice): DeviceSettings {
   };
 }
 
-export const httpWitnessAddress = ({
-  http,
-  http_token,
-  s3_credentials,
-}: WrittenDevice): HttpWitnessAddress | undefined =>
-  http === undefined ? undefined : { url: http, tokenFile: http_token, s3CredentialsFile: s3_credentials };
+export const httpWitnessAddress = (
+  { http, http_token, s3_credentials }: WrittenDevice,
+  environment: DaemonConfiguration['environment'],
+): HttpWitnessAddress | undefined =>
+  http === undefined ? undefined : { url: http, tokenFile: http_token, s3CredentialsFile: s3_credentials, environment };
 
 /** The options with which the messaging thread reaches the quorum device, if one is configured. */
 export function quorumDeviceOptions(
-  configuration: Pick<DaemonConfiguration, 'quorum' | 'wireName'>,
+  configuration: Pick<DaemonConfiguration, 'quorum' | 'wireName' | 'environment'>,
   setup: MessagingSetup,
 ): QuorumDeviceOptions | undefined {
   const { device: written } = configuration.quorum;
@@ -66,7 +65,7 @@ export function quorumDeviceOptions(
   };
   const { disk, arbiter = [], heuristics = [] } = written;
   if (disk !== undefined) return { kind: 'disk', ...common, path: disk, names: setup.names };
-  const address = httpWitnessAddress(written);
+  const address = httpWitnessAddress(written, configuration.environment);
   if (address !== undefined) return { kind: 'http', ...common, ...address };
   return {
     kind: 'arbiter',

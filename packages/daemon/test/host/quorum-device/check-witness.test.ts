@@ -21,6 +21,7 @@ function file(name: string, content: string | Uint8Array): string {
 
 const settings = (device: NonNullable<DaemonConfiguration['quorum']['device']>, node = 'n1', wireName = 'demo') => ({
   quorum: { device },
+  environment: {},
   wireName,
   node,
   nodes: ['n1', 'n2'],
