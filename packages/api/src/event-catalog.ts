@@ -57,6 +57,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'fencing.distrusted':
     'A node kept running after a device reported that it was fenced. The device is no longer used for it.',
   'fencing.failed': 'Fencing failed.',
+  'fencing.late': 'A distrusted device reset its node shortly after reporting success, and is used again.',
   'fencing.ok': 'Fencing succeeded.',
   'fencing.pending': 'Fencing is in progress.',
   'fencing.poweredOn': 'A fenced node was powered on again.',

@@ -106,6 +106,27 @@ describe('a device whose target returns without a reboot', () => {
     expect(unusable()).toBe(0);
   });
 
+  test.for([
+    ['reboots 6 s later', { afterMs: 6000, reboots: true, isConfirmed: false }, 0],
+    ['reboots a minute later', { afterMs: 60_000, reboots: true, isConfirmed: false }, 1],
+    ['is only disconnected again', { afterMs: 6000, reboots: false, isConfirmed: false }, 1],
+    ['is reset by an operator', { afterMs: 6000, reboots: true, isConfirmed: true }, 1],
+  ] as const)('is used again only if it was slow: the node %s', ([, { afterMs, reboots, isConfirmed }, unusable]) => {
+    const fencers = cluster(first);
+    fenceUnreachable(fencers);
+    rejoin(fencers);
+    fencers.runFor(afterMs);
+    fenceUnreachable(fencers);
+    if (isConfirmed) fencers.give('beta', { type: 'confirmDown', requestId: 'c', target: 'gamma', by: 'root' });
+    if (reboots) fencers.reboot('gamma');
+    fencers.devices(first);
+    rejoin(fencers);
+    for (const name of all) {
+      expect(fencers.fencer(name).assessment().unusable).toHaveLength(unusable);
+      expect(fencers.fencer(name).assessment().proofs).toEqual([]);
+    }
+  });
+
   test('is not distrusted if it cuts off storage instead of power', () => {
     const fencers = cluster(device('disks', 'fence_fabric', { pcmk_host_list: 'gamma' }));
     fenceUnreachable(fencers);

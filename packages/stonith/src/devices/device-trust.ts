@@ -5,6 +5,9 @@
  * receives the claim when it is next a member, and compares it with its own boot. A new boot proves the device. The same
  * boot shows that the target was running after the report, so the device is no longer used for it. Neither conclusion
  * depends on a clock or on the order of events on different nodes.
+ *
+ * A device may also report success before it acts. If its target reboots shortly afterwards for no other known reason,
+ * the device is used again, but is not proven.
  */
 import { isFenceHost, md5 } from '@systole/cib';
 import { byCodeUnit, idMaker, type Instant, sameName, sortedEntries } from '@systole/kernel';
@@ -24,6 +27,9 @@ import { levelsFor } from './topology.ts';
 
 /** How long after a device's success another node's loss may still be due to it: the longest detection time. */
 const bystanderMs = 10_000;
+
+/** How long after a device's success the loss of its target may still be its delayed effect. */
+const lateEffectMs = 30_000;
 
 /** The facts at the start of a fencing that a claim is based on. */
 export interface Snapshot {
@@ -50,6 +56,10 @@ export class DeviceTrust {
   readonly #boots = new Map<string, string>();
   /** When this node made its own claims, by key. */
   readonly #claimedAt = new Map<string, Instant>();
+  /** The keys of this node's claims during which no other node was lost. */
+  readonly #undisputed = new Set<string>();
+  /** For distrusted devices whose target was lost soon after the claim: how many milliseconds after it, by key. */
+  readonly #lostAfterMs = new Map<string, number>();
   #unusable: readonly UnusableDevice[] | undefined;
 
   constructor(context: FencerContext, catalog: Catalog) {
@@ -132,7 +142,27 @@ export class DeviceTrust {
   }
 
   noteBoot(node: string, boot: string | undefined): void {
-    if (boot !== undefined) this.#boots.set(node.toLowerCase(), boot);
+    if (boot === undefined) return;
+    this.#boots.set(node.toLowerCase(), boot);
+    for (const [key, lateMs] of this.#lostAfterMs) {
+      const record = this.#records.get(key);
+      if (record === undefined || !sameName(record.target, node)) continue;
+      this.#lostAfterMs.delete(key);
+      if (boot !== record.boot) this.#acceptLateEffect(record, lateMs);
+    }
+  }
+
+  #acceptLateEffect({ target, device, at }: DeviceRecord, lateMs: number): void {
+    const wasFencedOtherwise = this.#context.history
+      .list()
+      .some(
+        ({ target: node, state, devices, endedAt = at }) =>
+          sameName(node, target) && state === 'ok' && endedAt >= at && !devices.includes(device),
+      );
+    if (wasFencedOtherwise || !this.reinstate(target, device)) return;
+    const seconds = Math.ceil(lateMs / 1000);
+    const text = `${device} is used for ${target} again: it apparently reset the node up to ${seconds} s after reporting success. Resources can run twice during that time, so increase the agent's power_wait by ${seconds}`;
+    this.#context.emit({ type: 'report', level: 'warn', event: 'fencing.late', text, fields: { target, device } });
   }
 
   snapshot(target: string): Snapshot {
@@ -154,6 +184,8 @@ export class DeviceTrust {
       const { serial = 0, digest, provenAt } = this.#records.get(key) ?? {};
       const proof = provenAt !== undefined && digest === facts.digest ? { provenAt } : {};
       this.#claimedAt.set(key, this.#context.now);
+      if (hasLostOther) this.#undisputed.delete(key);
+      else this.#undisputed.add(key);
       return [{ target, device, serial: serial + 1, state, boot, at, ...facts, ...proof }];
     });
     this.#publish(claims);
@@ -162,6 +194,7 @@ export class DeviceTrust {
 
   membersChanged(joined: readonly string[], left: readonly string[]): void {
     for (const name of joined) this.#boots.delete(name.toLowerCase());
+    if (left.length > 0) this.#noteLoss(left);
     const doubted = [...this.#records].filter(
       ([key, { state, target }]) =>
         state === 'claimed' &&
@@ -169,6 +202,15 @@ export class DeviceTrust {
         left.some((name) => !sameName(name, target)),
     );
     this.#publish(doubted.map(([, record]) => ({ ...record, state: 'doubted' })));
+  }
+
+  #noteLoss(left: readonly string[]): void {
+    for (const [key, { target, state }] of this.#records) {
+      const sinceMs = this.#context.now - (this.#claimedAt.get(key) ?? Number.NEGATIVE_INFINITY);
+      if (left.some((name) => !sameName(name, target))) this.#undisputed.delete(key);
+      if (state === 'distrusted' && this.#undisputed.has(key) && sinceMs < lateEffectMs)
+        this.#lostAfterMs.set(key, sinceMs);
+    }
   }
 
   merge(records: readonly DeviceRecord[]): void {
