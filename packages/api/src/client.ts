@@ -186,7 +186,7 @@ export class Client {
     readonly targets?: readonly string[];
     readonly isOn?: boolean;
   }> {
-    return this.#post(routes.device, request, 180_000);
+    return this.#post(routes.device, request, fenceTimeoutMs);
   }
 
   trustDevice(request: TrustDeviceRequest): Promise<{ readonly wasDistrusted: boolean }> {
@@ -194,7 +194,7 @@ export class Client {
   }
 
   devices(target: string): Promise<{ readonly devices: readonly string[] } & Partial<FencingMeans>> {
-    return this.#get(`${routes.devices}?target=${encodeURIComponent(target)}`);
+    return this.#get(`${routes.devices}?target=${encodeURIComponent(target)}`, fenceTimeoutMs);
   }
 
   messaging(): Promise<Readonly<Record<string, unknown>>> {

@@ -1,4 +1,5 @@
 /** Fencing routes: requests, device queries and the history. */
+import { type Cib, clusterOption } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import {
   type ConfirmRequest,
@@ -11,7 +12,9 @@ import { fencingRows } from '@systole/status/fencing-rows';
 import type { Backend } from '../request/backend.ts';
 import { answerWith, type App, readers, refuse, withBody } from '../request/respond.ts';
 
-const deviceTimeoutMs = 60_000;
+/** A device that is allowed more time for fencing also gets it for a query. */
+const deviceTimeoutMs = ({ configuration }: Cib): number =>
+  Math.max(60_000, clusterOption(configuration, 'fencing-timeout'));
 
 export function fencingRoutes(app: App, backend: Backend): void {
   const { node } = backend;
@@ -26,7 +29,7 @@ export function fencingRoutes(app: App, backend: Backend): void {
     ),
   );
   app.post(routes.device, (context) =>
-    withBody<DeviceRequest>(context, 'device', ({ timeoutMs = deviceTimeoutMs, ...request }, access) =>
+    withBody<DeviceRequest>(context, 'device', ({ timeoutMs = deviceTimeoutMs(node.cib), ...request }, access) =>
       access.request({ type: 'askDevice', timeoutMs, ...request }),
     ),
   );
