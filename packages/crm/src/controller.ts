@@ -12,6 +12,7 @@ import { byCodeUnit, type Instant, type QueueUsage, StepContext, type Subsystem,
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
+  checksFenceDevices,
   checksStandbys,
   knowsBundles,
   changesQuorumOnline,
@@ -252,6 +253,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get tracksLinks(): boolean {
     return this.#agreement.commonFeatureSet >= tracksLinks;
+  }
+
+  get checksFenceDevices(): boolean {
+    return this.#agreement.commonFeatureSet >= checksFenceDevices;
   }
 
   get checksStandbys(): boolean {

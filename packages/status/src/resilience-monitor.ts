@@ -14,6 +14,7 @@ import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
 import { type Arrival, arrivalsIn, type Planner, previewResilience } from './resilience-preview.ts';
 import { withCurrentOutages } from './resilience/current-outages.ts';
+import { type FenceCheck, pendingFenceChecks } from './resilience/fence-checks.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import { fencingEvidence } from './resilience/fencing-proofs.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
@@ -41,6 +42,9 @@ const retryMs = 60_000;
 const previewMs = 3000;
 /** The part of that time that is reserved for checking whether a weak point is new. */
 const comparisonMs = 600;
+/** How long a request waits for fence devices that are being checked, from when that was first noticed. */
+const fenceCheckWaitMs = { background: 3000, wait: 40_000 };
+const fenceCheckPollMs = 100;
 
 export interface ResilienceParts {
   readonly sources: Pick<StatusSources, 'node' | 'answers' | 'now' | 'wall' | 'timeZone' | 'isQuorum'>;
@@ -62,6 +66,8 @@ const isSmall = ({ cib, report }: LossFacts): boolean =>
 export class ResilienceMonitor {
   readonly #parts: ResilienceParts;
   #analysis: Analysis | undefined;
+  /** When each pending check of a fence device was first noticed, by check id. */
+  #pendingSince = new Map<string, number>();
   /** The background analysis waits for this, because an operator is waiting for the preview. */
   #previews: Promise<unknown> = Promise.resolve();
 
@@ -71,17 +77,42 @@ export class ResilienceMonitor {
 
   /** `background`: do not wait for the placement of a large cluster. */
   async current(mode: 'wait' | 'background'): Promise<Resilience> {
-    const report = await this.#parts.report();
+    const { report, pending } = await this.#awaitFenceChecks(fenceCheckWaitMs[mode]);
     const { cib } = this.#parts.sources.node;
     const problems = standbyProblems(cib, report.nodes);
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
     const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
+    const result = withCurrentOutages(await this.#analyze(report, mode), report);
+    const unchecked = pending && `fence device ${pending.device.id} is still being queried about ${pending.target}`;
     return {
-      ...withCurrentOutages(await this.#analyze(report, mode), report),
+      ...(result.state === 'resilient' && unchecked !== undefined
+        ? { ...unknownResilience(unchecked), losses: result.losses }
+        : result),
       ...(fencing === undefined ? {} : { fencing }),
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
     };
+  }
+
+  /** Returns the current report, and a check that has not finished within the limit, if any. */
+  async #awaitFenceChecks(limitMs: number): Promise<{ report: StatusReport; pending: FenceCheck | undefined }> {
+    const { node, now } = this.#parts.sources;
+    const begin = now();
+    for (;;) {
+      const report = await this.#parts.report();
+      const isChecking =
+        node.controller.checksFenceDevices &&
+        report.quorate &&
+        report.transition.state === 'idle' &&
+        !report.nodes.some(({ unclean }) => unclean === true);
+      const all = isChecking ? pendingFenceChecks(this.#factsOf(node.cib, report)) : [];
+      this.#pendingSince = new Map(all.map(({ id }) => [id, this.#pendingSince.get(id) ?? now()]));
+      if (all.length === 0 || now() >= Math.min(begin, ...this.#pendingSince.values()) + limitMs)
+        return { report, pending: all[0] };
+      await new Promise((resolve) => {
+        setTimeout(resolve, fenceCheckPollMs);
+      });
+    }
   }
 
   async #analyze(report: StatusReport, mode: 'wait' | 'background'): Promise<Resilience> {

@@ -59,6 +59,9 @@ export const sharesOptionReader = 10;
 /** Fencers complete each other's reboots, and record whether each device really fences its nodes. */
 export const sharesFencingRecords = 11;
 
+/** Members publish the results of querying each fence device about each of its nodes. */
+export const checksFenceDevices = 12;
+
 /** Members record the failures that get nodes fenced (`status/fencing-failures.ts`). */
 export const recordsFencingFailures = 10;
 

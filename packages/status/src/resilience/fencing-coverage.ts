@@ -6,6 +6,7 @@ import { sh } from '@systole/kernel';
 import { fenceDevices, fencerNodes } from '@systole/node';
 import { type FenceDevice, levelsFor, watchdogDevice, whyWatchdogFails } from '@systole/stonith';
 import { isSingleMachine } from '@systole/stonith/devices';
+import { fenceCheckResults } from './fence-checks.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 
@@ -22,6 +23,7 @@ export class FencingCoverage {
   /** The ids of the devices that each online member may use: a location constraint can forbid it. */
   readonly #allowed: ReadonlyMap<string, ReadonlySet<string>>;
   readonly #defects = new Map<string, Defect | undefined>();
+  #checks: ReturnType<typeof fenceCheckResults> | undefined;
   readonly devices: readonly FenceDevice[];
 
   constructor(facts: LossFacts, missing: readonly Missing[]) {
@@ -141,6 +143,16 @@ export class FencingCoverage {
         reason: `${device.agent.type} is not installed on ${listed(allowed)}`,
         fix: `install ${device.agent.type} on ${listed(allowed)}, then run: ${sh`systole resource refresh ${id}`}`,
       };
+    return this.#observedDefect(id, target, installed);
+  }
+
+  /** What the device's operations and checks have shown. `installed`: the other members that can use it. */
+  #observedDefect(id: string, target: string, installed: readonly string[]): Defect | undefined {
+    this.#checks ??= fenceCheckResults(this.#facts);
+    const result = this.#checks.find((one) => one.device.id === id && one.target === target)?.result;
+    // A result is newer than any failure, and the fencer uses a device whether or not its resource is started.
+    if (result === 'ok') return undefined;
+    const rows = this.#facts.report.resources.filter(({ rsc }) => rsc === id);
     const workingOn = rows.filter(({ failed }) => !failed).flatMap(({ nodes }) => nodes);
     const failures = this.#facts.report.failures.filter(
       ({ resource, node }) => resource === id && !workingOn.includes(node),
@@ -152,13 +164,19 @@ export class FencingCoverage {
         reason: `fence device ${id} has failed on ${listed([...new Set(failures.map(({ node }) => node))])}`,
         fix: `repair fence device ${id} (${sh`systole stonith test ${id}`}), then run: ${sh`systole resource cleanup ${id}`}`,
       };
+    const test = sh`systole stonith test ${id} status ${target}`;
+    if (result === 'off' || result === 'failed')
+      return {
+        reason: `fence device ${id} ${result === 'off' ? 'reports it as powered off, although it is online' : 'does not know it, or is not responding'}`,
+        fix: `check the address of ${id}, and the plug of ${target} in its port or pcmk_host_map: ${test}`,
+      };
     const isUnknown = [...this.#facts.readiness.values()].some(({ unknownHosts = [] }) =>
       unknownHosts.some((one) => one.device === id && one.nodes.includes(target)),
     );
-    if (!isUnknown) return undefined;
+    if (!isUnknown && result !== 'unlisted') return undefined;
     return {
       reason: `fence device ${id} does not know it`,
-      fix: `set the port of ${target} in pcmk_host_map of ${id}, and check it: ${sh`systole stonith test ${id} status ${target}`}`,
+      fix: `set the port of ${target} in pcmk_host_map of ${id}, and check it: ${test}`,
     };
   }
 

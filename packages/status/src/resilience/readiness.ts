@@ -12,7 +12,9 @@ export const readinessAttribute = '#readiness';
 export interface Readiness {
   readonly missing?: readonly MissingSoftware[];
   readonly unreadyBundles?: readonly UnreadyBundle[];
-  /** For the fence devices that run here: the nodes that they are configured for, but do not know. */
+  /** The results of this node's checks of fence devices, by check id (`fence-checks.ts`). */
+  readonly fenceChecks?: Readonly<Record<string, FenceCheckResult>>;
+  /** The nodes that a fence device does not know. Releases up to 0.4.0 publish this instead of `fenceChecks`. */
   readonly unknownHosts?: readonly { readonly device: string; readonly nodes: readonly string[] }[];
   readonly downLinks?: readonly { readonly link: number; readonly peer: string }[];
   /** Why this node cannot use the arbiter or witness. */
@@ -24,6 +26,15 @@ export interface Readiness {
   readonly outdatedUnits?: readonly string[];
   readonly isRebootRequired?: true;
 }
+
+/**
+ * - `ok`: the device has responded.
+ * - `unlisted`: it does not know the node.
+ * - `failed`: it could not report the node's power state.
+ * - `off`: it reported an online node as powered off.
+ * - `skipped`: it has no power state to report, or was always busy.
+ */
+export type FenceCheckResult = 'ok' | 'unlisted' | 'failed' | 'off' | 'skipped';
 
 export interface MissingSoftware {
   /** An agent's name, a unit or a path. */

@@ -325,6 +325,8 @@ export interface DeviceAnswered {
   readonly targets?: readonly string[];
   /** A background question was cancelled, so this says nothing about the device. */
   readonly isInterrupted?: true;
+  /** A background `status` was not run, because the device cannot report a power state. */
+  readonly isUnsupported?: true;
   readonly reason: string;
 }
 

@@ -132,14 +132,14 @@ export class Catalog {
     return known === 'asked' || known === 'none' ? undefined : known;
   }
 
-  #isBeingDescribed({ config }: DeviceState): boolean {
+  isBeingDescribed({ config }: DeviceState): boolean {
     return this.#descriptions.get(formatAgentName(config.agent)) === 'asked';
   }
 
   /** Whether this node can use the device for an action on a target. */
   capability(device: DeviceState, target: string, action: FenceAction, now: Instant): Capability {
     if (device.located === undefined || !device.config.isAllowedHere) return 'no';
-    if (this.#isBeingDescribed(device)) return 'awaitDescription';
+    if (this.isBeingDescribed(device)) return 'awaitDescription';
     const description = this.description(device);
     if (action === 'on') {
       if (!supports(description, 'on')) return 'no';

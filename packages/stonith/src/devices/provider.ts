@@ -16,7 +16,7 @@ import {
   ownTimeoutMs,
   tries,
 } from './device.ts';
-import { canSplitReboot, usesCycle } from './device-effect.ts';
+import { canSplitReboot, reportsPower, usesCycle } from './device-effect.ts';
 import { type JobRequest, type JobResult, Jobs } from './jobs.ts';
 import { fencingJob } from './orphaned-agents.ts';
 import { mustComeBack, type OfferedDevice, type Perform, type PowerAnswer, type Query } from '../contract/message.ts';
@@ -260,8 +260,15 @@ export class Provider {
       this.#context.emit({ type: 'deviceAnswered', requestId, device: id, isOk: false, reason: what });
       return;
     }
-    if (input.isBackground === true && this.powerOns.isUsing(id)) {
+    if (input.isBackground === true && (this.powerOns.isUsing(id) || this.catalog.isBeingDescribed(device))) {
       this.#interrupted(input);
+      return;
+    }
+    const description = this.catalog.description(device);
+    const hasPowerState = description !== undefined && reportsPower(device.config, description);
+    if (input.isBackground === true && action === 'status' && !hasPowerState) {
+      const reason = 'the device cannot report a power state';
+      this.#context.emit({ type: 'deviceAnswered', requestId, device: id, isOk: false, isUnsupported: true, reason });
       return;
     }
     const job = `ask/${requestId}`;

@@ -1,92 +1,132 @@
 /**
- * Asks the fence devices that run on this node whether they know the nodes that they are meant to fence. Without a host list
- * only the device can tell, and a host map may name a port that does not exist.
+ * Runs this node's checks of fence devices (`status/resilience/fence-checks.ts`). A monitor shows only that a device
+ * responds. Asking it for a node's power state also shows that it knows the node's plug.
  */
-import { isFenceHost, readHostList, readHostMap } from '@systole/cib';
-import type { Readiness } from '@systole/status/resilience/readiness';
-import type { DeviceAnswered, FenceDevice } from '@systole/stonith';
+import { readHostList, readHostMap } from '@systole/cib';
+import type { FenceCheck } from '@systole/status/resilience/fence-checks';
+import type { FenceCheckResult, Readiness } from '@systole/status/resilience/readiness';
+import type { DeviceAnswered, DevicesFound, FenceDevice } from '@systole/stonith';
 import type { Backend } from '../../http/request/backend.ts';
 
 /** Some devices allow only one session at a time, so they are asked rarely. */
 const recheckMs = 3_600_000;
-const retryMs = 30_000;
-const statusTimeoutMs = 20_000;
+/** After a bad result, the interval doubles between these bounds. The longer one also applies to a failed resource. */
+const retryMinMs = 5000;
+const retryMaxMs = 60_000;
+const queryTimeoutMs = 30_000;
+/** Monitors interrupt a query, and frequent ones could do so forever. */
+const interruptionsMax = 3;
 
-type UnknownHosts = NonNullable<Readiness['unknownHosts']>;
+interface WatchParts {
+  readonly request: Backend['request'];
+  readonly now: () => number;
+  readonly isIdle: () => boolean;
+  readonly isOnline: (node: string) => boolean;
+  readonly resultChanged: () => void;
+}
+
+interface Entry {
+  readonly check: FenceCheck;
+  result?: FenceCheckResult;
+  dueAt: number;
+  /** Consecutive attempts without a good result. */
+  attempts: number;
+  wasOnline?: boolean;
+}
 
 export class FenceHostWatch {
-  readonly #request: Backend['request'];
-  readonly #isIdle: () => boolean;
-  #key = '';
-  #validUntil = 0;
-  #isAsking = false;
-  #unknown: UnknownHosts = [];
+  readonly #parts: WatchParts;
+  readonly #busyDevices = new Set<string>();
+  #entries = new Map<string, Entry>();
 
-  constructor(request: Backend['request'], isIdle: () => boolean) {
-    this.#request = request;
-    this.#isIdle = isIdle;
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
   }
 
-  get unknown(): UnknownHosts {
-    return this.#unknown;
+  get results(): Readiness['fenceChecks'] {
+    const known = [...this.#entries].flatMap(([id, { result }]) =>
+      result === undefined ? [] : [[id, result] as const],
+    );
+    return known.length === 0 ? undefined : Object.fromEntries(known);
   }
 
-  /** Asks again if the devices or nodes have changed, or the answer is old. Returns whether it did. */
-  async update(devices: readonly FenceDevice[], nodes: readonly string[], now: number): Promise<boolean> {
-    const key = JSON.stringify([devices, nodes]);
-    if (this.#isAsking || (key === this.#key && now < this.#validUntil)) return false;
-    if (key !== this.#key) this.#unknown = [];
-    this.#isAsking = true;
+  /** Replaces the checks, and runs those that are due: concurrently, but one at a time for each device. */
+  async update(checks: readonly FenceCheck[]): Promise<void> {
+    this.#entries = new Map(
+      checks.map((check) => [check.id, this.#entries.get(check.id) ?? { check, dueAt: 0, attempts: 0 }]),
+    );
+    const byDevice = Map.groupBy(this.#entries.values(), ({ check }) => check.device.id);
+    await Promise.all([...byDevice].map(([device, entries]) => this.#checkDevice(device, entries)));
+  }
+
+  async #checkDevice(device: string, entries: readonly Entry[]): Promise<void> {
+    if (this.#busyDevices.has(device)) return;
+    this.#busyDevices.add(device);
     try {
-      const pairs: { readonly device: string; readonly node: string }[] = [];
-      for (const node of nodes) {
-        const without = this.#isIdle() ? await this.#devicesWithout(node, devices) : undefined;
-        if (without === undefined) return false;
-        pairs.push(...without.map((device) => ({ device, node })));
-      }
-      this.#unknown = [...Map.groupBy(pairs, ({ device }) => device)].map(([device, rows]) => ({
-        device,
-        nodes: rows.map(({ node }) => node),
-      }));
-      this.#key = key;
-      this.#validUntil = now + (pairs.length === 0 ? recheckMs : retryMs);
-      return true;
+      for (const entry of entries) if (this.#isDue(entry)) await this.#run(entry);
     } finally {
-      this.#isAsking = false;
+      this.#busyDevices.delete(device);
     }
   }
 
-  /** Undefined if a question was cancelled because fencing or a monitor needed the device. */
-  async #devicesWithout(target: string, devices: readonly FenceDevice[]): Promise<readonly string[] | undefined> {
-    const meant = devices.filter(({ parameters }) => isFenceHost(parameters, target));
-    const dynamic = meant.filter(isDynamic);
-    const unknown: string[] = [];
-    if (dynamic.length > 0) {
-      const answer = await this.#request({ type: 'findDevices', target });
-      const found = answer.ok ? (answer.value as { readonly devices: readonly string[] }).devices : undefined;
-      unknown.push(...dynamic.map(({ id }) => id).filter((id) => found?.includes(id) === false));
+  /** "Off" is a valid state for an offline node, and the device may just have fenced it, so both are checked again. */
+  #isDue({ check, dueAt, attempts, wasOnline }: Entry): boolean {
+    const { isIdle, isOnline, now } = this.#parts;
+    const isOutdated = isOnline(check.target) !== wasOnline && (wasOnline === false || attempts > 0);
+    return this.#entries.has(check.id) && isIdle() && (now() >= dueAt || isOutdated);
+  }
+
+  async #run(entry: Entry): Promise<void> {
+    const { now, isOnline, resultChanged } = this.#parts;
+    const { check, result: before } = entry;
+    entry.wasOnline = isOnline(check.target);
+    const answer = await this.#query(check);
+    const result = answer === 'off' && !(entry.wasOnline && isOnline(check.target)) ? 'ok' : answer;
+    const isGood = result === 'ok' || result === 'skipped';
+    entry.attempts = isGood ? 0 : entry.attempts + 1;
+    if (result === undefined && entry.attempts < interruptionsMax) return;
+    const retryMs = Math.min(retryMaxMs, retryMinMs * 2 ** (entry.attempts - 1));
+    const validMs = check.hasFailed ? retryMaxMs : recheckMs;
+    entry.dueAt = now() + (isGood ? validMs : retryMs);
+    entry.result = result ?? before ?? 'skipped';
+    if (entry.result !== before) resultChanged();
+  }
+
+  /** Undefined if the query was interrupted. */
+  async #query({ device, target, hasFailed }: FenceCheck): Promise<FenceCheckResult | undefined> {
+    if (isDynamic(device)) {
+      const found = await this.#parts.request({ type: 'findDevices', target });
+      if (!found.ok) return undefined;
+      if (!(found.value as DevicesFound).devices.includes(device.id)) return 'unlisted';
     }
-    for (const { id } of meant.filter((device) => !isDynamic(device) && isMapped(device))) {
-      const answer = await this.#request({
-        type: 'askDevice',
-        device: id,
-        action: 'status',
-        target,
-        timeoutMs: statusTimeoutMs,
-        isBackground: true,
-      });
-      const reply = answer.ok ? (answer.value as Pick<DeviceAnswered, 'isOk' | 'isInterrupted'>) : undefined;
-      if (reply?.isInterrupted === true) return undefined;
-      if (reply?.isOk === false) unknown.push(id);
+    let reply = await this.#ask(device, { action: 'status', target });
+    if (reply?.isUnsupported === true) {
+      if (!hasFailed) return 'skipped';
+      reply = await this.#ask(device, { action: 'monitor' });
     }
-    return unknown;
+    if (reply === undefined || reply.isInterrupted === true) return undefined;
+    if (!reply.isOk) return 'failed';
+    return reply.isOn === false ? 'off' : 'ok';
+  }
+
+  async #ask(
+    { id }: FenceDevice,
+    query: { readonly action: 'status' | 'monitor'; readonly target?: string },
+  ): Promise<DeviceAnswered | undefined> {
+    const answer = await this.#parts.request({
+      type: 'askDevice',
+      device: id,
+      ...query,
+      timeoutMs: queryTimeoutMs,
+      isBackground: true,
+    });
+    return answer.ok ? (answer.value as DeviceAnswered) : undefined;
   }
 }
 
-const isMapped = ({ parameters }: FenceDevice): boolean => readHostMap(parameters['pcmk_host_map']).length > 0;
-
-function isDynamic(device: FenceDevice): boolean {
-  const { pcmk_host_check: check, pcmk_host_list: list } = device.parameters;
-  const isListed = isMapped(device) || readHostList(list).length > 0;
+/** Whether only the device can tell which nodes it fences. */
+function isDynamic({ parameters }: FenceDevice): boolean {
+  const { pcmk_host_check: check, pcmk_host_list: list, pcmk_host_map: map } = parameters;
+  const isListed = readHostMap(map).length > 0 || readHostList(list).length > 0;
   return !isListed || (check !== undefined && check !== 'static-list');
 }

@@ -1,18 +1,18 @@
 /** Checks every few seconds whether this machine could take over from another, and publishes what it finds. */
 import process from 'node:process';
-import type { Configuration, ResourceHistory } from '@systole/cib';
+import type { Configuration } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { unitsOf } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
-import { fenceDevices, fencerNodes } from '@systole/node';
 import type { AgentPlaces } from '@systole/ra';
 import { memberFacts } from '@systole/status/finding-facts';
+import { fenceChecks, isOnline } from '@systole/status/resilience/fence-checks';
 import { formatReadiness, type Readiness, readinessAttribute } from '@systole/status/resilience/readiness';
 import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
-import { type ConfiguredService, configuredServices, lastAction } from './configured-services.ts';
+import { type ConfiguredService, configuredServices } from './configured-services.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
 import { PendingUpdates } from './pending-updates.ts';
 import { SoftwareWatch } from './software.ts';
@@ -24,6 +24,8 @@ const afterChangeMs = 200;
 /** In a large cluster, the checks are spaced so that they take at most 1/200 of the time. */
 const checkShare = 200;
 const checkEveryMaxMs = 30_000;
+/** Up to this many resources, a check is cheap enough to follow every transition. */
+const eagerServicesMax = 100;
 const daemonUnit = 'systoled.service';
 
 interface ReadinessParts {
@@ -47,6 +49,9 @@ export class ReadinessReporter {
   #timer: NodeJS.Timeout | undefined;
   #isChecking = false;
   #isStopped = false;
+  /** Something has changed since the latest check began. */
+  #isOutdated = false;
+  #wasIdle = false;
   #seen: Configuration | undefined;
   #checked: Configuration | undefined;
   #services: readonly ConfiguredService[] = [];
@@ -57,17 +62,29 @@ export class ReadinessReporter {
     this.#software = new SoftwareWatch(parts.places);
     this.#updates = new PendingUpdates(parts.runDirectory);
     this.#bundles = new BundleWatch(parts.runtimes);
-    this.#fenceHosts = new FenceHostWatch(parts.request, () => this.#isIdle);
+    this.#fenceHosts = new FenceHostWatch({
+      request: parts.request,
+      now: parts.sources.now,
+      isIdle: () => this.#isIdle,
+      isOnline: (name) => isOnline(parts.sources.node.cib, name),
+      resultChanged: () => this.#checkSoon(),
+    });
   }
 
   /** Call after every turn of the node. The first call starts the checks. */
   update(): void {
     const { configuration } = this.#parts.sources.node.cib;
-    if (configuration === this.#seen) return;
-    // Further changes do not postpone a check that is already due.
-    const isDue = this.#seen !== this.#checked;
+    // A transition may have moved a fence device, and its check with it.
+    const hasSettled = this.#isIdle && !this.#wasIdle && this.#services.some(({ agent }) => agent.class === 'stonith');
+    if (configuration !== this.#seen || (hasSettled && this.#services.length <= eagerServicesMax)) this.#checkSoon();
     this.#seen = configuration;
-    if (!isDue) this.#schedule(afterChangeMs);
+    this.#wasIdle = this.#isIdle;
+  }
+
+  /** Further changes do not postpone a check that is already due. */
+  #checkSoon(): void {
+    if (!this.#isOutdated) this.#schedule(afterChangeMs);
+    this.#isOutdated = true;
   }
 
   stop(): void {
@@ -89,6 +106,7 @@ export class ReadinessReporter {
     const { node, now } = this.#parts.sources;
     if (this.#isChecking || !this.#isIdle) return this.#schedule(afterChangeMs);
     this.#isChecking = true;
+    this.#isOutdated = false;
     const begin = process.threadCpuUsage();
     try {
       const value = formatReadiness(await this.#check(now()));
@@ -108,7 +126,7 @@ export class ReadinessReporter {
     this.#isChecking = false;
     const { user, system } = process.threadCpuUsage(begin);
     const spacingMs = Math.min(Math.max(checkEveryMs, (checkShare * (user + system)) / 1000), checkEveryMaxMs);
-    this.#schedule(this.#checked === node.cib.configuration ? spacingMs : afterChangeMs);
+    this.#schedule(this.#isOutdated ? afterChangeMs : spacingMs);
   }
 
   async #check(at: number): Promise<Readiness> {
@@ -117,13 +135,13 @@ export class ReadinessReporter {
     if (configuration.resources !== this.#checked?.resources) this.#services = configuredServices(configuration);
     this.#checked = configuration;
     const history = nodeState(node.cib, node.self)?.history ?? [];
-    this.#askFenceDevices(history, at);
+    this.#askFenceDevices();
     const owners = this.#services.flatMap((service) => unitsOf(service.agentName).map((unit) => ({ unit, service })));
     const units = await this.#units.read([daemonUnit, ...owners.map(({ unit }) => unit)], at);
     return {
       missing: await this.#software.check(this.#services, history, units),
       unreadyBundles: await this.#bundles.check(configuration, history, at),
-      unknownHosts: this.#fenceHosts.unknown,
+      ...defined({ fenceChecks: this.#fenceHosts.results }),
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
       enabledUnits: owners
         .filter(({ unit, service }) => service.isSingle && units.get(unit)?.fileState === 'enabled')
@@ -135,25 +153,9 @@ export class ReadinessReporter {
   }
 
   /** A device may take many seconds, so its answer is published by a check of its own. */
-  #askFenceDevices(history: readonly ResourceHistory[], now: number): void {
+  #askFenceDevices(): void {
     const { node, wall, timeZone } = this.#parts.sources;
-    const configured = new Set(this.#services.filter(({ agent }) => agent.class === 'stonith').map(({ id }) => id));
-    const running = history.filter((entry) => configured.has(entry.id) && isStarted(entry)).map(({ id }) => id);
-    const time = { at: epoch(wall()), timeZone };
-    const devices =
-      running.length === 0
-        ? []
-        : fenceDevices(node.cib, node.self, time).devices.filter(
-            ({ id, isAllowedHere }) => isAllowedHere && running.includes(id),
-          );
-    const nodes = devices.length === 0 ? [] : fencerNodes(node.cib, time).map(({ name }) => name);
-    void this.#fenceHosts
-      .update(devices, nodes, now)
-      .then((hasAsked) => hasAsked && nodes.length > 0 && this.#schedule(0));
+    const checks = fenceChecks(node.cib, { at: epoch(wall()), timeZone });
+    void this.#fenceHosts.update(checks.filter(({ member }) => member === node.self));
   }
-}
-
-function isStarted(entry: ResourceHistory): boolean {
-  const last = lastAction(entry);
-  return last !== undefined && last.operation !== 'stop' && last.exitCode === 0;
 }

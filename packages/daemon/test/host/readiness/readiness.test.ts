@@ -88,32 +88,62 @@ test('programs are taken from the code of a script, not from its comments or var
   expect(programsIn(script)).toEqual(['/usr/sbin/nginx', '/opt/db']);
 });
 
-test('fence devices are asked only about what their configuration cannot tell, and only once', async () => {
-  const asked: string[] = [];
-  const watch = new FenceHostWatch(
-    (request) => {
-      const { type, target } = request as { type: string; target: string };
-      asked.push(`${type} ${target}`);
-      return Promise.resolve({ ok: true, value: { devices: target === 'n1' ? ['dynamic'] : [], isOk: false } });
-    },
-    () => true,
-  );
-  const devices = Object.entries({
-    listed: { pcmk_host_list: 'n1 n2' },
-    mapped: { pcmk_host_map: 'n1:9' },
-    dynamic: {},
-  }).map(([id, parameters]): FenceDevice => ({
-    id,
-    parameters,
-    agent: { class: 'stonith', type: 'fence_x' },
-    meta: {},
-    isAllowedHere: true,
-  }));
-  await watch.update(devices, ['n1', 'n2'], 0);
-  await watch.update(devices, ['n1', 'n2'], 3000);
-  expect(asked).toEqual(['findDevices n1', 'askDevice n1', 'findDevices n2']);
-  expect(watch.unknown).toEqual([
-    { device: 'mapped', nodes: ['n1'] },
-    { device: 'dynamic', nodes: ['n2'] },
-  ]);
+describe('the checks of fence devices', () => {
+  function watched(parameters: FenceDevice['parameters'] = { pcmk_host_list: 'n2' }, hasFailed = false) {
+    const world = { now: 0, isOnline: true, asked: [] as string[], status: { isOk: true, isOn: true } as object };
+    const watch = new FenceHostWatch({
+      request: (request) => {
+        const action = request.type === 'askDevice' ? request.action : request.type;
+        world.asked.push(action);
+        return Promise.resolve({ ok: true, value: action === 'status' ? world.status : { isOk: true, devices: [] } });
+      },
+      now: () => world.now,
+      isIdle: () => true,
+      isOnline: () => world.isOnline,
+      resultChanged: () => undefined,
+    });
+    const device: FenceDevice = {
+      id: 'power',
+      parameters,
+      agent: { class: 'stonith', type: 'fence_x' },
+      meta: {},
+      isAllowedHere: true,
+    };
+    const after = async (change: Partial<typeof world>): Promise<string | undefined> => {
+      Object.assign(world, change);
+      await watch.update([{ id: 'check', device, target: 'n2', member: 'n1', hasFailed }]);
+      return watch.results?.['check'];
+    };
+    return { asked: world.asked, after };
+  }
+
+  test('are repeated soon after a failure, and rarely after a success', async () => {
+    const { asked, after } = watched();
+    expect(await after({ status: { isOk: false } })).toBe('failed');
+    expect(await after({ now: 5000, status: { isOk: true, isOn: true } })).toBe('ok');
+    await after({ now: 600_000 });
+    expect(asked).toEqual(['status', 'status']);
+  });
+
+  test('accept "off" only while the node is offline', async () => {
+    const { after } = watched();
+    expect(await after({ isOnline: false, status: { isOk: true, isOn: false } })).toBe('ok');
+    expect(await after({ isOnline: true })).toBe('off');
+  });
+
+  test('find a node that a device without a host list does not know', async () => {
+    expect(await watched({}).after({})).toBe('unlisted');
+  });
+
+  test('use the monitor of a device without a power state only if it has failed', async () => {
+    const status = { isOk: false, isUnsupported: true };
+    expect(await watched().after({ status })).toBe('skipped');
+    expect(await watched(undefined, true).after({ status })).toBe('ok');
+  });
+
+  test('do not stay pending if the device is always busy', async () => {
+    const { after } = watched();
+    const busy = { status: { isOk: false, isInterrupted: true } };
+    expect([await after(busy), await after(busy), await after(busy)]).toEqual([undefined, undefined, 'skipped']);
+  });
 });
