@@ -35,6 +35,7 @@ const slow = [
   'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/shells.test.ts',
   'packages/{ra,stonith}/contract/agents.test.ts',
+  'packages/stonith/contract/families.test.ts',
   'test/conformance/{executor,fencing-disk}.test.ts',
   'test/simulation/!(sample).test.ts',
   'test/terminal/**',

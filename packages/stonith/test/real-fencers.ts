@@ -53,6 +53,10 @@ export class RealFencers {
     }
   }
 
+  assessment(name: string): ReturnType<Fencer['assessment']> | undefined {
+    return this.#nodes.get(name)?.fencer.assessment();
+  }
+
   giveAll(input: StonithInput): void {
     for (const name of this.#nodes.keys()) this.give(name, input);
   }
