@@ -8,6 +8,7 @@
 import { secretParameters, withoutValues } from '@systole/cib';
 import {
   type Instant,
+  invariant,
   type KillProcess,
   type ProcessEnded,
   type StartProcess,
@@ -148,6 +149,8 @@ export class Jobs {
   }
 
   #run(job: Job, now: Instant): void {
+    invariant(this.#jobs.get(job.id) === job, 'a job that was cancelled or has ended starts no agent');
+    invariant(job.phase === 'queued' || job.phase === 'resting', 'a job runs one agent at a time, after its delay');
     const timeoutMs = Math.max(1, job.timeoutMs - (now - (job.begunAt ?? now)));
     const fallback = job.isFallingBack === true ? job.fallback : undefined;
     fallback?.onBegin?.();

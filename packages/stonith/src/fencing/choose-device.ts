@@ -10,7 +10,7 @@
  *
  * The semantics follow Pacemaker's fencer.
  */
-import { sameName } from '@systole/kernel';
+import { invariant, sameName } from '@systole/kernel';
 import type { FenceAction } from '../contract/fencing-event.ts';
 import { mustComeBack, type OfferedDevice, watchdogDevice } from '../contract/message.ts';
 
@@ -226,6 +226,10 @@ function stepOf(
   action: FenceAction,
   mark = '',
 ): Choice {
+  invariant(
+    plan.action !== 'reboot' || action !== 'on' || mustComeBack(offer),
+    'a reboot never lifts a network or storage fence',
+  );
   const isFirst = progress.tried.length === 0;
   const hasDelay = action !== 'on' && plan.delayMs >= 0;
   return {

@@ -7,7 +7,7 @@
  * that it is still running disproves the report. Only storage fencing (a device with automatic unfencing) may leave the
  * target running. It is then asked to reset itself, because it may have resources that the device does not affect.
  */
-import { type Epoch, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
+import { type Epoch, invariant, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
 import {
   afterFailure,
   afterSuccess,
@@ -298,6 +298,11 @@ export class FencingOperation {
   }
 
   #perform(step: FencingStep): void {
+    invariant(this.#cancelReason === undefined || step.action === 'on', 'a cancelled fencing powers nothing off');
+    invariant(
+      this.request.action === 'reboot' || step.action === this.request.action,
+      'only a reboot is executed as other actions',
+    );
     this.#phase = 'performing';
     this.#step = step;
     this.#stepNumber += 1;
@@ -365,6 +370,13 @@ export class FencingOperation {
       return;
     }
     const { action, target } = this.request;
+    const { level, done } = this.#progress;
+    const required = action === 'on' ? [] : (this.request.levels[level] ?? []);
+    invariant(
+      required.every((device) => done.includes(device)),
+      'a fencing level succeeds only if all its devices have',
+    );
+    invariant(done.length > 0 || this.request.levels.length > 0, 'a fencing succeeds only if a device has');
     const { goneTimeoutMs, isTargetAlive } = this.#around();
     if (action === 'on' || goneTimeoutMs === 0 || !isTargetAlive || this.#hasGone) {
       this.#end('ok', '');
