@@ -8,8 +8,8 @@ const nodes = ['n1', 'n2', 'n3'] as const;
 
 /** Two `agents/fence_trial` devices, whose behaviour each test controls. The second is the fallback for the first. */
 const configuration = `
-primitive power1 stonith:fence_trial params socket=POWER conduct=FOLDER/power1 pcmk_host_list="n1 n2 n3" pcmk_reboot_timeout=4s
-primitive power2 stonith:fence_trial params socket=POWER conduct=FOLDER/power2 pcmk_host_list="n1 n2 n3" pcmk_reboot_timeout=4s
+primitive power1 stonith:fence_trial params socket=POWER conduct=FOLDER/power1 pcmk_host_list="n1 n2 n3" pcmk_reboot_timeout=4s pcmk_cuts_power=true
+primitive power2 stonith:fence_trial params socket=POWER conduct=FOLDER/power2 pcmk_host_list="n1 n2 n3" pcmk_reboot_timeout=4s pcmk_cuts_power=true
 primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=5s timeout=10s
 fencing_topology power1 power2
 rsc_defaults resource-stickiness=100

@@ -65,7 +65,6 @@ describe.skipIf(notHere !== undefined)('the status', () => {
     expect(await statusOf(lab, 'n3')).not.toMatch(/clearstate|node fence/);
     await follow(lab, 'node.grace');
     expect(lab.machine('n3').isOn).toBe(false);
-    await lab.network.mend('n3');
     await follow(lab, 'node.offline');
     await cluster.runsOn('web');
     await expect.poll(() => statusOf(lab), poll).toContain('Survives the loss of any one node');
