@@ -282,7 +282,8 @@ export class Provider {
         command,
         timeoutMs: ownTimeoutMs(device.config, action) ?? timeoutMs,
         delayMs: 0,
-        tries: tries(device.config, action),
+        // A monitor could interrupt the pause before every retry, and hide the failure.
+        tries: input.isBackground === true ? 1 : tries(device.config, action),
         // Agents that implement monitor as the status of one plug exit with 2 if it is off.
         goodCodes: action === 'list' ? [0] : statusCodes,
         ...(input.isBackground === true ? {} : { priority: 'urgent' }),

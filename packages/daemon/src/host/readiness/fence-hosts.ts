@@ -1,5 +1,5 @@
 /**
- * Runs this node's checks of fence devices (`status/resilience/fence-checks.ts`). A monitor shows only that a device
+ * Runs this node's checks of fence devices (`packages/status/src/resilience/fence-checks.ts`). A monitor shows only that a device
  * responds. Asking it for a node's power state also shows that it knows the node's plug.
  */
 import { readHostList, readHostMap } from '@systole/cib';
@@ -80,7 +80,9 @@ export class FenceHostWatch {
     const { now, isOnline, resultChanged } = this.#parts;
     const { check, result: before } = entry;
     entry.wasOnline = isOnline(check.target);
-    const answer = await this.#query(check);
+    const first = await this.#query(check);
+    // Like fencing itself, the check tolerates a single failure.
+    const answer = first === 'failed' && before !== 'failed' ? ((await this.#query(check)) ?? first) : first;
     const result = answer === 'off' && !(entry.wasOnline && isOnline(check.target)) ? 'ok' : answer;
     const isGood = result === 'ok' || result === 'skipped';
     entry.attempts = isGood ? 0 : entry.attempts + 1;

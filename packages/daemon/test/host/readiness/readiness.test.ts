@@ -122,7 +122,7 @@ describe('the checks of fence devices', () => {
     expect(await after({ status: { isOk: false } })).toBe('failed');
     expect(await after({ now: 5000, status: { isOk: true, isOn: true } })).toBe('ok');
     await after({ now: 600_000 });
-    expect(asked).toEqual(['status', 'status']);
+    expect(asked).toEqual(['status', 'status', 'status']);
   });
 
   test('accept "off" only while the node is offline', async () => {
