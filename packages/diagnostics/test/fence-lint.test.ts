@@ -49,6 +49,7 @@ test('a port that contradicts the host map is reported', () => {
 
 test.for([
   ['fence_gce params port=n2', 'n2'],
+  ['external/ipmi params hostname=n2', 'n2'],
   ['fence_gce params port=n2 pcmk_host_list=n1', 'n1'],
   ['fence_ipmilan params ip=b\nlocation l p -inf: n1', 'n1'],
   ['fence_ipmilan params ip=b\nlocation cli-ban-p-on-n1 p -inf: n1', undefined],

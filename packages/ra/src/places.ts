@@ -20,7 +20,7 @@ export interface AgentPlaces {
   readonly systemdDriver: string;
   /** Directories of fence agents. The first match is used. */
   readonly fence: readonly string[];
-  /** The directory of cluster-glue's `external/` plugins. */
+  /** The directory of cluster-glue's `external/` plugins. SUSE has it in /usr/lib64, which is searched too. */
   readonly external: string;
   /** Our replacements for the Pacemaker tools that agents call. This directory comes first in their PATH. */
   readonly helpers: string;
@@ -157,7 +157,12 @@ export function locateAgent(
     }
     case 'stonith':
       return agent.type.includes('/')
-        ? found('external', [`${places.external}/${agent.type}`])
+        ? found(
+            'external',
+            [places.external, places.external.replace(/^\/usr\/lib\//, '/usr/lib64/')].map(
+              (directory) => `${directory}/${agent.type}`,
+            ),
+          )
         : found(
             'fence',
             places.fence.map((directory) => `${directory}/${agent.type}`),

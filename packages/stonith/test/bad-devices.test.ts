@@ -186,7 +186,7 @@ esac
     chmodSync(join(plugins, 'trial'), 0o755);
     const plugin = device('external/trial', { hostlist: 'n2 n3', address: '10.0.0.1' });
     const { pcmk_host_list: _listed, ...parameters } = plugin.parameters;
-    const all = fencers(['n1'], { ...plugin, parameters: { ...parameters, pcmk_host_check: 'dynamic-list' } });
+    const all = fencers(['n1'], { ...plugin, parameters });
     expect(await all.fence('n1', off('n3'))).toMatchObject({ outcome: 'ok' });
     expect(await all.fence('n1', { ...off('n2'), action: 'reboot' })).toMatchObject({ outcome: 'ok' });
     expect(await all.fence('n1', off('n9'))).toMatchObject({ outcome: 'noDevice' });

@@ -16,11 +16,11 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
       },
     ];
   }
-  const glued = devices.filter(({ agent }) => /^(?:external\/|ibmhmc$|meatware$)/.test(agent?.type ?? ''));
+  const glued = devices.filter(({ agent }) => /^(?:external\/sbd$|ibmhmc$|meatware$)/.test(agent?.type ?? ''));
   const old = glued.map(({ id, agent }): Finding => ({
     level: 'error',
     id,
-    text: `${id}: ${agent?.type ?? ''} is a cluster-glue plugin, which is not supported; the device cannot work`,
+    text: `${id}: ${agent?.type ?? ''} is a cluster-glue plugin that is not supported; the device cannot work`,
     advice: `use a fence agent, such as fence_disk, fence_aws or fence_ipmilan: systole ra list stonith`,
   }));
   if (devices.length > 0 || hasWatchdogs(items)) return old;

@@ -37,7 +37,7 @@ describe('verify', () => {
       'alert mon /bin/a to { me meta enabeld=no }',
       'alert mon: enabeld is unknown',
     ],
-    ['a plugin that is not here', 'primitive s stonith:external/ipmi', 'external/ipmi is a cluster-glue plugin'],
+    ['a plugin that is not here', 'primitive s stonith:meatware', 'meatware is a cluster-glue plugin'],
     [
       'a ticket that is taken over before its services have stopped',
       'property ticket-auto=T ticket-acquire-after=30s\nrsc_ticket r T: g\ngroup g a b',

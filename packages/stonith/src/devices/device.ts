@@ -18,6 +18,7 @@ import { sameName } from '@systole/kernel';
 import type { AgentDescription, LocatedAgent } from '@systole/ra';
 import type { FenceDevice } from '../contract/contract.ts';
 import type { FenceAction } from '../contract/fencing-event.ts';
+import { isGluePlugin } from './known-agents.ts';
 
 export type DeviceDefinition = Pick<FenceDevice, 'id' | 'agent' | 'parameters'>;
 
@@ -66,7 +67,8 @@ export function hostCheck(device: FenceDevice, description: AgentDescription | u
   const explicit = device.parameters['pcmk_host_check'];
   if (explicit !== undefined) return optionValue(fenceParameters.pcmk_host_check, explicit) ?? 'invalid';
   if (hasHostList(device)) return 'static-list';
-  if (offers(description, 'list') || offers(description, 'list-status')) return 'dynamic-list';
+  if (isGluePlugin(device.agent) || offers(description, 'list') || offers(description, 'list-status'))
+    return 'dynamic-list';
   return offers(description, 'status') ? 'status' : 'none';
 }
 

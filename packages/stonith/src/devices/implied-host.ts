@@ -9,7 +9,7 @@ import { type DeviceDefinition, hasHostList } from './device.ts';
 import { fixedPlug, ignoresTarget, isSingleMachine } from './outlets.ts';
 
 export function withImpliedHost<Device extends DeviceDefinition>(device: Device, configuration: Configuration): Device {
-  if (hasHostList(device) || !ignoresTarget(device)) return device;
+  if (hasHostList(device)) return device;
   const host = namedByPlug(device, configuration) ?? onlyPossibleTarget(device, configuration);
   if (host === undefined) return device;
   return { ...device, parameters: { ...device.parameters, pcmk_host_list: host, pcmk_host_check: 'static-list' } };
@@ -17,7 +17,8 @@ export function withImpliedHost<Device extends DeviceDefinition>(device: Device,
 
 /** A plug may omit the domain of the node's name. */
 function namedByPlug(device: DeviceDefinition, { nodes }: Configuration): string | undefined {
-  const plug = fixedPlug(device) ?? '';
+  const plug = device.agent.type === 'external/ipmi' ? device.parameters['hostname'] : fixedPlug(device);
+  if (plug === undefined) return undefined;
   const named = nodes.filter(({ name }) => sameName(name, plug) || sameName(name.replace(/\.\D.*/, ''), plug));
   return named.length === 1 ? named[0]?.name : undefined;
 }
@@ -25,7 +26,8 @@ function namedByPlug(device: DeviceDefinition, { nodes }: Configuration): string
 /** In a two-node cluster, a BMC that one node may not use can only serve to fence that node. */
 function onlyPossibleTarget(device: DeviceDefinition, configuration: Configuration): string | undefined {
   const { nodes, constraints, fencingLevels } = configuration;
-  if (nodes.length !== 2 || fencingLevels.length > 0 || !isSingleMachine(device)) return undefined;
+  if (nodes.length !== 2 || fencingLevels.length > 0 || !isSingleMachine(device) || !ignoresTarget(device))
+    return undefined;
   // The temporary constraints of `resource move` and `resource ban` are no statement about the cabling.
   const bans = constraints.flatMap((one) =>
     one.kind === 'location' && one.resource === device.id && (one.score ?? 0) < 0 && !one.id.startsWith('cli-')
