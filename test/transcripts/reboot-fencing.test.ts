@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { nodeState } from '../../packages/crm/src/index.ts';
 import { ScriptedCluster } from '../support/scripted-cluster.ts';
 
-const power = 'primitive power stonith:fence_test params method=onoff';
+const power = 'primitive power stonith:fence_test params method=onoff pcmk_cuts_power=true';
 
 const runningOn = (node: string): ScriptedCluster =>
   new ScriptedCluster().configure(`${power}\nprimitive web ocf:test:Service\nlocation home web 100: ${node}`);
