@@ -42,16 +42,18 @@ test('a pair whose arbiter is down refuses a drain, and the loss of a vote', () 
   expect(text).toMatch(/cluster remove n2 --drain: .*because the arbiter is not voting/);
 });
 
-test('a node is not added to a pair that depends on its arbiter', () => {
+test('a node is added to a pair that depends on its arbiter, without a loss of quorum', () => {
   const add = operator({ type: 'procedure', kind: 'add', node: 3 });
   const text = transcriptOf({ spares: 1, quorum: 'arbiter' }, [2, { kind: 'leave', node: 1, forMs }], [7, add]);
-  expect(text).toContain('would lose quorum when the new n3 joins; start or remove n1 first');
+  expect(text.split('FAULT').at(-1)).toContain('n3 is a member');
+  expect(text.split('FAULT').at(-1)).not.toMatch(/n2 .*quorum lost/);
 });
 
-test('a node is not replaced while the absence of another would then cost quorum', () => {
+test('a node is replaced while another is absent, without a loss of quorum', () => {
   const replace = operator({ type: 'procedure', kind: 'replace', node: 3 });
   const text = transcriptOf({ nodes: 4, quorum: 'arbiter' }, [2, { kind: 'leave', node: 1, forMs }], [7, replace]);
-  expect(text).toContain('would lose quorum when the new n3 joins; start or remove n1 first');
+  expect(text.split('FAULT').at(-1)).toContain('n3 is a member');
+  expect(text.split('FAULT').at(-1)).not.toMatch(/n2 .*quorum lost/);
 });
 
 test.for([

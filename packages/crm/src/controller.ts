@@ -26,6 +26,7 @@ import {
   tracksLinks,
 } from './contract/feature-set.ts';
 import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
+import type { Rank } from './contract/rank.ts';
 import { memberDeparted, report } from './contract/reports.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { DcTransitions } from './dc/dc-transitions.ts';
@@ -195,8 +196,13 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#replica;
   }
 
-  get lineage(): number {
-    return this.#agreement.lineage;
+  get rank(): Rank {
+    return this.#agreement.rank;
+  }
+
+  /** The rank that a change in this view gives the CIB or the settings. */
+  get rankOfChange(): Rank {
+    return this.#agreement.rankOfChange;
   }
 
   get lastCommit(): LastCommit | undefined {
@@ -371,6 +377,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       case 'acceptLoss':
         this.#agreement.acceptLoss();
         break;
+      case 'proceed':
+        this.#agreement.confirm(input);
+        break;
       case 'shutDown':
         this.#shutDown(input.reason);
         break;
@@ -417,9 +426,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   #agreed(view: View): void {
-    const dc = this.#agreement.reached(view, this.#quorum.state === 'held');
+    const dc = this.#agreement.reached(view);
     this.#context.emit({ type: 'integrated', number: view.number, dc });
-    if (this.#quorum.state === 'held') this.#context.emit({ type: 'confirmed' });
+    this.#agreement.confirm();
     const members = view.members.map(({ name }) => name);
     const text = `${dc} is the DC; members: ${members.toSorted(byCodeUnit).join(', ')}`;
     this.#report('info', 'dc.elected', text, { dc, members, view: view.number });
@@ -461,11 +470,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   #quorumChanged(input: Extract<CrmInput, { type: 'quorum' }>): void {
     const before = this.#quorum.changed(input, this.#context.now);
-    const { state, reason } = input;
-    if (state === 'held' && before !== 'held') {
-      this.#agreement.quorumHeld();
-      if (this.#agreement.isReached) this.#context.emit({ type: 'confirmed' });
-    }
+    const { state, reason, soloVoters } = input;
+    this.#agreement.confirm(soloVoters && { type: 'voters', soloVoters });
     if (before !== state) {
       const level = state === 'lost' ? 'warn' : state === 'held' ? 'info' : 'debug';
       this.#report(level, `quorum.${state}`, `quorum ${state}: ${reason}`);

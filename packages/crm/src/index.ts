@@ -43,3 +43,4 @@ export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';
 export { procedureAttribute } from './status/procedure-attribute.ts';
+export { compareRanks, type Rank, rankIn } from './contract/rank.ts';

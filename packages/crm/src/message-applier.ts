@@ -53,7 +53,7 @@ import { alertEvents } from './status/alert-events.ts';
 import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
 import { fencingWithheld } from './status/fencing-failures.ts';
-import { attributeKey, nodeState } from './status/node-state.ts';
+import { attributeKey, isOutlived, nodeState } from './status/node-state.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { withNewRemoteNodes } from './status/remote-nodes.ts';
 import { noteOf, secondCopies } from './status/second-copies.ts';
@@ -177,6 +177,8 @@ export class MessageApplier {
       this.#deps.requests.dampening.delivered(message, messageId);
       if (after !== before) this.#idle.attributesChanged(position, this.#planningKeys(message));
     } else if (after !== before) this.#idle.changed(position);
+    if (message.type === 'fenced' && message.action !== 'on' && !isOutlived(before, message))
+      this.#deps.agreement.confirm({ type: 'fenced', node: message.target });
     // This must precede reporting the action's end to the transition, which could otherwise proceed to a start
     // elsewhere.
     if (applied.ok) this.#forget(applied.value);
@@ -203,6 +205,7 @@ export class MessageApplier {
           ok: false,
           error: [{ path: 'version.epoch', expected: message.ifEpoch, found: before.version.epoch }],
         } as const);
+    if (accepted.ok) this.#deps.agreement.changed();
     if (accepted.ok && !isTransitional) this.#deps.agreement.changeCommitted();
     // Use the sender's clock, so that all members reach the same result.
     const isRenewal = accepted.ok && isTicketRenewal(before, accepted.value, message.at);

@@ -109,8 +109,8 @@ describe('a change whose sender is partitioned', () => {
   test.for([false, true])('is not a split brain if only the sender has applied it (restarted: %s)', (isRestarted) => {
     const bus = cutOff(['gamma']);
     bus.view(['gamma'], { quorum: 'lost' });
-    const { replica, lineage, lastCommit } = bus.node('gamma').controller;
-    const saved = { state: replica.state, lineage, lastCommit };
+    const { replica, rank, lastCommit } = bus.node('gamma').controller;
+    const saved = { state: replica.state, ...rank, lastCommit };
     if (isRestarted) bus.add('gamma', saved);
     bus.view(three);
     expect(bus.reports('gamma', 'cib.gaveWay')).toEqual([]);

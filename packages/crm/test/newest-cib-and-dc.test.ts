@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newestCibHolderOf, dcOf, losersOf, withRemainingRecords } from '../src/replication/newest-cib-and-dc.ts';
+import { newestCibHolderOf, dcOf, losersOf } from '../src/replication/newest-cib-and-dc.ts';
 
 const member = (name: string, lineage: number, epoch: number, updates = 0, featureSet = 1) => ({
   name,
@@ -11,6 +11,14 @@ const member = (name: string, lineage: number, epoch: number, updates = 0, featu
 describe('the newest CIB', () => {
   test('is the one from the latest quorate view, regardless of versions', () => {
     expect(newestCibHolderOf([member('a', 4, 9, 99), member('b', 5, 3)]).name).toBe('b');
+  });
+
+  test.for([
+    ['is the one from the latest term, even if a contested view changed the other later', 12, 'b'],
+    ['is chosen without terms while a member does not know them', 11, 'a'],
+  ] as const)('%s', ([, featureSet, holder]) => {
+    const all = [{ ...member('a', 6, 9, 0, 12), term: 4 }, member('b', 5, 3, 0, featureSet)];
+    expect(newestCibHolderOf(all).name).toBe(holder);
   });
 
   test('is the one with the highest version if the lineages are equal', () => {
@@ -42,7 +50,7 @@ describe('members that have lost their CIB', () => {
     ['a later view, during an upgrade', 5, 10, 'b'],
   ] as const)('compete with an older record that has %s', ([, lineage, featureSet, holder]) => {
     const all = [{ ...lost('a', lineage), featureSet: 11 }, member('b', 4, 4, 0, featureSet)];
-    expect(newestCibHolderOf(withRemainingRecords(all)).name).toBe(holder);
+    expect(newestCibHolderOf(all).name).toBe(holder);
   });
 
   test('do not agree on a CIB among themselves or with a new node', () => {

@@ -279,6 +279,8 @@ class MessagingEngine implements Engine {
         return this.#deviceVerdict(input);
       case 'quorumMemory':
         return this.#operatorDecided(input.memory);
+      case 'caughtUp':
+        return this.#quorum.caughtUp();
       case 'remembers':
         return this.#remembers(input.view);
       case 'expectReturn':
@@ -311,6 +313,8 @@ class MessagingEngine implements Engine {
     if (membership.frozen || (number ?? tag.number) !== tag.number) return;
     if (this.#quorum.isUnstored(tag)) membership.wantHeartbeat = true;
     this.#quorum.remembers(tag);
+    // The others learn from its next promise that a learner has caught up.
+    if (this.#quorum.decision?.learners?.includes(this.#context.self) === true) membership.wantAnother();
   }
 
   /** Applies an operator's change to the quorum memory. The other members learn of it through the next view change. */

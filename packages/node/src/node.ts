@@ -160,8 +160,7 @@ export class ClusterNode {
         ? {}
         : {
             saved: {
-              state: cib?.state ?? nothingSaved,
-              lineage: cib?.lineage ?? 0,
+              ...(cib ?? { state: nothingSaved, lineage: 0 }),
               hasLost: saved.hasLostCib === true,
               lastCommit: saved.cib?.lastCommit,
             },
@@ -187,6 +186,7 @@ export class ClusterNode {
       revision: saved.settingsRevision,
       nameOf: (id) => this.#name(id),
       status: () => this.#engine.status(this.#lastStep),
+      contestedTerm: () => this.#crm.rankOfChange.term,
       cib: () => this.#crm.cib,
     });
     this.#alerts = new Alerts({

@@ -12,7 +12,7 @@ export {
   encodeVerdict,
 } from './arbiter/messages.ts';
 export { type ArbiterEffect, ArbiterServer, GRANT_LEASE_MS, type GrantRecord } from './arbiter/server.ts';
-export { initialBase, isTwoNodeMode } from './base/base.ts';
+export { initialBase, isTwoNodeMode, votersWithVotes } from './base/base.ts';
 export { decodeChange, encodeChange } from './base/change-codec.ts';
 export { desiredBase } from './base/change.ts';
 export type { Newest } from './base/newest-on.ts';
@@ -30,7 +30,7 @@ export {
 export { settingsChangeProblem } from './base/settings-change.ts';
 export { sameView, viewKey } from './base/view-name.ts';
 export { decide, enoughVotes } from './decision/decide.ts';
-export { awaitedAfterJoin, plannedVotesProblem } from './decision/planned-votes.ts';
+export { plannedVotesProblem } from './decision/planned-votes.ts';
 export { type Policy, type QuorumDecision, quorumPolicy } from './decision/policy.ts';
 export { decodeTicketMessage, encodeTicketMessage, type TicketMessage } from './tickets/messages.ts';
 export {

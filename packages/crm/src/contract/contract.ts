@@ -9,6 +9,7 @@ import type { Epoch, ErrorCode, Instant, Random, StartTimer, StopTimer, TimerExp
 import type { Transition } from '@systole/pe';
 import type { AlertEvent } from './alert-event.ts';
 import type { Alerted, ControllerMessage, Position, Relayed } from './messages.ts';
+import type { Rank } from './rank.ts';
 
 export interface ViewMember {
   readonly name: string;
@@ -47,6 +48,8 @@ export type CrmInput =
       readonly reason: string;
       /** The delay after the view's activation from which no other partition can still consider itself quorate. */
       readonly exclusiveAfterMs?: number;
+      /** The voters that have quorum by themselves, in two-node mode. Absent while the membership is changing. */
+      readonly soloVoters?: readonly string[];
     }
   /** A message delivered in total order. `message` is unvalidated wire data. */
   | {
@@ -99,6 +102,8 @@ export type CrmInput =
   | { readonly type: 'remoteReached'; readonly node: string; readonly isReached: boolean; readonly reason: string }
   /** The operator lets the members proceed although they have lost their CIB and no other member has one. */
   | { readonly type: 'acceptLoss' }
+  /** The operator lets the members proceed without the absent nodes. */
+  | { readonly type: 'proceed' }
   /** This node has notified an alert recipient, so the others need not. */
   | Alerted
   /** Shut down gracefully: stop or move the resources, then leave. */
@@ -333,9 +338,8 @@ export interface CrmOptions {
    * The CIB recovered from disk; absent on first start. `hasLost` means that the newest copy was lost, and this one is
    * older or empty.
    */
-  readonly saved?: {
+  readonly saved?: Rank & {
     readonly state: ReplicaState;
-    readonly lineage: number;
     readonly hasLost?: boolean;
     readonly lastCommit?: LastCommit | undefined;
   };

@@ -95,5 +95,8 @@ export const stopsWholeCluster = 10;
 /** The older record of a member that has lost its CIB competes with the other members' CIBs. */
 export const ranksRemainingRecords = 11;
 
+/** CIBs are ranked by their term first (`rank.ts`). */
+export const ranksTerms = 12;
+
 /** Members answer the cluster query that runs their standby checks. */
 export const checksStandbys = 11;

@@ -33,6 +33,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
 import { Ajv } from 'ajv';
 import { Type } from 'typebox';
+import type { Rank } from './rank.ts';
 
 /** A position in the total order. Comparable within a view, and across the views of a quorate lineage. */
 export interface Position {
@@ -40,12 +41,9 @@ export interface Position {
   readonly sequence: number;
 }
 
-export interface Hello {
+export interface Hello extends CibAge {
   readonly type: 'hello';
   readonly incarnation: number;
-  /** The number of the last quorate view whose CIB this node had. A higher lineage means a newer CIB. */
-  readonly lineage: number;
-  readonly version: CibVersion;
   /** The digest of this node's CIB. A member whose digest differs from that of the newest CIB must join again. */
   readonly digest: string;
   /** This node's feature set. A member with the lowest one becomes DC, so that all members understand its commands. */
@@ -59,8 +57,7 @@ export interface Hello {
 }
 
 /** The fields that determine which of two CIBs is newer. */
-export interface CibAge {
-  readonly lineage: number;
+export interface CibAge extends Rank {
   readonly version: CibVersion;
 }
 
@@ -351,17 +348,17 @@ const version = Type.Object({ adminEpoch: Type.Integer(), epoch: Type.Integer(),
 const names = Type.Array(text, { maxItems: 4096 });
 const fenceAction = Type.Union([Type.Literal('off'), Type.Literal('reboot'), Type.Literal('on')]);
 const whole = Type.Integer({ minimum: 0 });
+const cibAge = { term: Type.Optional(whole), lineage: whole, version };
 const namedOperation = { operation: text, resource: Type.Optional(text), node: text };
 
 const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.Object>>> = {
   hello: Type.Object({
     incarnation: whole,
-    lineage: whole,
-    version,
+    ...cibAge,
     digest: text,
     featureSet: whole,
     hasLost: Type.Optional(Type.Boolean()),
-    previous: Type.Optional(Type.Object({ lineage: whole, version })),
+    previous: Type.Optional(Type.Object(cibAge)),
     isForced: Type.Optional(Type.Boolean()),
   }),
   state: Type.Object({

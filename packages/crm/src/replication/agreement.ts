@@ -17,12 +17,14 @@ import { reconciled } from './apply-message.ts';
 import type { CrmInput, CrmOptions, LastCommit } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { ControllerMessage, Hello, Position, SupersededMessage, StatePart } from '../contract/messages.ts';
+import { compareRanks, type Rank, rankIn } from '../contract/rank.ts';
 import { report } from '../contract/reports.ts';
 import { featureSet, keepsSupersededConfigurations, sendsStateInParts } from '../contract/feature-set.ts';
 import { gaveWay, wasInterrupted } from './superseded.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
-import { newestCibHolderOf, dcOf, losersOf } from './newest-cib-and-dc.ts';
+import { newestCibHolderOf, dcOf, losersOf, offerOf } from './newest-cib-and-dc.ts';
+import { type Ranking, rankingAfter, rankingAtStart, type RankingEvent, rankOfChange } from './ranking.ts';
 import { joinState, splitState } from './state-parts.ts';
 import { candidates, type View } from './view.ts';
 
@@ -56,7 +58,9 @@ export class Agreement {
   #view: View | undefined;
   /** The members that came from the last view together with this node, provided that this node had that view's CIB. */
   #companions: readonly string[] = [];
-  #lineage: number;
+  #ranking: Ranking;
+  /** The last agreed view that held quorum. */
+  #quorateView: View | undefined;
   #features: ReadonlyMap<string, number>;
   #buffered: Delivered[] = [];
   /** The parts of this view's CIB that have been delivered so far. */
@@ -70,7 +74,7 @@ export class Agreement {
     this.#parts = parts;
     const { self, saved } = parts.options;
     this.#hasLost = saved?.hasLost === true;
-    this.#lineage = this.#hasLost ? 0 : (saved?.lineage ?? 0);
+    this.#ranking = rankingAtStart(saved === undefined || this.#hasLost ? { lineage: 0 } : rankIn(saved));
     this.#lastCommit = saved?.lastCommit;
     this.#features = new Map([[self, featureSet]]);
   }
@@ -92,9 +96,16 @@ export class Agreement {
     return this.#features.get(name) ?? featureSet;
   }
 
-  /** The last quorate view whose CIB this node has. */
-  get lineage(): number {
-    return this.#lineage;
+  get rank(): Rank {
+    return this.#ranking.rank;
+  }
+
+  get rankOfChange(): Rank {
+    return rankOfChange(this.#ranking);
+  }
+
+  #updateRanking(event: RankingEvent): void {
+    this.#ranking = rankingAfter(this.#ranking, event);
   }
 
   get lastCommit(): LastCommit | undefined {
@@ -145,6 +156,7 @@ export class Agreement {
       if (messageId !== undefined) this.#parts.messageQueue.again(messageId, message);
     }
     this.#stateParts = [];
+    this.#updateRanking({ type: 'view', view: number, members: members.map(({ name }) => name) });
     this.#view = { number, members, isActive: false, hellos: new Map() };
   }
 
@@ -168,7 +180,7 @@ export class Agreement {
     const hello: Hello = {
       type: 'hello',
       incarnation: options.incarnation,
-      lineage: this.#lineage,
+      ...this.rank,
       version: this.#hasLost ? noVersion : replica.cib.version,
       digest: replica.digest(),
       featureSet,
@@ -182,7 +194,7 @@ export class Agreement {
     const { saved } = this.#parts.options;
     const { version } = this.#parts.replica.cib;
     const hasPrevious = saved !== undefined && compareVersions(version, noVersion) > 0;
-    return { hasLost: true, ...(hasPrevious ? { previous: { lineage: saved.lineage, version } } : {}) };
+    return { hasLost: true, ...(hasPrevious ? { previous: { ...rankIn(saved), version } } : {}) };
   }
 
   /** Whether all members came from the same previous view, and had its CIB. */
@@ -241,7 +253,7 @@ export class Agreement {
     localState.remember(before);
     const isAnother =
       compareVersions(theirs.cib.version, before.version) !== 0 ||
-      heard.some(({ lineage }) => lineage !== this.#lineage);
+      heard.some((other) => compareRanks(other, this.rank) !== 0);
     if (from !== options.self && isAnother) {
       const text = `adopting CIB ${formatVersion(theirs.cib.version)} from ${from}; this node had ${formatVersion(before.version)}`;
       this.#parts.context.emit(report('info', 'cib.takenOver', text, { from }));
@@ -265,14 +277,13 @@ export class Agreement {
     );
     const ours = replica.state;
     const isDifferent = !together.includes(options.self);
-    const successors = heard.filter(({ lineage }) => lineage > this.#lineage).map(({ name }) => name);
+    const successors = heard.filter((other) => compareRanks(offerOf(other), this.rank) > 0).map(({ name }) => name);
     const lost = from === options.self ? undefined : gaveWay(ours, theirs);
     const isRolledBack = lost !== undefined && wasInterrupted(ours, theirs, this.#lastCommit, successors);
     if (isDifferent) this.#lastCommit = undefined;
     replica.install({ cib, records: theirs.records }, { force: true });
-    // Adopt the lineage even without quorum. This may become the last surviving copy, and must not lose to an older
-    // CIB.
-    this.#lineage = newestCibHolderOf(heard).lineage;
+    // Adopt the rank even without quorum. This may become the last surviving copy, and must not lose to an older CIB.
+    this.#updateRanking({ type: 'adopted', rank: rankIn(offerOf(newestCibHolderOf(heard))) });
     if (isRolledBack) {
       const text = 'rolled back a configuration change that a membership change interrupted before it was acknowledged';
       this.#parts.context.emit(report('info', 'cib.rolledBack', text, {}));
@@ -289,20 +300,28 @@ export class Agreement {
   }
 
   /** Marks the view as agreed, and returns its DC. */
-  reached(view: View, isQuorate: boolean): string {
+  reached(view: View): string {
     view.agreedAt = this.#parts.context.now;
     this.#hasLost = false;
     this.#isForced = false;
-    if (isQuorate) this.quorumHeld();
     const ranked = view.members.map(({ name }) => ({ name, featureSet: this.#featuresOf(name) }));
     return dcOf(ranked) ?? this.#parts.options.self;
   }
 
-  /** Advances the lineage. An agreed view's CIB is the newest from the moment that the view holds quorum. */
-  quorumHeld(): void {
-    if (this.#view?.agreedAt === undefined) return;
-    if (this.#lineage !== this.#view.number) this.changeCommitted();
-    this.#lineage = this.#view.number;
+  /** Confirms the CIB if the view is agreed and holds quorum. `event` is news of who else may act. */
+  confirm(event?: Extract<RankingEvent, { type: 'voters' | 'fenced' | 'proceed' }>): void {
+    if (event !== undefined) this.#updateRanking(event);
+    const view = this.#view;
+    if (view?.agreedAt === undefined || this.#parts.context.quorum() !== 'held') return;
+    if (this.#quorateView !== view) this.changeCommitted();
+    this.#quorateView = view;
+    this.#updateRanking({ type: 'held' });
+    this.#parts.context.emit({ type: 'confirmed' });
+  }
+
+  /** Records that the configuration has changed in this view. */
+  changed(): void {
+    if (this.#view === this.#quorateView) this.#updateRanking({ type: 'changed' });
   }
 
   /** Buffers a message until the view is agreed. */

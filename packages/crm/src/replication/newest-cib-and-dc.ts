@@ -1,7 +1,7 @@
 /**
  * Chooses the member whose CIB all others adopt, and the DC. Every member reaches the same result from the same hellos.
  *
- * The newest CIB is the one with the highest lineage: the last quorate view to which it belonged. The version only
+ * The newest CIB is the one with the highest rank (`contract/rank.ts`). The version only
  * breaks ties, much as Raft compares terms before log indexes. A partition without quorum keeps incrementing its status
  * version, so it may have the highest version on a branch in which nothing was acknowledged.
  *
@@ -9,14 +9,13 @@
  * a question of votes, which quorum answers (`packages/quorum/src/decision/decide.ts`). Without quorum, the adopted CIB
  * is not acted on.
  */
-import { type CibVersion, compareVersions } from '@systole/cib';
-import { ranksRemainingRecords } from '../contract/feature-set.ts';
+import { compareEpochs } from '@systole/cib';
+import { ranksRemainingRecords, ranksTerms } from '../contract/feature-set.ts';
 import type { CibAge } from '../contract/messages.ts';
+import { compareRanks } from '../contract/rank.ts';
 
-export interface Candidate {
+export interface Candidate extends CibAge {
   readonly name: string;
-  readonly lineage: number;
-  readonly version: CibVersion;
   readonly featureSet: number;
   /** The node has lost its CIB. */
   readonly hasLost?: boolean;
@@ -26,34 +25,26 @@ export interface Candidate {
 
 /** The member with the newest CIB. `candidates` must be non-empty and in rank order; ties go to the earlier one. */
 export function newestCibHolderOf(candidates: readonly Candidate[]): Candidate {
+  // All members must choose alike, so they use the order of the oldest release among them.
+  const features = Math.min(...candidates.map(({ featureSet }) => featureSet));
   return candidates.reduce((best, candidate) => {
+    const [ours, theirs] = [offerOf(candidate), offerOf(best)];
+    const byCondition = conditionOf(candidate) - conditionOf(best);
     const order =
-      candidate.lineage - best.lineage ||
-      compareAges(candidate.previous, best.previous) ||
-      compareVersions(candidate.version, best.version);
+      (features < ranksRemainingRecords ? byCondition : 0) ||
+      (features < ranksTerms ? ours.lineage - theirs.lineage : compareRanks(ours, theirs)) ||
+      compareEpochs(ours.version, theirs.version) ||
+      byCondition ||
+      ours.version.updates - theirs.version.updates;
     return order > 0 ? candidate : best;
   });
 }
 
-/**
- * Lets a member that has lost its CIB compete with its older record, if that has a newer configuration than every
- * intact CIB: it may hold the only copy of acknowledged changes. If no member has a CIB, the operator decides (`losersOf`).
- */
-export function withRemainingRecords<C extends Candidate>(candidates: readonly C[]): readonly C[] {
-  const intact = candidates.filter(({ lineage }) => lineage > 0);
-  const isSupported = candidates.every(({ featureSet }) => featureSet >= ranksRemainingRecords);
-  if (!isSupported || intact.length === 0) return candidates;
-  const isNewest = ({ lineage, version }: CibAge): boolean =>
-    intact.every((other) => compareAges({ lineage, version: { ...version, updates: 0 } }, other) > 0);
-  return candidates.map((one) =>
-    one.previous !== undefined && isNewest(one.previous) ? { ...one, ...one.previous } : one,
-  );
-}
+/** A member that has lost its CIB competes with its older record, which may be the only copy of some changes. */
+export const offerOf = (candidate: Candidate): CibAge => candidate.previous ?? candidate;
 
-const compareAges = (a: CibAge | undefined, b: CibAge | undefined): number =>
-  a === undefined || b === undefined
-    ? Number(a !== undefined) - Number(b !== undefined)
-    : a.lineage - b.lineage || compareVersions(a.version, b.version);
+/** An intact CIB is better than an older record, which is better than none. */
+const conditionOf = ({ lineage, previous }: Candidate): number => (lineage > 0 ? 2 : Number(previous !== undefined));
 
 /**
  * The members that have lost their CIB, if no member has one. Only an operator may decide to proceed with an empty or

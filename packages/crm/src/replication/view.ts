@@ -2,7 +2,6 @@
 import type { Instant } from '@systole/kernel';
 import type { ViewMember } from '../contract/contract.ts';
 import type { Hello } from '../contract/messages.ts';
-import { withRemainingRecords } from './newest-cib-and-dc.ts';
 
 export interface View {
   readonly number: number;
@@ -16,9 +15,8 @@ export interface View {
 
 /** The hellos received so far, in rank order. */
 export function candidates(view: View): readonly (Hello & { readonly name: string })[] {
-  const heard = view.members.flatMap(({ name }) => {
+  return view.members.flatMap(({ name }) => {
     const hello = view.hellos.get(name);
     return hello === undefined ? [] : [{ ...hello, name }];
   });
-  return withRemainingRecords(heard);
 }

@@ -156,6 +156,8 @@ export type EngineInput =
    * amnesia.
    */
   | { readonly type: 'remembers'; readonly view?: number }
+  /** The application has received the state of a quorate view. It may not be on disk yet. */
+  | { readonly type: 'caughtUp' }
   /** The operator readmits a flap-damped node immediately, or lets another machine take over its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
   /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */
@@ -361,6 +363,8 @@ export interface EngineStatus {
   readonly deviceLeaseMs: number;
   /** The view is quorate only with the device's vote. */
   readonly isDeviceNeeded: boolean;
+  /** See `Decision`. */
+  readonly learners?: readonly NodeId[];
   /** The nodes that have left gracefully and not restarted since. Absent if there are none, or no quorum device. */
   readonly departed?: readonly { readonly node: NodeId; readonly incarnation: number }[];
   /** The members that have stored this view's application state. Empty if there is no quorum device. */

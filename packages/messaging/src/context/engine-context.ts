@@ -23,6 +23,8 @@ export const checksWitness = 2;
 export const waitsForVoters = 4;
 /** Feature bit: the node reports lost multicast without delay, and responds to such a report by unicast at once. */
 export const answersMulticastLoss = 8;
+/** Feature bit: the node asks a quorum device on behalf of the members that have not lost data. */
+export const hidesLearners = 16;
 
 /** How many heartbeats in a row an idle node sends without reading its sockets (`heartbeat/prepared-heartbeat.ts`). */
 export const preparedBeatsMax = 3;
@@ -46,7 +48,7 @@ export class EngineContext extends StepContext<EngineEffect> {
   readonly previousIncarnation: number;
   readonly startedAt: number;
   /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
-  readonly features = supportsDeferrable | checksWitness | waitsForVoters | answersMulticastLoss;
+  readonly features = supportsDeferrable | checksWitness | waitsForVoters | answersMulticastLoss | hidesLearners;
   /** When the datagram being processed reached this machine. */
   arrivedAt = never;
   /** Node ids in ascending order. A node's index is its bit in membership masks. */

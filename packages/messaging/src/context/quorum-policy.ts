@@ -30,6 +30,8 @@ interface DecisionInput {
   readonly newestOn?: readonly NodeId[];
   /** Some member lacks the feature `waitsForVoters`. */
   readonly anyMemberEndsWait?: boolean;
+  /** All members have the feature `hidesLearners`. */
+  readonly hidesLearners?: boolean;
 }
 
 export interface Decision {
@@ -49,6 +51,8 @@ export interface Decision {
    * False if another partition may hold quorum at the same time (`two_node`). `exclusiveAfterMs` is then not reported.
    */
   readonly exclusive: boolean;
+  /** The members that a quorum device must not count, until they have caught up and the view has formed again. */
+  readonly learners?: readonly NodeId[];
   /** The pending base that the decision took into account. The lease must satisfy it as well. */
   readonly pending?: PendingBase;
 }

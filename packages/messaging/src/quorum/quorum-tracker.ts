@@ -11,7 +11,14 @@
  * covers the view (`saved-record.ts`).
  */
 import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
-import { type EngineContext, forever, never, unreadBeatsMax, waitsForVoters } from '../context/engine-context.ts';
+import {
+  type EngineContext,
+  forever,
+  hidesLearners,
+  never,
+  unreadBeatsMax,
+  waitsForVoters,
+} from '../context/engine-context.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { Decision } from '../context/quorum-policy.ts';
 import type { EngineInput, QuorumState, StateRecord } from '../context/contract.ts';
@@ -211,6 +218,7 @@ export class QuorumTracker {
       reports: this.#reports,
       memory: this.memory,
       anyMemberEndsWait: (this.#view.features & waitsForVoters) === 0,
+      hidesLearners: (this.#view.features & hidesLearners) !== 0,
       ...(this.#newestOn === undefined ? {} : { newestOn: this.#newestOn }),
     };
     const decision = this.#context.policy.decide({ ...input, deviceGranted: this.#deviceGranted });
@@ -247,6 +255,11 @@ export class QuorumTracker {
   /** Marks this node as amnesic: state that it does not have was acknowledged under its name. */
   forgets(): void {
     this.change({ ...this.memory, hasForgotten: true });
+  }
+
+  /** Ends `wait_for_all`, because this node has received the state of a quorate view. */
+  caughtUp(): void {
+    if (this.memory.waiting) this.replaceMemory({ ...this.memory, waiting: false });
   }
 
   /** Records that the state of `view` is on disk, which ends any amnesia. */

@@ -9,7 +9,7 @@
 import type { QuorumSettings } from '@systole/quorum';
 import type { ConsoleNotice, NetworkChange, Override, SharedSettings, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import type { Answer, ClientRequest, KeepInput, LastCommit, Report, ScheduleOutcome } from '@systole/crm';
+import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, Report, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
@@ -126,6 +126,8 @@ export type FileEdit = NetworkChange | { readonly type: 'adopt'; readonly settin
 
 /** Identifies a version of the cluster-wide settings: the view of their last change, and its number in that view. */
 export interface SettingsRevision {
+  /** With `view` as the lineage, the `Rank` of that change. */
+  readonly term?: number;
   readonly view: number;
   readonly count: number;
 }
@@ -202,14 +204,20 @@ export const bundlesCibFormat = 'systole-cib/3';
 /** The format determines which features members must support. */
 export type CibFormat = typeof cibFormat | typeof remoteNodesCibFormat | typeof bundlesCibFormat;
 
+export interface StoredEntry {
+  readonly view: number;
+  readonly sequence: number;
+  readonly message: unknown;
+  /** With `view` as the lineage, the `Rank` of this change. */
+  readonly term?: number;
+}
+
 /** The CIB as stored on disk: a state, plus durable entries that were stored but not yet delivered. */
-export interface CibRecord {
+export interface CibRecord extends Rank {
   readonly format: CibFormat;
-  /** The number of the last quorate view that had this state. */
-  readonly lineage: number;
   /** A `ReplicaState` without the parts that are invalid after a restart. */
   readonly replica: unknown;
-  readonly entries: readonly { readonly view: number; readonly sequence: number; readonly message: unknown }[];
+  readonly entries: readonly StoredEntry[];
   /** Absent in records of earlier releases. */
   readonly lastCommit?: LastCommit;
 }

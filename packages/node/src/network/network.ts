@@ -8,7 +8,7 @@ import { type Cib, mayStillRun } from '@systole/cib';
 import type { Report } from '@systole/crm';
 import { type Instant, later, nodeIdOf, unreachable } from '@systole/kernel';
 import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
-import { awaitedAfterJoin, plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
+import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
 import { stayingMembers } from '../quorum/departure.ts';
@@ -66,6 +66,7 @@ interface NetworkStart {
   readonly revision?: SettingsRevision | undefined;
   readonly nameOf: (node: number) => string;
   readonly status: () => EngineStatus;
+  readonly contestedTerm: () => number | undefined;
   readonly cib: () => Cib;
 }
 
@@ -100,7 +101,12 @@ export class Network {
     this.#quorum = quorum;
     this.#files = new FileChanges(self, nodes);
     this.#replica = new SettingsReplica(
-      { self, timing: () => this.#settings.timing, refusal: (before, after) => this.#removalProblem(before, after) },
+      {
+        self,
+        timing: () => this.#settings.timing,
+        contestedTerm: start.contestedTerm,
+        refusal: (before, after) => this.#removalProblem(before, after),
+      },
       shared,
       revision,
     );
@@ -284,13 +290,7 @@ export class Network {
     const voters = votersOf(forAnySize(quorum), [...names]);
     if (!voters.ok) return voters.error;
     const { quorum: after } = voters.value;
-    if (change.type === 'addNode') {
-      const planned = { settings: after, members: this.#members.map(nodeIdOf), memory };
-      const awaited = awaitedAfterJoin(planned, nodeIdOf(change.name)).map(this.#start.nameOf).toSorted().join(', ');
-      return awaited === ''
-        ? undefined
-        : `the cluster would lose quorum when the new ${change.name} joins; start or remove ${awaited} first`;
-    }
+    if (change.type === 'addNode') return undefined; // it joins as a learner, which never costs quorum
     const { disk, s3_credentials: s3 } = (change.type === 'setQuorum' ? change.settings.device : undefined) ?? {};
     if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
       return 'not all members can test this kind of witness; upgrade all nodes, then try again';

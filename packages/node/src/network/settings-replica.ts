@@ -9,7 +9,7 @@
  * Editing a file by hand does not raise its revision, so the edit stays on that node.
  */
 import type { SharedSettings } from '@systole/api';
-import type { Report } from '@systole/crm';
+import { compareRanks, type Report } from '@systole/crm';
 import type { Timing } from '@systole/messaging';
 import type { FileStep, NodeEffect, NodeInput, SettingsRevision } from '../context/contract.ts';
 
@@ -38,6 +38,8 @@ export type ReplicaEffect =
 interface ReplicaParts {
   readonly self: string;
   readonly timing: () => Timing;
+  /** The term of a change in this view, if another partition may be acting too. */
+  readonly contestedTerm: () => number | undefined;
   /** Why this node must not switch between these settings now, if it must not. */
   readonly refusal: (before: SharedSettings, after: SharedSettings) => string | undefined;
 }
@@ -46,11 +48,11 @@ interface ReplicaParts {
 export const firstRevision: SettingsRevision = { view: 0, count: 0 };
 
 export const isNewer = (a: SettingsRevision, b: SettingsRevision): boolean =>
-  a.view === b.view ? a.count > b.count : a.view > b.view;
+  (compareRanks({ ...a, lineage: a.view }, { ...b, lineage: b.view }) || a.count - b.count) > 0;
 
 export function isRevision(value: unknown): value is SettingsRevision {
-  const { view, count } = (value ?? {}) as Partial<SettingsRevision>;
-  return Number.isSafeInteger(view) && Number.isSafeInteger(count);
+  const { term = 0, view, count } = (value ?? {}) as Partial<SettingsRevision>;
+  return [term, view, count].every((part) => Number.isSafeInteger(part));
 }
 
 /** Validates the shape of a message. The settings themselves are validated as part of the file that they result in. */
@@ -171,14 +173,15 @@ export class SettingsReplica {
 
   /** View numbers can restart after a loss of data, so the result is also newer than every known revision. */
   #nextRevision(): SettingsRevision {
+    const term = this.#parts.contestedTerm();
     const known = [
       this.#issued,
       this.#revision,
       this.#newest?.revision ?? firstRevision,
-      { view: this.#view, count: 0 },
+      { ...(term === undefined ? {} : { term }), view: this.#view, count: 0 },
     ];
-    const { view, count } = known.reduce((newest, one) => (isNewer(one, newest) ? one : newest));
-    this.#issued = { view, count: count + 1 };
+    const last = known.reduce((newest, one) => (isNewer(one, newest) ? one : newest));
+    this.#issued = { ...last, count: last.count + 1 };
     return this.#issued;
   }
 

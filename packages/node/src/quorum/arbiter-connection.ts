@@ -14,7 +14,6 @@ import {
   type ClusterKey,
   type EngineInput,
   type EngineStatus,
-  lineageOf,
   type Seal,
 } from '@systole/messaging';
 import {
@@ -25,6 +24,7 @@ import {
   encodeReport,
   viewKey,
 } from '@systole/quorum';
+import { deviceView } from './device-view.ts';
 
 export interface ArbiterConnectionOptions {
   readonly cluster: string;
@@ -98,26 +98,28 @@ export class ArbiterConnection {
 
   /** Call whenever the engine's view, activity or voter base may have changed. Returns undefined if nothing has. */
   update(status: EngineStatus, now: Instant): readonly ArbiterConnectionEffect[] | undefined {
-    const { memory, storedOn, awaitsNote, isNameTaken = false } = status;
-    const { view, active } = status.mode === 'left' ? afterLeaving(status) : status;
-    this.#hasBeenActive ||= active;
+    const { node, mode, memory, learners = [], awaitsNote, isNameTaken = false } = status;
+    const reported = mode === 'left' || learners.includes(node) ? asBystander(status) : status;
+    const { view, active } = reported;
+    const { members, lineage, storedOn } = deviceView(reported);
+    this.#hasBeenActive ||= status.active;
     this.#isSilent = isNameTaken || !this.#hasBeenActive;
     const present = viewKey(view.tag);
     // Once a view has acknowledged something alone, the arbiter must remember that for as long as the view lasts.
     if (awaitsNote) this.#alone = present;
     const acknowledgesAlone = this.#alone === present;
     const goesOnWithout = memory.goesOnWithout === true;
-    const key = `${present}/${active}/${memory.base.generation}.${memory.base.revision}/${memory.lineage}/${storedOn.join()}/${acknowledgesAlone}/${goesOnWithout}`;
+    const key = `${present}/${active}/${members.join()}/${memory.base.generation}.${memory.base.revision}/${memory.lineage}/${storedOn.join()}/${acknowledgesAlone}/${goesOnWithout}`;
     if (key === this.#viewKey) return undefined;
     this.#viewKey = key;
     return this.#step(
       {
         type: 'view',
         view: view.tag,
-        members: view.members.map(({ node }) => node),
+        members,
         active,
         base: memory.base,
-        lineage: lineageOf(view, memory.lineage),
+        lineage,
         storedOn,
         acknowledgesAlone,
         goesOnWithout,
@@ -172,10 +174,12 @@ export class ArbiterConnection {
 }
 
 /**
- * A node that has left reports an inactive view of its own. The arbiter can then pass the vote to the remaining nodes
- * immediately. Otherwise it would wait a second for this node's reports to time out, while its resources run nowhere.
+ * A learner, or a node that has left, reports an inactive view of its own. The arbiter can then give the vote to the other
+ * nodes immediately. Otherwise it would wait a second for this node's reports to time out.
  */
-function afterLeaving({ node, view }: EngineStatus): Pick<EngineStatus, 'view' | 'active'> {
+function asBystander(status: EngineStatus): EngineStatus {
+  const { node, view } = status;
   const tag = { number: view.tag.number, hash: ~view.tag.hash >>> 0 };
-  return { view: { ...view, tag, members: view.members.filter((member) => member.node === node) }, active: false };
+  const members = view.members.filter((member) => member.node === node);
+  return { ...status, view: { ...view, tag, members }, active: false, learners: [], storedOn: [] };
 }

@@ -3,7 +3,7 @@
  * witness state machine, forwards its requests, and turns its verdict into an input for the engine.
  */
 import { type Instant, instant } from '@systole/kernel';
-import { checksWitness, type EngineInput, type EngineStatus, lineageOf } from '@systole/messaging';
+import { checksWitness, type EngineInput, type EngineStatus } from '@systole/messaging';
 import {
   type DiskEffect,
   type DiskInput,
@@ -14,6 +14,7 @@ import {
   type WitnessVerdict,
   type WitnessView,
 } from '@systole/quorum';
+import { deviceView } from './device-view.ts';
 
 /** Requests to a witness disk or server, and their replies. */
 export type DiskRequest = Exclude<DiskEffect, WitnessVerdict>;
@@ -56,10 +57,10 @@ export class WitnessConnection<Request extends object, Answer> {
   update(status: EngineStatus, now: Instant): readonly WitnessConnectionEffect<Request>[] | undefined {
     const { view, active, memory, isDeviceNeeded, awaitsNote, departed = [] } = status;
     const hasLeft = status.mode === 'left';
+    const { members, lineage, storedOn: confirmed } = deviceView(status);
     // Members stop confirming a view when it ends, but what they have stored in it must still be noted.
     const known = this.#view !== undefined && sameView(this.#view.view, view.tag) ? this.#view.storedOn : [];
-    const storedOn = known.some((node) => !status.storedOn.includes(node)) ? known : status.storedOn;
-    const members = view.members.map(({ node }) => node);
+    const storedOn = known.some((node) => !confirmed.includes(node)) ? known : confirmed;
     // Once a view has acknowledged something alone, the witness must record that for as long as the view lasts.
     if (awaitsNote) this.#alone = viewKey(view.tag);
     const seen: WitnessView = {
@@ -68,7 +69,7 @@ export class WitnessConnection<Request extends object, Answer> {
       members,
       active,
       base: memory.base,
-      lineage: lineageOf(view, memory.lineage),
+      lineage,
       isNeeded: isDeviceNeeded && !hasLeft,
       storedOn,
       acknowledgesAlone: this.#alone === viewKey(view.tag),
@@ -122,6 +123,7 @@ export class WitnessConnection<Request extends object, Answer> {
 const isSame = (a: WitnessView, b: WitnessView): boolean =>
   sameView(a.view, b.view) &&
   a.active === b.active &&
+  a.members.length === b.members.length &&
   a.lineage === b.lineage &&
   a.isNeeded === b.isNeeded &&
   a.storedOn.join() === b.storedOn.join() &&

@@ -26,6 +26,7 @@ interface CrmRouterParts {
 export class CrmRouter {
   readonly #parts: CrmRouterParts;
   readonly #context: NodeContext;
+  #hasCaughtUp = false;
 
   constructor(parts: CrmRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -82,6 +83,8 @@ export class CrmRouter {
       case 'confirmed':
         this.#parts.remoteNodes.check();
         this.#parts.persistence.confirmed();
+        if (!this.#hasCaughtUp) enqueue({ for: 'messaging', input: { type: 'caughtUp' } });
+        this.#hasCaughtUp = true;
         break;
       case 'schedule':
       case 'keepInput':

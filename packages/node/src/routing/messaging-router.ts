@@ -5,6 +5,7 @@
 import type { Controller } from '@systole/crm';
 import { type Epoch, unreachable } from '@systole/kernel';
 import type { EngineEffect, EngineInput, View } from '@systole/messaging';
+import { votersWithVotes } from '@systole/quorum';
 import { announcedFencing } from '@systole/stonith';
 import type { CleanDepartures } from '../quorum/clean-departures.ts';
 import type { FencerRouter } from './fencer-router.ts';
@@ -283,7 +284,9 @@ export class MessagingRouter {
     if (decision?.ok === true) this.#parts.fencerRouter.twoNodeModeChanged(!decision.exclusive);
     this.#parts.quorumGrace.quorumChanged(state === 'held');
     const after = exclusiveAfterMs === undefined ? {} : { exclusiveAfterMs };
-    this.#context.enqueue({ for: 'crm', input: { type: 'quorum', state, reason, ...after } });
+    const pair = decision?.exclusive === false ? votersWithVotes(decision.memory.base) : [];
+    const solo = decision === undefined ? {} : { soloVoters: pair.map(this.#parts.nameOf) };
+    this.#context.enqueue({ for: 'crm', input: { type: 'quorum', state, reason, ...after, ...solo } });
     this.#context.enqueue({ for: 'locks' });
     this.updateFencer();
   }

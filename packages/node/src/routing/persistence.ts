@@ -3,10 +3,10 @@
  * cluster keys. A part is notified only once its record is on disk, because it may then make promises to peers. Failed
  * writes are retried.
  */
-import type { Controller } from '@systole/crm';
+import { compareRanks, type Rank } from '@systole/crm';
 import type { EngineEffect, KeyRing, StateRecord } from '@systole/messaging';
 import type { CibFormat, NodeInput } from '../context/contract.ts';
-import { decoded, DurableCib } from '../storage/durable-cib.ts';
+import { type CibSource, DurableCib } from '../storage/durable-cib.ts';
 import type { NodeContext } from './node-context.ts';
 import { UnconfirmedChanges } from './unconfirmed-changes.ts';
 
@@ -17,7 +17,7 @@ const retryKeysTimer = 'keys/retrySave';
 
 export class Persistence {
   readonly #context: NodeContext;
-  readonly #crm: Pick<Controller, 'replica' | 'lineage'>;
+  readonly #crm: CibSource;
   readonly #cib: DurableCib;
   readonly unconfirmed: UnconfirmedChanges;
   #nextToken = 1;
@@ -27,16 +27,14 @@ export class Persistence {
   #keysToken: number | undefined;
   /** The last quorate view, and the token of the first save that contains its CIB. */
   #confirmed = { view: 0, token: 0, isSaved: true, isReported: true };
+  #confirmedRank: Rank = { lineage: 0 };
+  #agreedView = 0;
   #awaitsSettings = false;
 
-  constructor(crm: Pick<Controller, 'replica' | 'lineage' | 'lastCommit'>, context: NodeContext) {
+  constructor(crm: CibSource, context: NodeContext) {
     this.#crm = crm;
     this.#context = context;
-    this.#cib = new DurableCib(
-      () => this.#nextToken++,
-      context.emit,
-      () => crm.lastCommit,
-    );
+    this.#cib = new DurableCib(() => this.#nextToken++, context.emit, crm);
     this.unconfirmed = new UnconfirmedChanges(context);
   }
 
@@ -57,8 +55,7 @@ export class Persistence {
   }
 
   storeDurable(entry: Extract<EngineEffect, { type: 'storeDurable' }>): void {
-    const { replica, lineage } = this.#crm;
-    this.#cib.store(entry, replica.state, lineage, decoded(entry));
+    this.#cib.store(entry);
   }
 
   /** Sets the format of future saves. Releases that do not support it will refuse to start. */
@@ -72,20 +69,16 @@ export class Persistence {
 
   /** Call when the members of a view have agreed on a CIB. */
   agreed(view: number): void {
-    const { replica, lineage } = this.#crm;
-    this.#cib.agreed(view, replica.state, lineage);
+    this.#agreedView = view;
+    this.#cib.agreed(view);
   }
 
   /** Saves the CIB of a quorate view. Once that is on disk, any earlier loss of this node's state no longer matters. */
   confirmed(): void {
-    const { replica, lineage } = this.#crm;
-    if (this.#confirmed.view === lineage) return;
-    this.#confirmed = {
-      view: lineage,
-      token: this.#cib.save(replica.state, lineage),
-      isSaved: false,
-      isReported: false,
-    };
+    const [view, { rank }] = [this.#agreedView, this.#crm];
+    if (this.#confirmed.view === view && compareRanks(rank, this.#confirmedRank) === 0) return;
+    this.#confirmedRank = rank;
+    this.#confirmed = { view, token: this.#cib.save(), isSaved: false, isReported: false };
   }
 
   /** Discards stored entries up to this position, since they are now part of the state. */
@@ -95,8 +88,7 @@ export class Persistence {
 
   /** Saves the CIB after a change that has no durable entry, or after a failed write. */
   save(): void {
-    const { replica, lineage } = this.#crm;
-    this.#cib.save(replica.state, lineage);
+    this.#cib.save();
   }
 
   /** Notifies the part that is waiting for a completed save. */

@@ -71,7 +71,7 @@ export class RequestRouter {
         const { memory } = this.#parts.engine.status(this.#context.now());
         const after =
           request.type === 'quorumProceed' ? memoryAfterProceed(memory) : memoryAfterForce(memory, members());
-        if (request.type === 'quorumForce') enqueue({ for: 'crm', input: { type: 'acceptLoss' } });
+        enqueue({ for: 'crm', input: { type: request.type === 'quorumForce' ? 'acceptLoss' : 'proceed' } });
         enqueue({ for: 'messaging', input: { type: 'quorumMemory', memory: after } });
         this.#done(requestId);
         break;

@@ -6,23 +6,28 @@
  * that acknowledged the entry without having its base would be counted as able to restore the change.
  */
 import { type Cib, emptyCib, Replica, type ReplicaState } from '@systole/cib';
-import { checkMessage, recordSuperseded, type LastCommit, persistentNodeStates } from '@systole/crm';
+import {
+  checkMessage,
+  recordSuperseded,
+  compareRanks,
+  type Controller,
+  persistentNodeStates,
+  type Rank,
+  rankIn,
+} from '@systole/crm';
 import type { EngineEffect, EngineInput } from '@systole/messaging';
-import { type CibFormat, cibFormat, type CibRecord, type NodeEffect } from '../context/contract.ts';
+import { type CibFormat, cibFormat, type CibRecord, type NodeEffect, type StoredEntry } from '../context/contract.ts';
 
 type StoreDurable = Extract<EngineEffect, { type: 'storeDurable' }>;
 
-interface Entry {
-  readonly view: number;
-  readonly sequence: number;
-  readonly message: unknown;
-}
+/** The controller's state that a record is made from. */
+export type CibSource = Pick<Controller, 'replica' | 'rank' | 'rankOfChange' | 'lastCommit'>;
 
 export class DurableCib {
   readonly #nextToken: () => number;
   readonly #emit: (effect: NodeEffect) => void;
-  readonly #lastCommit: () => LastCommit | undefined;
-  #entries: readonly Entry[] = [];
+  readonly #source: CibSource;
+  #entries: readonly StoredEntry[] = [];
   #waiting: StoreDurable[] = [];
   #agreedView: number | undefined;
   readonly #asked = new Map<number, StoreDurable | undefined>();
@@ -31,12 +36,8 @@ export class DurableCib {
   /** The format of the records written. Only releases that support it can read them. */
   format: CibFormat = cibFormat;
 
-  constructor(
-    nextToken: () => number,
-    emit: (effect: NodeEffect) => void,
-    lastCommit: () => LastCommit | undefined = () => undefined,
-  ) {
-    this.#lastCommit = lastCommit;
+  constructor(nextToken: () => number, emit: (effect: NodeEffect) => void, source: CibSource) {
+    this.#source = source;
     this.#nextToken = nextToken;
     this.#emit = emit;
   }
@@ -52,22 +53,26 @@ export class DurableCib {
   }
 
   /** Saves the CIB that the members have agreed on, followed by the entries that were waiting for it. */
-  agreed(view: number, replica: ReplicaState, lineage: number): void {
+  agreed(view: number): void {
     this.#agreedView = view;
-    this.#save(replica, lineage, undefined);
-    for (const entry of this.#waiting.splice(0)) this.store(entry, replica, lineage, decoded(entry));
+    this.#save(undefined);
+    for (const entry of this.#waiting.splice(0)) this.store(entry);
   }
 
-  /** Stores a durable entry. `message` is its decoded content. */
-  store(entry: StoreDurable, replica: ReplicaState, lineage: number, message: unknown): void {
+  store(entry: StoreDurable): void {
     if (this.#agreedView !== entry.view.number) {
       this.#waiting.push(entry);
       return;
     }
-    this.#entries = [...this.#entries, { view: entry.view.number, sequence: entry.sequence, message }].toSorted(
-      (a, b) => a.view - b.view || a.sequence - b.sequence,
-    );
-    this.#save(replica, lineage, entry);
+    const { term } = this.#source.rankOfChange;
+    const stored: StoredEntry = {
+      view: entry.view.number,
+      sequence: entry.sequence,
+      message: decoded(entry),
+      ...(term === undefined ? {} : { term }),
+    };
+    this.#entries = [...this.#entries, stored].toSorted((a, b) => a.view - b.view || a.sequence - b.sequence);
+    this.#save(entry);
   }
 
   /** Discards the entries up to this position, since they are now part of the state. */
@@ -97,18 +102,18 @@ export class DurableCib {
   }
 
   /** Saves the current state without a new entry, and returns the save's token. */
-  save(replica: ReplicaState, lineage: number): number {
-    return this.#save(replica, lineage, undefined);
+  save(): number {
+    return this.#save(undefined);
   }
 
-  #save(replica: ReplicaState, lineage: number, entry: StoreDurable | undefined): number {
+  #save(entry: StoreDurable | undefined): number {
     const token = this.#nextToken();
     this.#asked.set(token, entry);
-    const lastCommit = this.#lastCommit();
+    const { replica, rank, lastCommit } = this.#source;
     const record: CibRecord = {
       format: this.format,
-      lineage,
-      replica: { cib: withoutVoid(replica.cib), records: replica.records },
+      ...rank,
+      replica: { cib: withoutVoid(replica.cib), records: replica.state.records },
       entries: this.#entries,
       ...(lastCommit === undefined ? {} : { lastCommit }),
     };
@@ -127,7 +132,7 @@ const persisted = ({ view, sequence }: StoreDurable, ok: boolean): EngineInput =
 const decoder = new TextDecoder();
 
 /** Decodes a durable entry. Bodies are authenticated, so invalid JSON can only be a bug in a peer. */
-export function decoded(entry: { readonly body: Uint8Array }): unknown {
+function decoded(entry: { readonly body: Uint8Array }): unknown {
   try {
     const envelope = JSON.parse(decoder.decode(entry.body)) as { readonly message?: unknown };
     return envelope.message;
@@ -142,10 +147,8 @@ export function decoded(entry: { readonly body: Uint8Array }): unknown {
  */
 const withoutVoid = (cib: Cib): Cib => ({ ...cib, status: { ...cib.status, nodes: persistentNodeStates(cib) } });
 
-/** Rebuilds the state from a record by applying its entries, and returns it with the lineage reached. */
-export function restored(
-  record: CibRecord | undefined,
-): { readonly state: ReplicaState; readonly lineage: number } | undefined {
+/** Rebuilds the state from a record by applying its entries, and returns it with the rank reached. */
+export function restored(record: CibRecord | undefined): (Rank & { readonly state: ReplicaState }) | undefined {
   if (record === undefined) return undefined;
   const replica = new Replica((record.replica as ReplicaState | undefined) ?? { cib: emptyCib, records: [] });
   for (const { message } of record.entries) {
@@ -157,14 +160,13 @@ export function restored(
     // A conflicting change is rejected here, exactly as every member rejected it on delivery.
     replica.accept(change, { at: at as Author['at'], user, ...(command === undefined ? {} : { command }) });
   }
-  return { state: replica.state, lineage: lineageOf(record) };
+  return { state: replica.state, ...rankOf(record) };
 }
 
-/**
- * The last quorate view that a record reflects. Entries count, because each was sent in a quorate view and stored on
- * top of its CIB.
- */
-export const lineageOf = ({ lineage, entries }: CibRecord): number =>
-  Math.max(lineage, ...entries.map(({ view }) => view));
+/** A record's rank. Entries count, because each was sent in a quorate view and stored on top of its CIB. */
+export const rankOf = (record: CibRecord): Rank =>
+  record.entries
+    .map((entry) => rankIn({ ...entry, lineage: entry.view }))
+    .reduce((highest, rank) => (compareRanks(rank, highest) > 0 ? rank : highest), rankIn(record));
 
 type Author = Parameters<Replica['accept']>[1];

@@ -8,7 +8,7 @@ import { type CibEpochs, compareEpochs, emptyCib } from '@systole/cib';
 import type { StateRecord } from '@systole/messaging';
 import { cibFormat, type CibRecord } from '../context/contract.ts';
 import type { SavedNode } from '../context/node-start.ts';
-import { lineageOf, restored } from './durable-cib.ts';
+import { rankOf, restored } from './durable-cib.ts';
 
 /** A record as found on disk. `previous` is the last older version, if only that is readable. */
 export type Found<Content> =
@@ -69,7 +69,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
       : []),
   ];
   // Later views must have higher numbers, even if only the CIB still records the last one.
-  const highestNumber = Math.max(memory?.highestNumber ?? 0, stored === undefined ? 0 : lineageOf(stored));
+  const highestNumber = Math.max(memory?.highestNumber ?? 0, stored === undefined ? 0 : rankOf(stored).lineage);
   return {
     ...(memory === undefined && !hasForgotten && !isRestored
       ? {}

@@ -18,6 +18,7 @@ function inView(initial: NetworkSettings, status: () => EngineStatus): Network {
     nodes,
     settings: initial,
     quorum: {},
+    contestedTerm: () => undefined,
     cib: () => emptyCib,
     nameOf: (node) => `n${node}`,
     status,

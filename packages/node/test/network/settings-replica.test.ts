@@ -50,6 +50,7 @@ class Cluster {
       quorum: {},
       shared: sharedSettingsOf(machine.file, node),
       revision: machine.revision,
+      contestedTerm: () => undefined,
       cib: () => emptyCib,
       nameOf: String,
       status: () => status,

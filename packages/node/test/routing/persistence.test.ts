@@ -1,4 +1,4 @@
-import { emptyCib } from '@systole/cib';
+import { Replica } from '@systole/cib';
 import { expect, test } from 'vitest';
 import type { NodeContext } from '../../src/routing/node-context.ts';
 import { Persistence } from '../../src/routing/persistence.ts';
@@ -10,9 +10,10 @@ test('a node does not count as having stored a view until the settings that it m
     enqueue: ({ input }) => void inputs.push(input),
     emit: (effect) => void (token = effect.type === 'saveCib' ? effect.token : token),
   };
-  const crm = { replica: { state: { cib: emptyCib, records: [] } }, lineage: 7, lastCommit: undefined };
-  const persistence = new Persistence(crm as never, context as NodeContext);
+  const crm = { replica: new Replica(), rank: { lineage: 7 }, rankOfChange: { lineage: 7 }, lastCommit: undefined };
+  const persistence = new Persistence(crm, context as NodeContext);
   persistence.awaitSettings(true);
+  persistence.agreed(7);
   persistence.confirmed();
   persistence.saved({ type: 'saved', token, isOk: true });
   expect(inputs).toEqual([]);

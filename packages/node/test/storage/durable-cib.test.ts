@@ -1,7 +1,7 @@
-import { emptyCib, type ReplicaState } from '@systole/cib';
+import { emptyCib, Replica, type ReplicaState } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import type { CibRecord, NodeEffect } from '../../src/context/contract.ts';
-import { DurableCib, restored } from '../../src/storage/durable-cib.ts';
+import { type CibSource, DurableCib, restored } from '../../src/storage/durable-cib.ts';
 
 const empty: ReplicaState = { cib: emptyCib, records: [] };
 const view = { number: 5, hash: 1 };
@@ -21,10 +21,20 @@ const changeTo = (option: string) => ({
   user: 'test',
   at: 1,
 });
-const entry = (sequence: number) =>
-  ({ type: 'storeDurable', view, sequence, origin: 1, body: new Uint8Array() }) as const;
+const entry = (sequence: number, message: unknown) =>
+  ({
+    type: 'storeDurable',
+    view,
+    sequence,
+    origin: 1,
+    body: new TextEncoder().encode(JSON.stringify({ message })),
+  }) as const;
 
-function setUp(): { durable: DurableCib; effects: NodeEffect[]; records: () => readonly CibRecord[] } {
+function setUp(source: Partial<CibSource> = {}): {
+  durable: DurableCib;
+  effects: NodeEffect[];
+  records: () => readonly CibRecord[];
+} {
   let token = 0;
   const effects: NodeEffect[] = [];
   const records = (): readonly CibRecord[] =>
@@ -33,6 +43,7 @@ function setUp(): { durable: DurableCib; effects: NodeEffect[]; records: () => r
     durable: new DurableCib(
       () => ++token,
       (effect) => void effects.push(effect),
+      { replica: new Replica(), rank: { lineage: 5 }, rankOfChange: { lineage: 5 }, lastCommit: undefined, ...source },
     ),
     effects,
     records,
@@ -42,8 +53,8 @@ function setUp(): { durable: DurableCib; effects: NodeEffect[]; records: () => r
 describe('the CIB on disk', () => {
   test('stores an entry before its delivery, and applies it after a restart', () => {
     const { durable, records } = setUp();
-    durable.agreed(5, empty, 5);
-    durable.store(entry(7), empty, 5, changeTo('a'));
+    durable.agreed(5);
+    durable.store(entry(7, changeTo('a')));
 
     expect(durable.saved(2, true)).toEqual([{ type: 'persisted', view, sequence: 7, ok: true }]);
     const after = restored(JSON.parse(JSON.stringify(records().at(-1))) as CibRecord);
@@ -51,21 +62,28 @@ describe('the CIB on disk', () => {
     expect(after?.lineage).toBe(5);
   });
 
+  test('does not let an undelivered entry of a contested view raise the term', () => {
+    const { durable, records } = setUp({ rank: { lineage: 3 }, rankOfChange: { term: 3, lineage: 5 } });
+    durable.agreed(5);
+    durable.store(entry(7, changeTo('a')));
+    expect(restored(records().at(-1))).toMatchObject({ term: 3, lineage: 5 });
+  });
+
   test('stores no entry until the members have agreed on its base state', () => {
     const { durable, effects, records } = setUp();
-    durable.store(entry(3), empty, 0, changeTo('a'));
+    durable.store(entry(3, changeTo('a')));
     expect(effects).toEqual([]);
-    durable.agreed(5, empty, 5);
+    durable.agreed(5);
     expect(records().map(({ entries }) => entries.length)).toEqual([0, 1]);
   });
 
   test('drops entries that have been applied', () => {
     const { durable, records } = setUp();
-    durable.agreed(5, empty, 5);
-    durable.store(entry(3), empty, 5, changeTo('a'));
-    durable.store(entry(4), empty, 5, changeTo('b'));
+    durable.agreed(5);
+    durable.store(entry(3, changeTo('a')));
+    durable.store(entry(4, changeTo('b')));
     durable.delivered({ view: 5, sequence: 3 });
-    durable.store(entry(5), empty, 5, changeTo('c'));
+    durable.store(entry(5, changeTo('c')));
     expect(
       records()
         .at(-1)
@@ -75,21 +93,21 @@ describe('the CIB on disk', () => {
 
   test('is not reported as saved after a failed write, until a later write succeeds', () => {
     const { durable } = setUp();
-    durable.agreed(5, empty, 5);
-    durable.store(entry(3), empty, 5, changeTo('a'));
+    durable.agreed(5);
+    durable.store(entry(3, changeTo('a')));
     expect(durable.saved(2, false)).toMatchObject([{ type: 'persisted', ok: false }]);
-    durable.save(empty, 5);
+    durable.save();
     expect(durable.saved(3, true)).toMatchObject([{ type: 'persisted', sequence: 3, ok: true }]);
   });
 
   test('stores no operation history, which is invalid after a power failure', () => {
-    const { durable, records } = setUp();
     const node = { id: 'n1', name: 'n1', transientAttributes: [], history: [] };
     const running: ReplicaState = {
       ...empty,
       cib: { ...emptyCib, status: { nodes: [node], tickets: [{ id: 't', isGranted: true }] } },
     };
-    durable.agreed(5, running, 5);
+    const { durable, records } = setUp({ replica: new Replica(running) });
+    durable.agreed(5);
     const { state } = restored(records()[0]) ?? { state: empty };
     expect(state.cib.status).toEqual({ nodes: [], tickets: [{ id: 't', isGranted: true }] });
   });

@@ -7,9 +7,9 @@
  * because another view may already be acting on the new one.
  *
  * Every acknowledged change is on the disks of a quorum, and any two quorums intersect. That helps only if the node in
- * the intersection still has its data. If some members are amnesic, the view may therefore act only if the amnesic and
- * absent nodes together are not a quorum. Otherwise an absent node may hold the only copy of the latest acknowledged
- * change.
+ * the intersection still has its data. A member that has lost data is therefore a learner until it has stored the
+ * view's CIB: the view may act if it could without its learners, or if they and the absent nodes are not a quorum.
+ * Otherwise an absent node may hold the only copy of the latest acknowledged change.
  *
  * Deliberate differences from votequorum: the tie breaker requires exactly half of the votes, never half − 1; `waiting`
  * is set only at process start; and a changed base survives restarts.
@@ -75,6 +75,8 @@ interface VerdictInput {
   readonly newestOn?: readonly NodeId[];
   /** The rule before 0.4.0, which applies while any member runs such a release. */
   readonly anyMemberEndsWait?: boolean;
+  /** The device was asked without the learners, so its vote is for the other members. Releases before 0.5.0 cannot do that. */
+  readonly hidesLearners?: boolean;
 }
 
 /** Decides quorum. Called when a view is activated, and whenever the device's verdict or the base changes. */
@@ -99,7 +101,14 @@ export function decide(input: VerdictInput): Verdict {
   const waitingFor = votesSuffice && mustWait && isWaiting ? missing : [];
   const forgetful = forgetfulOf(reports, hasHistory).filter((node) => votesOf(base, node) > 0);
   const others = tally({ members: [...forgetful, ...missing], base, options, deviceGranted: true, tieFrom });
-  const mayKnowMore = votesSuffice && forgetful.length > 0 && others.enough ? missing : [];
+  const intact = tally({
+    members: members.filter((node) => !forgetful.includes(node)),
+    base,
+    options,
+    deviceGranted: deviceGranted && input.hidesLearners === true,
+    tieFrom,
+  });
+  const mayKnowMore = votesSuffice && forgetful.length > 0 && !intact.enough && others.enough ? missing : [];
   return {
     ok: votesSuffice && waitingFor.length === 0 && mayKnowMore.length === 0,
     base,

@@ -1,6 +1,5 @@
-/** Predicts whether the members keep quorum once the votes follow new settings, or a new machine has joined. */
+/** Predicts whether the members keep quorum once the votes follow new settings. */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
-import { isTwoNodeMode, votersWithVotes, votesOf } from '../base/base.ts';
 import { desiredBase } from '../base/change.ts';
 import { quorumOptions, type QuorumSettings } from '../base/options.ts';
 import { tally } from './decide.ts';
@@ -27,30 +26,4 @@ export function plannedVotesProblem({ settings, members, memory, deviceGranted }
     ? `the ${options.device?.kind === 'arbiter' ? 'arbiter' : 'witness'} is not voting; repair it, or remove it first: systole quorum device remove`
     : 'the other nodes are offline or shutting down';
   return `the cluster would lose quorum (${got} of ${total} votes, ${needed} needed), because ${advice}`;
-}
-
-/**
- * The absent voters that the members would wait for once a blank machine has joined as `node`. It counts as amnesic, so
- * the members have no quorum if it could have formed one with those voters and the device (`decide.ts`).
- */
-export function awaitedAfterJoin(
-  { settings, members, memory }: Omit<PlannedVotes, 'deviceGranted'>,
-  node: NodeId,
-): readonly NodeId[] {
-  const checked = quorumOptions(settings);
-  if (!checked.ok) return [];
-  const { options } = checked.value;
-  const present = [...new Set([...members, node])];
-  const planned = desiredBase({ base: memory.base, options, members: present, left: [], windowPassed: false });
-  // Two-node mode keeps its base until both voters are present.
-  const { base } = isTwoNodeMode(memory.base, options.twoNode) ? memory : (planned ?? memory);
-  const absent = votersWithVotes(base).filter((voter) => !present.includes(voter));
-  const others = tally({
-    members: [node, ...absent],
-    base,
-    options,
-    deviceGranted: true,
-    tieFrom: memory.lastQuorateMembers,
-  });
-  return votesOf(base, node) > 0 && others.enough ? absent : [];
 }

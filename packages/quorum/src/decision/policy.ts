@@ -30,6 +30,7 @@ interface QuorumDecisionInput {
   readonly deviceGranted: boolean;
   readonly newestOn?: readonly NodeId[];
   readonly anyMemberEndsWait?: boolean;
+  readonly hidesLearners?: boolean;
 }
 
 export interface QuorumDecision {
@@ -42,6 +43,8 @@ export interface QuorumDecision {
   readonly memory: QuorumMemory;
   /** False with `two_node`, where the other partition may hold quorum too. */
   readonly exclusive: boolean;
+  /** The members that entered this view without their data, if an absent voter may know more than they do. */
+  readonly learners?: readonly NodeId[];
   readonly pending?: PendingBase;
 }
 
@@ -87,7 +90,7 @@ export function quorumPolicy(options: QuorumOptions): Policy {
 }
 
 function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDecision {
-  const { view, self, memory, deviceGranted, newestOn = [], anyMemberEndsWait = false } = input;
+  const { view, self, memory, deviceGranted, newestOn = [], anyMemberEndsWait = false, hidesLearners = false } = input;
   const members = view.members.map(({ node }) => node);
   const reports = input.reports.map((report) => (report.node === self ? { node: self, memory } : report));
   // Use the original reports: this node's current memory may already record this very view as quorate.
@@ -99,14 +102,17 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     pendingTally,
     base,
     pending,
-  } = decide({ members, reports, hasHistory, options, deviceGranted, newestOn, anyMemberEndsWait });
+  } = decide({ members, reports, hasHistory, options, deviceGranted, newestOn, anyMemberEndsWait, hidesLearners });
+  const isComplete = votersWithVotes(base).every((node) => members.includes(node));
+  const learners = hidesLearners && !isComplete ? forgetfulOf(input.reports) : [];
   const adopted = adopt(memory, base);
   const { goesOnWithout: _done, ...kept } = adopted;
   const quorate = {
     ...kept,
     lineage: Math.max(adopted.lineage, view.tag.number),
     lastQuorateMembers: members.toSorted((a, b) => a - b),
-    waiting: false,
+    // A node that has quorum by itself must first receive its partner's CIB. Messaging ends its wait then.
+    waiting: count.by === 'twoNode' && memory.waiting,
     // The node stays amnesic until it has stored the CIB of this view.
     ...(forgetfulOf(reports, hasHistory).includes(self) ? { hasForgotten: true as const } : {}),
   };
@@ -119,6 +125,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     memory: ok ? quorate : adopted,
     exclusive: count.by !== 'twoNode' && pendingTally?.by !== 'twoNode',
     ...(pending === undefined ? {} : { pending }),
+    ...(learners.length === 0 ? {} : { learners }),
   };
 }
 
@@ -136,7 +143,10 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
   if (next === undefined) return undefined;
   // Propose only a base in which these members are still a quorum. The device's vote counts only while they have it.
   const count = tally({ members, base: next, options, deviceGranted, tieFrom: memory.lastQuorateMembers });
-  return count.enough ? encodeChange({ base, next }) : undefined;
+  const rebased = reports.map((report) => ({ ...report, memory: { ...report.memory, base: next } }));
+  // A learner gets a vote that the members would depend on only once it has caught up.
+  const { mayKnowMore } = decide({ members, reports: rebased, options, deviceGranted });
+  return count.enough && mayKnowMore.length === 0 ? encodeChange({ base, next }) : undefined;
 }
 
 /**

@@ -2,8 +2,8 @@
  * S6: an acknowledged change is in the CIB of every later quorate view, as long as at least one disk still has it.
  *
  * The law does not cover:
- * - a change that one node of a `two_node` cluster acknowledged alone, if the other also held quorum alone (split
- *   brain), unless that one had restarted and should have waited (`wait_for_all`);
+ * - a change that one node of a `two_node` cluster acknowledged alone, if the other then fenced it, was told to proceed, or
+ *   made changes too and had not been fenced (split brain). A node that should have waited (`wait_for_all`) is no excuse;
  * - a change that has been lost from every disk that had it;
  * - a change that only a retired node has, once the operator tells the others to continue without that node;
  * - with a quorum device, any change after `quorum proceed`, which lets a node continue without the newest CIB;
@@ -22,8 +22,26 @@ interface Acknowledged {
   readonly marker: string;
   readonly view: number;
   readonly at: number;
-  /** The view had only one voter. */
-  readonly isAlone: boolean;
+  /** The view's only voter, and whether it had fenced its partner. */
+  readonly alone: { readonly voter: number; readonly hasFenced: boolean } | undefined;
+}
+
+interface LoneVoter {
+  readonly view: number;
+  readonly hasFenced: boolean;
+  readonly hasChanged: boolean;
+}
+
+/** Adds what this event shows about a voter that holds quorum alone. */
+function loneVoterAfter(before: LoneVoter | undefined, event: WorldEvent, view: number): LoneVoter {
+  const seen = event.type === 'seen' ? event.seen : undefined;
+  const sent = seen?.part === 'crm' && seen.effect.type === 'send' ? seen.effect.message : undefined;
+  return {
+    view,
+    hasFenced:
+      before?.hasFenced === true || (sent?.type === 'fenced' && sent.action !== 'on' && /^n\d+$/.test(sent.target)),
+    hasChanged: before?.hasChanged === true || seen?.effect.type === 'storeDurable',
+  };
 }
 
 /** Number of most recent acknowledged changes that are checked. */
@@ -66,8 +84,16 @@ export function changesAreDurable(settings: ClusterSettings): Law {
    * other nodes or the device has recorded that view.
    */
   const replaced = new Map<number, number>();
-  /** With `two_node`: the machines that have held quorum alone since both last agreed on a CIB. */
-  const wereAlone = new Map<number, number>();
+  /** With `two_node`: the voters that have held quorum alone since both last agreed on a CIB. */
+  const wereAlone = new Map<number, LoneVoter>();
+  const mayBeSuperseded = ({ alone }: Acknowledged): boolean =>
+    alone !== undefined &&
+    wereAlone
+      .entries()
+      .some(
+        ([voter, { hasFenced, hasChanged }]) =>
+          voter !== alone.voter && (isWaitOverridden || hasFenced || (hasChanged && !alone.hasFenced)),
+      );
   /** The nodes whose current daemon has had quorum by more than its own vote in two-node mode. */
   const hasWaited = new Set<number>();
   let isWaitOverridden = false;
@@ -102,11 +128,13 @@ export function changesAreDurable(settings: ClusterSettings): Law {
         (event.type === 'daemonEnded' && isCopy(event.machine));
       if (event.type === 'acknowledged' && event.marker !== undefined) {
         const report = lastReports.all.find(({ machine }) => machine === event.machine);
-        const [view, isAlone] = [
-          report?.view?.number ?? 0,
-          report !== undefined && votersIn(report, world).length === 1,
-        ];
-        acknowledged = [...acknowledged.slice(1 - TRACKED_MAX), { marker: event.marker, view, at: world.now, isAlone }];
+        const view = report?.view?.number ?? 0;
+        const [voter, ...others] = report === undefined ? [] : votersIn(report, world);
+        const alone =
+          voter === undefined || others.length > 0
+            ? undefined
+            : { voter, hasFenced: wereAlone.get(voter)?.hasFenced === true };
+        acknowledged = [...acknowledged.slice(1 - TRACKED_MAX), { marker: event.marker, view, at: world.now, alone }];
         return undefined;
       }
       if (lastReport?.integrated === undefined || lastReport.quorum !== 'held') return undefined;
@@ -119,17 +147,19 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       const isTwoNode =
         settings.spares === undefined ? settings.quorum === 'twoNode' : lastReport.exclusiveAt === undefined;
       const [voter = 0, ...otherVoters] = votersIn(lastReport, world);
-      const mayBeAlone = settings.spares === undefined || isWaitOverridden || hasWaited.has(voter);
+      const mayBeAlone = isWaitOverridden || hasWaited.has(voter);
       if (isTwoNode && otherVoters.length === 0 && mayBeAlone)
-        wereAlone.set(settings.spares === undefined ? machine : voter, integrated.number);
-      if (wereAlone.size > 1) acknowledged = acknowledged.filter(({ isAlone }) => !isAlone);
+        wereAlone.set(voter, loneVoterAfter(wereAlone.get(voter), event, integrated.number));
+      if (wereAlone.size > 1) acknowledged = acknowledged.filter((change) => !mayBeSuperseded(change));
       // A node that resumes after a pause still reports the old view of both nodes.
-      if (otherVoters.length > 0 && integrated.number > Math.max(...wereAlone.values())) wereAlone.clear();
+      if (otherVoters.length > 0 && wereAlone.values().every(({ view }) => view < integrated.number)) wereAlone.clear();
       const cib = cibs.get(daemon);
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);
       const present = cib.configuration.tags.map(({ id }) => id).filter((id) => /^m\d+$/.test(id));
-      for (const { marker, view, at } of acknowledged) {
+      for (const { marker, view, at, alone } of acknowledged) {
+        // The other side of a split brain receives the change only when the two merge.
+        if (alone !== undefined && alone.voter !== voter && wereAlone.has(voter)) continue;
         // Consecutive views that are quorate through a device do not necessarily have increasing numbers.
         const isLater = view < integrated.number || (hasDevice(settings) && at < lastReport.activeAt);
         if (!isLater || present.includes(marker)) continue;
