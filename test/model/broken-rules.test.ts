@@ -1,0 +1,43 @@
+/** Checks that the search notices when a rule is taken out. */
+import type { Policy } from '@systole/quorum';
+import { describe, expect, test } from 'vitest';
+import { rankingAfter } from '../../packages/crm/src/replication/ranking.ts';
+import { isFullRun } from '../support/tier.ts';
+import type { Rules } from './cluster.ts';
+import { rulesFor } from './rules.ts';
+import { search } from './search.ts';
+
+describe('the search finds the fault', { timeout: 1_800_000 }, () => {
+  const pair = rulesFor(2, 'two-node mode');
+  const rooms = rulesFor(4, 'a device');
+  const deciding = (rules: Rules, decide: Policy['decide']): Rules => ({
+    ...rules,
+    policy: { ...rules.policy, decide },
+  });
+
+  test('if holding quorum alone raises the term', () => {
+    const broken: Rules = {
+      ...pair,
+      rankingAfter: (state, event) => rankingAfter({ ...state, soloVoters: [] }, event),
+    };
+    expect(search(broken, { nodes: 2, depth: 6, mishaps: 0 }).violation).toContain('an acknowledged change was lost');
+  });
+
+  test('if a restarted node stops waiting before it has the CIB', () => {
+    const broken = deciding(pair, (input) => {
+      const decision = pair.policy.decide(input);
+      return { ...decision, memory: { ...decision.memory, waiting: input.memory.waiting && !decision.ok } };
+    });
+    expect(search(broken, { nodes: 2, depth: 6, mishaps: 1 }).violation).toContain('an acknowledged change was lost');
+  });
+
+  test('if a learner can veto the members that have quorum without it', () => {
+    const broken = deciding(rooms, (input) => rooms.policy.decide({ ...input, hidesLearners: false }));
+    expect(search(broken, { nodes: 4, depth: 3, mishaps: 1 }).violation).toContain('a join cost quorum');
+  });
+
+  test.runIf(isFullRun)('if the device counts a learner', () => {
+    const broken = deciding(rooms, (input) => ({ ...rooms.policy.decide(input), learners: [] }));
+    expect(search(broken, { nodes: 4, depth: 4, mishaps: 1 }).violation).toContain('an acknowledged change was lost');
+  });
+});

@@ -1,0 +1,26 @@
+/** Searches every short history of small clusters. */
+import { describe, expect, test } from 'vitest';
+import { isFullRun } from '../support/tier.ts';
+import { rulesFor } from './rules.ts';
+import { search } from './search.ts';
+
+describe(
+  'one partition acts, acknowledged changes survive, and a join never costs quorum',
+  { timeout: 1_800_000 },
+  () => {
+    test.for([
+      [2, 'two-node mode', 5, 7],
+      [2, 'a device', 4, 7],
+      [3, 'majority', 3, 5],
+      [4, 'majority', 2, 3],
+      [4, 'a device', 2, 4],
+      [5, 'majority', 2, 3],
+    ] as const)('%i nodes with %s', async ([nodes, quorum, quick, deep], { annotate }) => {
+      const bounds = { nodes, depth: isFullRun ? deep : quick, mishaps: isFullRun && nodes === 2 ? 2 : 1 };
+      const { states, violation } = search(rulesFor(nodes, quorum), bounds);
+      await annotate(`${states} states`);
+      expect(violation).toBeUndefined();
+      expect(states).toBeGreaterThan(1000);
+    });
+  },
+);
