@@ -26,43 +26,11 @@ export function replaceInSets<C extends Constraint>(constraint: C, name: string,
   return { ...constraint, sets: sets.filter((set) => set.members.length > 0) };
 }
 
-/**
- * Removes a resource from a constraint. Returns undefined if nothing meaningful is left. Sets with only two members
- * left become a simple constraint.
- */
-export function removeFrom(constraint: Constraint, name: string): Constraint | undefined {
-  if (constraint.sets === undefined) return namedResources(constraint).includes(name) ? undefined : constraint;
-  const sets = constraint.sets
-    .map((set) => ({ ...set, members: set.members.filter((member) => member !== name) }))
-    .filter((set) => set.members.length > 0);
-  return sensible(simplify({ ...constraint, sets }));
-}
+export function removeFrom(constraint: Constraint, name: string): Constraint | undefined { throw new Error('REWRITE'); }
 
-/**
- * Returns undefined for a constraint that has become meaningless: it has no resources, or relates a resource only to
- * itself.
- */
-export function sensible(constraint: Constraint): Constraint | undefined {
-  const names = namedResources(constraint);
-  if (constraint.kind === 'location')
-    return names.length > 0 || constraint.pattern !== undefined ? constraint : undefined;
-  if (constraint.kind === 'ticket') return names.length > 0 ? constraint : undefined;
-  return new Set(names).size > 1 ? constraint : undefined;
-}
+export function sensible(constraint: Constraint): Constraint | undefined { throw new Error('REWRITE'); }
 
-/** Converts resource sets with only two members left into a simple constraint. */
-export function simplify(constraint: Constraint): Constraint {
-  const { sets } = constraint;
-  if (sets === undefined || (constraint.kind !== 'colocation' && constraint.kind !== 'order')) return constraint;
-  const members = sets.flatMap((set) => set.members.map((member) => ({ member, set })));
-  const [a, b] = members;
-  const isLoose = sets.some((set) => set.members.length > 1 && (set.sequential === false || set.requireAll === false));
-  if (members.length !== 2 || a === undefined || b === undefined || isLoose) return constraint;
-  const { sets: _, ...rest } = constraint;
-  if (rest.kind === 'order') return simpleOrder(rest, a, b);
-  // Within one set, the later member depends on the earlier one. Between two sets, the earlier depends on the later.
-  return sets.length === 1 ? simpleColocation(rest, b, a) : simpleColocation(rest, a, b);
-}
+export function simplify(constraint: Constraint): Constraint { throw new Error('REWRITE'); }
 
 interface Member {
   readonly member: string;

@@ -31,38 +31,7 @@ export function removeMember(store: ItemStore, container: Item, id: string): voi
   }
 }
 
-function removeOne(store: ItemStore, item: Item): void {
-  const { id } = item;
-  store.drop(keyOf(item.kind, id));
-  if (item.kind === 'node') return;
-  const heirs = membersOf(item);
-  for (const other of store.items) {
-    if (other.kind === 'constraint') withoutName(store, other, id, heirs);
-    else if (other.kind === 'tag' && other.value.members.includes(id)) untag(store, other, id);
-    else if (other.kind === 'fencing') withoutDevice(store, other, id);
-    else if (other.kind === 'aclRole') withoutPermissions(store, other, id);
-  }
-}
-
-/**
- * Updates a constraint after a resource is deleted. The members of a deleted container replace it: all of them in a
- * location or ticket set, and the first in a simple constraint.
- */
-function withoutName(store: ItemStore, item: ItemOf<'constraint'>, id: string, heirs: readonly string[]): void {
-  if (!namedResources(item.value).includes(id)) return;
-  const [heir] = heirs;
-  const { sets, kind } = item.value;
-  if (heir !== undefined && sets !== undefined && (kind === 'location' || kind === 'ticket')) {
-    setConstraint(
-      store,
-      item,
-      replaceInSets(item.value, id, heirs),
-      `now refers to ${heirs.join(', ')} instead of ${id}`,
-    );
-  } else if (heir !== undefined && sets === undefined) {
-    setConstraint(store, item, sensible(renameIn(item.value, id, heir)), `now refers to ${heir} instead of ${id}`);
-  } else setConstraint(store, item, removeFrom(item.value, id), `no longer refers to ${id}`);
-}
+function removeOne(store: ItemStore, item: Item): void { throw new Error('REWRITE'); }
 
 function setConstraint(
   store: ItemStore,
