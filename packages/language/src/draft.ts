@@ -19,6 +19,7 @@ import { completeIds, forEachId, Namer } from './ids.ts';
 import {
   defaultSetIds,
   fromConfiguration,
+  idPattern,
   isOptions,
   type Item,
   type ItemKind,
@@ -29,7 +30,6 @@ import {
   type OptionsKind,
   toConfiguration,
 } from './items.ts';
-import { withDefault } from './parse-resources.ts';
 import { LanguageProblem, type Place } from './problem.ts';
 import { followRename } from './rename.ts';
 import { resolveReferences } from './resolve.ts';
@@ -37,6 +37,7 @@ import { refuseImpossibleDates } from './rule-dates.ts';
 import { didYouMean } from './suggest.ts';
 import { setOperation, setPair } from './set-value.ts';
 import type { Snapshot } from './snapshot.ts';
+import { withDefault } from './values.ts';
 import { mapList } from './walk.ts';
 import { ItemStore } from './item-store.ts';
 import { changeGroup, type ChangePlaces, type GroupChange } from './group-members.ts';
@@ -343,7 +344,7 @@ export class Draft {
     const taken = new Set<string>();
     for (const each of this.items) forEachId(each, (id) => taken.add(id));
     if (taken.has(to)) throw new LanguageProblem(`the id "${to}" is already in use`, { place, code: 'refused' });
-    if (!/^[\p{L}_][\p{L}\p{N}._-]*$/u.test(to)) throw new LanguageProblem(`"${to}" is not a valid id`, { place });
+    if (!idPattern.test(to)) throw new LanguageProblem(`"${to}" is not a valid id`, { place });
     const value = { ...item.value, id: to };
     const renamed = { ...item, id: to, value, place } as Item;
     this.#store.substitute(item, renamed);

@@ -65,6 +65,9 @@ export type Item = Common &
 export type ItemKind = Item['kind'];
 export type ItemOf<Kind extends ItemKind> = Extract<Item, { readonly kind: Kind }>;
 
+/** A valid ID for a new item. */
+export const idPattern = /^[\p{L}_][\p{L}\p{N}._-]*$/u;
+
 /** The ID of the fencing topology, the only item without a user-defined name. */
 export const FENCING = 'fencing_topology';
 

@@ -1,6 +1,6 @@
 /** Prints roles, alerts, fencing levels and properties as statements. */
 import type { Alert, AlertRecipient, AttributeSet, FencingLevel } from '@systole/cib';
-import { findShortcut } from './acl-shortcuts.ts';
+import { abbreviatePath } from './acl-paths.ts';
 import type { ItemOf } from './items.ts';
 import { descriptionLine, onePair, ruleText, setLines, words, type Referenced } from './print-sets.ts';
 import { quote } from './quote.ts';
@@ -42,7 +42,7 @@ export function roleLines({ id, value }: ItemOf<'aclRole'>): readonly string[] {
       words(
         permission.kind,
         ...descriptionLine(permission),
-        permission.xpath === undefined ? undefined : (findShortcut(permission.xpath) ?? xpathText(permission.xpath)),
+        permission.xpath === undefined ? undefined : (abbreviatePath(permission.xpath) ?? xpathText(permission.xpath)),
         permission.reference === undefined ? undefined : `ref:${permission.reference}`,
         permission.attribute === undefined ? undefined : `attr:${permission.attribute}`,
         permission.objectType === undefined ? undefined : `type:${permission.objectType}`,

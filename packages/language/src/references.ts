@@ -26,11 +26,31 @@ export function replaceInSets<C extends Constraint>(constraint: C, name: string,
   return { ...constraint, sets: sets.filter((set) => set.members.length > 0) };
 }
 
-export function removeFrom(constraint: Constraint, name: string): Constraint | undefined { throw new Error('REWRITE'); }
+/** Removes a resource from a constraint's sets. Returns undefined for a constraint without sets, which needs it. */
+export function removeFrom(constraint: Constraint, name: string): Constraint | undefined {
+  const sets = constraint.sets
+    ?.map((set) => ({ ...set, members: set.members.filter((member) => member !== name) }))
+    .filter(({ members }) => members.length > 0);
+  return sets && { ...constraint, sets };
+}
 
-export function sensible(constraint: Constraint): Constraint | undefined { throw new Error('REWRITE'); }
+/** Returns the simplest form of an edited constraint, or undefined if it has too few resources to have any effect. */
+export function reduced(constraint: Constraint): Constraint | undefined {
+  const count = new Set(namedResources(constraint)).size;
+  if (constraint.kind === 'location' || constraint.kind === 'ticket') return count === 0 ? undefined : constraint;
+  return count < 2 ? undefined : (asPair(constraint) ?? constraint);
+}
 
-export function simplify(constraint: Constraint): Constraint { throw new Error('REWRITE'); }
+/** Returns the form without sets, if the sets express one dependency between two resources. */
+function asPair({ sets = [], ...rest }: Order | Colocation): Constraint | undefined {
+  const [a, b, third] = sets.flatMap((set) => set.members.map((member) => ({ member, set })));
+  if (a === undefined || b === undefined || third !== undefined) return undefined;
+  const isOneSet = a.set === b.set;
+  if (isOneSet && (a.set.sequential === false || a.set.requireAll === false)) return undefined;
+  if (rest.kind === 'order') return simpleOrder(rest, a, b);
+  // Within a set, a member is placed with the previous one. A whole set is placed with the next one.
+  return isOneSet ? simpleColocation(rest, b, a) : simpleColocation(rest, a, b);
+}
 
 interface Member {
   readonly member: string;

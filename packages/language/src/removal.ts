@@ -5,7 +5,7 @@
 import { type Constraint, namedResources } from '@systole/cib';
 import type { ItemStore } from './item-store.ts';
 import { FENCING, type Item, type ItemOf, keyOf, kindWords, membersOf } from './items.ts';
-import { removeFrom, renameIn, replaceInSets, sensible, simplify } from './references.ts';
+import { reduced, removeFrom, renameIn, replaceInSets } from './references.ts';
 
 /** Removes an item. A group or clone that would become empty is removed first. */
 export function removeWithContainer(store: ItemStore, item: Item): void {
@@ -31,14 +31,44 @@ export function removeMember(store: ItemStore, container: Item, id: string): voi
   }
 }
 
-function removeOne(store: ItemStore, item: Item): void { throw new Error('REWRITE'); }
+function removeOne(store: ItemStore, removed: Item): void {
+  store.drop(keyOf(removed.kind, removed.id));
+  // References to a node remain valid, because it may join again.
+  if (removed.kind === 'node') return;
+  for (const { kind, id } of store.items) {
+    if (!referringKinds.has(kind)) continue;
+    // Deletions cascade, so an earlier step may have changed or deleted this item.
+    const item = store.get(id);
+    if (item?.kind === 'constraint') withoutResource(store, item, removed);
+    else if (item?.kind === 'tag') untag(store, item, removed.id);
+    else if (item?.kind === 'fencing') withoutDevice(store, item, removed.id);
+    else if (item?.kind === 'aclRole') withoutPermissions(store, item, removed.id);
+  }
+}
+
+const referringKinds: ReadonlySet<Item['kind']> = new Set(['constraint', 'tag', 'fencing', 'aclRole']);
+
+/** A container's first member inherits its plain constraints, and all members inherit its place in a location's sets. */
+function withoutResource(store: ItemStore, item: ItemOf<'constraint'>, removed: Item): void {
+  const { value } = item;
+  const { id } = removed;
+  if (!namedResources(value).includes(id)) return;
+  const members = membersOf(removed);
+  const [first] = members;
+  if (first !== undefined && value.sets === undefined)
+    setConstraint(store, item, renameIn(value, id, first), `now refers to ${first} instead of ${id}`);
+  else if (first !== undefined && value.kind === 'location')
+    setConstraint(store, item, replaceInSets(value, id, members), `now refers to ${members.join(', ')} instead of ${id}`);
+  else setConstraint(store, item, removeFrom(value, id), `no longer refers to ${id}`);
+}
 
 function setConstraint(
   store: ItemStore,
   item: ItemOf<'constraint'>,
-  value: Constraint | undefined,
+  edited: Constraint | undefined,
   what: string,
 ): void {
+ const value = edited && reduced(edited);
   if (value === undefined) {
     store.remarks.push(`${item.value.kind} ${item.id} is deleted: it has nothing left to constrain`);
     removeOne(store, item);
@@ -49,6 +79,7 @@ function setConstraint(
 }
 
 function untag(store: ItemStore, item: ItemOf<'tag'>, id: string): void {
+ if (!item.value.members.includes(id)) return;
   const members = item.value.members.filter((member) => member !== id);
   if (members.length === 0) {
     store.remarks.push(`tag ${item.id} is deleted: it has no members left`);
@@ -96,7 +127,7 @@ export function redirect(store: ItemStore, member: string, container: string): v
     setConstraint(
       store,
       item,
-      sensible(simplify(renameIn(item.value, member, container))),
+      renameIn(item.value, member, container),
       `now refers to ${container} instead of ${member}`,
     );
   }

@@ -3,16 +3,16 @@
  * access to files and programs goes through `SessionHost`.
  */
 import { type Configuration, importCib } from '@systole/cib';
-import { Cursor } from './cursor.ts';
 import { Draft } from './draft.ts';
+import type { Edit } from './grammar/edits.ts';
+import { edits, statements as grammar } from './grammar/statements.ts';
 import { fromConfiguration, type Item } from './items.ts';
-import { definitionWords, parseDefinition } from './parse.ts';
-import { parseMonitor } from './parse-resources.ts';
+import { definitionWords, parseDefinition, parseEdit } from './parse.ts';
 import { commentLines, printItems } from './print.ts';
 import { LanguageProblem, LanguageProblems, type Place } from './problem.ts';
 import { changedItems, selectItems } from './select.ts';
 import { didYouMean } from './suggest.ts';
-import { placeOf, readText, type Statement, type Word } from './words.ts';
+import { placeOf, readText, type Statement } from './words.ts';
 import { ignoredText, withAgentState } from './agent-state.ts';
 
 export interface SessionHost {
@@ -25,31 +25,15 @@ export interface SessionHost {
   runFilter?(program: string, text: string): string;
 }
 
-/** The keywords of statements that edit the draft instead of defining an item. */
-export const editingWords = [
-  'delete',
-  'rm',
-  'rename',
-  'modgroup',
-  'set',
-  'monitor',
-  'load',
-  'filter',
-  'erase',
-  'commit',
-  'refresh',
-] as const;
+const allWords: readonly string[] = [...grammar.keys()];
 
-const allWords: readonly string[] = [...definitionWords, ...editingWords];
-
-/** Alternative spellings. They do not make an abbreviation ambiguous. */
-const aliases = new Set(['collocation', 'fencing-topology', 'rm', 'ms', 'master', 'user']);
+const isAlias = (word: string): boolean => grammar.get(word)?.isAlias === true;
 
 /** Returns the keyword that `text` matches exactly or abbreviates unambiguously. */
 export function completeWord(text: string, words: readonly string[] = allWords): string | undefined {
   const wanted = text.toLowerCase();
   if (words.includes(wanted)) return wanted;
-  const starting = words.filter((word) => word.startsWith(wanted) && !aliases.has(word));
+  const starting = words.filter((word) => word.startsWith(wanted) && !isAlias(word));
   return starting.length === 1 ? starting[0] : undefined;
 }
 
@@ -113,49 +97,24 @@ export class Session {
     const word = completeWord(first.text);
     if (word === undefined) throw unknownWord(given, allWords);
     const statement: Statement = { ...given, words: [{ ...first, text: word }, ...given.words.slice(1)] };
-    const place = placeOf(statement.source, first);
-    const cursor = new Cursor(statement);
-    cursor.skip();
-    switch (word) {
-      case 'delete':
-      case 'rm':
-        return this.#delete(cursor, place);
-      case 'rename': {
-        const from = cursor.next('the id to rename').text;
-        const to = cursor.next('the new id').text;
-        cursor.finish();
-        return this.#draft.rename(from, to, place);
-      }
-      case 'modgroup':
-        return this.#changeGroup(cursor);
-      case 'set': {
-        const path = cursor.next('a path such as vip.ip or vip.monitor.timeout');
-        const value = cursor.next('the new value').text;
-        cursor.finish();
-        return this.#draft.set(path.text, value, placeOf(statement.source, path));
-      }
-      case 'monitor': {
-        const { resource, operation, word: subject } = parseMonitor(cursor);
-        cursor.finish();
-        return this.#draft.addOperation(resource, operation, placeOf(statement.source, subject));
-      }
-      case 'load':
-        return this.#load(cursor);
-      case 'filter':
-        return this.#filter(cursor);
-      case 'erase':
-        return this.#erase(cursor);
-      case 'refresh':
-        cursor.finish();
-        return this.refresh();
-      case 'commit':
-        cursor.match(/^force$/i);
-        cursor.match(/^replace$/i);
-        cursor.finish();
-        return this.settle(this.#draft.finish());
-      default:
-        for (const item of parseDefinition(statement, { mode: 'typed', nodes: () => this.#draft.nodeNames }))
-          this.#draft.add(item);
+    if (edits.has(word)) return this.#apply(parseEdit(statement), placeOf(statement.source, first));
+    for (const item of parseDefinition(statement, { mode: 'typed', nodes: () => this.#draft.nodeNames })) this.#draft.add(item);
+  }
+
+  #apply(edit: Edit, place: Place): void {
+    const draft = this.#draft;
+    switch (edit.type) {
+      case 'delete': return draft.remove(edit.ids.map((id) => draft.need(id.text, id.place).id), place);
+      case 'rename': return draft.rename(edit.from, edit.to, place);
+      case 'modgroup': return draft.changeGroup(edit.group, edit.change, edit.places);
+      case 'set': return draft.set(edit.path.text, edit.value, edit.path.place);
+      case 'monitor': return draft.addOperation(edit.resource.text, edit.operation, edit.resource.place);
+      case 'load': return this.#load(edit);
+      case 'filter': return this.#filter(edit);
+      case 'erase': return draft.erase();
+      case 'eraseNodes': return draft.remove(draft.nodeNames);
+      case 'refresh': return this.refresh();
+      case 'commit': return this.settle(draft.finish());
     }
   }
 
@@ -172,48 +131,8 @@ export class Session {
     for (const remark of remarks) this.#draft.remark(remark);
   }
 
-  #delete(cursor: Cursor, place: Place): void {
-    const ids: string[] = [];
-    while (!cursor.isAtEnd) {
-      const word = cursor.next('an id');
-      if (word.text === '-f' || word.text === '--force') continue;
-      this.#draft.need(word.text, placeOf(cursor.statement.source, word));
-      ids.push(word.text);
-    }
-    if (ids.length === 0) throw cursor.expected('the ids to delete');
-    this.#draft.remove(ids, place);
-  }
-
-  #changeGroup(cursor: Cursor): void {
-    const at = (word: Word): Place => placeOf(cursor.statement.source, word);
-    const group = cursor.next('the group');
-    const isAdding = cursor.accept('add');
-    if (!isAdding && !cursor.accept('remove')) throw cursor.expected('add or remove', ['add', 'remove']);
-    const memberWord = cursor.next('a primitive');
-    const member = memberWord.text;
-    const where = isAdding ? cursor.match(/^(?:before|after)$/i)?.[0].toLowerCase() : undefined;
-    const besideWord = where === undefined ? undefined : cursor.next('a member of the group');
-    cursor.finish();
-    const places = { group: at(group), member: at(memberWord), beside: besideWord && at(besideWord) };
-    if (!isAdding) this.#draft.changeGroup(group.text, { type: 'remove', member }, places);
-    else {
-      const type = where === 'before' ? 'before' : 'after';
-      const beside = besideWord?.text;
-      this.#draft.changeGroup(group.text, { type, member, ...(beside === undefined ? {} : { beside }) }, places);
-    }
-  }
-
-  #load(cursor: Cursor): void {
-    const isXml = cursor.accept('xml');
-    const word = cursor.next('replace, update or push');
-    const method = word.text.toLowerCase();
-    if (method !== 'replace' && method !== 'update' && method !== 'push') {
-      const near = didYouMean(word.text, ['replace', 'update', 'push']);
-      throw cursor.problem(`expected replace, update or push, found "${word.text}"${near}`, word);
-    }
-    const path = cursor.next('a file');
-    cursor.finish();
-    const text = this.#readFile(path.text, placeOf(cursor.statement.source, path));
+  #load({ isXml, method, path }: Extract<Edit, { type: 'load' }>): void {
+ const text = this.#readFile(path.text, path.place);
     const live = this.#draft.items;
     this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
     const loaded = new Set(this.#draft.items);
@@ -244,14 +163,10 @@ export class Session {
   }
 
   /** Pipes the selected items through a program as text, and loads the result. */
-  #filter(cursor: Cursor): void {
-    const program = cursor.next('a program').text;
-    const isXml = cursor.accept('xml');
-    if (isXml) throw cursor.problem('filter does not support XML; use cib export and cib import instead');
-    const ids = cursor.takeRest().map((word) => word.text);
-    const items = selectItems(this.#draft, ids, this.baseItems);
-    if (this.#host.runFilter === undefined) throw cursor.problem('programs cannot be run here');
-    this.edit(items, this.#host.runFilter(program, printItems(items, this.#draft.items)), 'the output of the filter');
+  #filter({ program, selectors }: Extract<Edit, { type: 'filter' }>): void {
+ const items = selectItems(this.#draft, selectors, this.baseItems);
+ if (this.#host.runFilter === undefined) throw new LanguageProblem('programs cannot be run here', { place: program.place });
+    this.edit(items, this.#host.runFilter(program.text, printItems(items, this.#draft.items)), 'the output of the filter');
   }
 
   /** Replaces items with the definitions in a text. Items that are missing from the text are deleted. */
@@ -261,13 +176,6 @@ export class Session {
     const gone = items.filter((item) => !kept.has(`${item.kind} ${item.id}`));
     if (gone.length > 0) this.#draft.remove(gone.map((item) => item.id));
     this.#draft.load(loaded, 'update');
-  }
-
-  #erase(cursor: Cursor): void {
-    const isNodes = cursor.accept('nodes');
-    cursor.finish();
-    if (isNodes) this.#draft.remove(this.#draft.nodeNames);
-    else this.#draft.erase();
   }
 }
 
@@ -305,7 +213,7 @@ function withoutPrefix(given: Statement): Statement {
 function unknownWord(statement: Statement, words: readonly string[]): LanguageProblem {
   const [first] = statement.words;
   const text = first?.text ?? '';
-  const starting = words.filter((word) => word.startsWith(text.toLowerCase()) && !aliases.has(word));
+  const starting = words.filter((word) => word.startsWith(text.toLowerCase()) && !isAlias(word));
   const place = first === undefined ? undefined : placeOf(statement.source, first);
   if (starting.length > 1) return new LanguageProblem(`"${text}" is ambiguous: ${starting.join(', ')}`, { place });
   return new LanguageProblem(`unknown command "${text}"${didYouMean(text, words)}`, { place });

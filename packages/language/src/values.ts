@@ -39,6 +39,14 @@ export function withValue(item: Item, field: ValueField, name: string, value: st
   return withSets(item, field, changed);
 }
 
+/** Adds an unconditional value, unless a set already has the name. */
+export function withDefault(sets: readonly AttributeSet[], name: string, value: string): readonly AttributeSet[] {
+  if (sets.some(({ pairs }) => pairs.some((pair) => pair.name === name))) return sets;
+  const target = sets.find(({ rule, idRef }) => rule === undefined && idRef === undefined);
+  if (target === undefined) return [...sets, { pairs: [{ name, value }] }];
+  return sets.map((set) => (set === target ? { ...set, pairs: [...set.pairs, { name, value }] } : set));
+}
+
 export const withSets = (item: Item, field: ValueField, sets: readonly AttributeSet[]): Item =>
   ({ ...item, value: { ...(item.value as object), [field]: sets } }) as unknown as Item;
 

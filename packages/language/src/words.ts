@@ -90,6 +90,12 @@ export function printedQuote(text: string): string | undefined {
 // oxlint-disable-next-line no-control-regex
 const controlCharacter = /[\0-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/;
 
+/** The characters that end a run of literal text. */
+const specialInWord = /[\s'"\\\u00ad\u200b\u2060\u2018-\u201f]/g;
+const specialInQuotes = /["\\\n]/g;
+
+const typographicQuote = /[\u2018-\u201f]/;
+
 class Reader {
   readonly #source: Source;
   readonly #text: string;
@@ -232,13 +238,21 @@ class Reader {
         text += this.#text[this.#at + 1] ?? '';
         this.#at += 2;
       } else {
-        const wrong = character > '~' ? printedQuote(text.slice(-1) + character) : undefined;
+        const wrong = typographicQuote.test(character) ? printedQuote(text.slice(-1) + character) : undefined;
         if (wrong !== undefined) throw this.#problemHere(wrong);
-        if (!isWidthless(character)) text += character;
-        this.#at += 1;
+        if (isWidthless(character)) this.#at += 1;
+ else text += this.#readUntil(specialInWord);
       }
     }
     return { text, line, column, length: this.#lengthFrom(start, line) };
+  }
+
+  /** Reads at least one character. Appending characters one by one would take about 40 bytes of memory for each. */
+  #readUntil(special: RegExp): string {
+    const start = this.#at;
+    special.lastIndex = start + 1;
+    this.#at = special.test(this.#text) ? special.lastIndex - 1 : this.#text.length;
+    return this.#text.slice(start, this.#at);
   }
 
   #readSingleQuoted(): string {
@@ -270,10 +284,7 @@ class Reader {
       else if (character === '\n') {
         text += character;
         this.#newLine();
-      } else {
-        text += character;
-        this.#at += 1;
-      }
+      } else text += this.#readUntil(specialInQuotes);
     }
   }
 

@@ -1,6 +1,6 @@
 /** Executes a configuration statement in the current editing session. */
-import { definitionWords } from '@systole/language/parse';
-import { completeWord, editingWords } from '@systole/language/session';
+import { definitionWords, editingWords } from '@systole/language/parse';
+import { completeWord } from '@systole/language/session';
 import type { Statement } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
 import { openSession, printRemarks } from './editing-session.ts';

@@ -19,12 +19,12 @@ export async function complete(
   return [...new Set(candidates.filter((candidate) => candidate.startsWith(last)))].toSorted();
 }
 
-/** Removes the options and their values from a command line. */
+/** Removes the options and their values from a command line. A negative score such as `-inf:` is not an option. */
 function plainWords(before: readonly string[]): readonly string[] {
   const words: string[] = [];
   for (let at = 0; at < before.length; at += 1) {
     const word = before[at] ?? '';
-    if (!word.startsWith('-')) words.push(word);
+    if (!word.startsWith('-') || word.endsWith(':')) words.push(word);
     else if (takesValue(word)) at += 1;
   }
   return words;
@@ -76,8 +76,8 @@ async function statement(
   last: string,
   names: CompletionNames,
 ): Promise<readonly string[]> {
-  const { languageCandidates } = await import('./complete-language.ts');
-  return await languageCandidates(word, args, last, names);
+  const [{ completeStatement }, { filesBeginning }] = await Promise.all([import('@systole/language/complete'), import('./complete-files.ts')]);
+  return await completeStatement({ ...names, words: [word, ...args], partial: last, files: () => filesBeginning(last) });
 }
 
 async function argumentCandidates(
@@ -112,9 +112,9 @@ async function ofKind(
     case 'agent':
       return await names.agents();
     case 'meta':
-      return (await import('./complete-language.ts')).metaNames;
+      return (await import('@systole/language/grammar/candidates')).commonMetaNames();
     case 'option':
-      return (await import('./complete-language.ts')).optionNames;
+      return (await import('@systole/language/grammar/candidates')).clusterOptionNames();
     case 'parameter':
       return await parametersOf(args[0] ?? '', names);
     default:

@@ -2,8 +2,7 @@
 import { type AgentName, type AttributeSet, type Pair, valueLengthMax } from '@systole/cib';
 import { nodeNameLengthMax, nodeNamePattern, printable } from '@systole/kernel';
 import { agentClasses, checkAgentName, formatAgentName } from '@systole/ra';
-import type { Item } from '@systole/language/items';
-import { idPattern } from '@systole/language/parse-resources';
+import { idPattern, type Item } from '@systole/language/items';
 import { nearest } from '@systole/language/suggest';
 import { mapSets } from '@systole/language/walk';
 import { excerpt, invalid, type Violation } from './violation.ts';

@@ -1,8 +1,9 @@
 /** Parses `xml` statements, which contain any configuration element as XML. */
-import { type Configuration, importCib } from '@systole/cib';
-import type { Cursor } from './cursor.ts';
-import { fromConfiguration, type Item } from './items.ts';
-import { didYouMean } from './suggest.ts';
+import { importCib } from '@systole/cib';
+import { fromConfiguration, type Item } from '../items.ts';
+import { didYouMean } from '../suggest.ts';
+import { map, repeated } from './syntax.ts';
+import { anyWord } from './terminals.ts';
 
 /** Maps each element to the section that contains it. An empty string marks an element that is a section itself. */
 const sectionOf: Readonly<Record<string, string>> = {
@@ -29,25 +30,21 @@ const sectionOf: Readonly<Record<string, string>> = {
   'fencing-topology': '',
 };
 
-/** Returns the items that the element defines. For a group, these are its primitives followed by the group. */
-export function parseXmlStatement(cursor: Cursor): readonly Item[] {
-  const first = cursor.next('an element');
-  const text = [first.text, ...cursor.rest.map((word) => word.text)].join(' ');
-  while (!cursor.isAtEnd) cursor.skip();
+/** Yields the items that the element defines. For a group, these are its primitives followed by the group. */
+export const xmlElement = map(repeated(anyWord({ label: 'an element' }), 1), (words, input, first): readonly Item[] => {
+ const text = words.join(' ');
   const name = /^\s*<([A-Za-z_][\w.-]*)/.exec(text)?.[1];
-  if (name === undefined) throw cursor.problem('expected an XML element', first);
+  if (name === undefined) return input.reject('expected an XML element', first);
   const section = Object.hasOwn(sectionOf, name) ? sectionOf[name] : undefined;
   if (section === undefined) {
-    throw cursor.problem(`<${name}> is not part of a configuration${didYouMean(name, Object.keys(sectionOf))}`, first);
+    return input.reject(`<${name}> is not part of a configuration${didYouMean(name, Object.keys(sectionOf))}`, first);
   }
   const inside = section === '' ? text : `<${section}>${text}</${section}>`;
   const result = importCib(`<configuration>${inside}</configuration>`);
-  if (!result.ok) throw cursor.problem(result.error.message, first);
+  if (!result.ok) return input.reject(result.error.message, first);
   const note = result.value.notes.find((each) => each.kind === 'ignored');
-  if (note !== undefined) throw cursor.problem(`${note.element}: ${note.message}`, first);
-  const items = itemsOf(result.value.cib.configuration);
-  if (items.length === 0) throw cursor.problem(`<${name}> is empty`, first);
+  if (note !== undefined) return input.reject(`${note.element}: ${note.message}`, first);
+  const items = fromConfiguration(result.value.cib.configuration);
+  if (items.length === 0) return input.reject(`<${name}> is empty`, first);
   return items;
-}
-
-const itemsOf = (configuration: Configuration): readonly Item[] => fromConfiguration(configuration);
+});

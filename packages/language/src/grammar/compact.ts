@@ -1,0 +1,16 @@
+/** Builds model objects, in which an optional field is absent instead of undefined. */
+
+type Fields<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };
+
+export function compact<T extends object>(fields: Fields<T>): T {
+  const result: Partial<Fields<T>> = {};
+  for (const key in fields) if (fields[key] !== undefined) result[key] = fields[key];
+  return result as T;
+}
+
+/** Combines repeated clauses. If several have the same field, the last one wins. */
+export function merged<T extends object>(first: T, others: readonly Partial<T>[]): T {
+  const result = { ...first };
+  for (const other of others) Object.assign(result, other);
+  return result;
+}
