@@ -29,14 +29,15 @@ export function expandPath(text: string): string | undefined {
   const given = text.split(':');
   for (const [form, path] of Object.entries(paths)) {
     const parts = form.split(':');
-    if (parts[0] === given[0] && parts.length === given.length) return path.replace(placeholder, (name) => given[parts.indexOf(name)] ?? '');
+    if (parts[0] === given[0] && parts.length === given.length)
+      return path.replace(placeholder, (name) => given[parts.indexOf(name)] ?? '');
   }
   return undefined;
 }
 
 /** Returns the short name that expands to exactly this expression, if any. Its arguments are the last quoted strings. */
 export function abbreviatePath(xpath: string): string | undefined {
-  const quoted = xpath.split("'").filter((_, index) => index % 2 === 1);
+  const quoted = xpath.split("'").filter((text, index) => index % 2 === 1 && text !== '');
   return shortForms
     .map((form) => {
       const [name, ...parameters] = form.split(':');

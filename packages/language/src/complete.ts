@@ -1,22 +1,34 @@
 /** Completes a statement by parsing what has been typed, and asking the grammar what may come next. */
 import { statements } from './grammar/statements.ts';
-import { type CompletionScope, Input } from './grammar/syntax.ts';
+import { type CompletionScope, type Expectation, Input } from './grammar/syntax.ts';
 import { LanguageProblem } from './problem.ts';
-import { Source } from './words.ts';
+import { Source, type Word } from './words.ts';
 
-/** Returns the candidates for the partial word. There are none after a syntax error. */
-export async function completeStatement(scope: CompletionScope): Promise<readonly string[]> {
-  const words = scope.words.map((text) => ({ text, line: 1, column: 1, length: text.length }));
+/**
+ * Returns the terminals that may follow the words. Words that do not fit are skipped, because shells pass a quoted
+ * value with spaces as several words.
+ */
+function expectedAfter(words: readonly Word[]): readonly Expectation[] {
+  const production = statements.get(words[0]?.text ?? '');
+  if (production === undefined) return [];
   const input = new Input({ words, comments: [], source: new Source('', '') }, { mode: 'typed', nodes: () => [] });
   try {
-    statements.get(scope.words[0] ?? '')?.syntax(input);
+    production.syntax(input);
   } catch (error) {
     // An unfinished statement is usually invalid. What matters is whether all of its words were read.
     if (!(error instanceof LanguageProblem)) throw error;
   }
-  if (input.peek() !== undefined) return [];
+  return input.peek() === undefined ? input.expected : expectedAfter(input.words.toSpliced(input.position, 1));
+}
+
+/** Returns the candidates that begin with the partial word. */
+export async function completeStatement(scope: CompletionScope): Promise<readonly string[]> {
+  const words = scope.words.map((text) => ({ text, line: 1, column: 1, length: text.length }));
   const lists = await Promise.all(
-    input.expected.map(async ({ words: fixed = [], candidates }) => [...fixed, ...((await candidates?.(scope)) ?? [])]),
+    expectedAfter(words).map(async ({ words: fixed = [], candidates }) => [
+      ...fixed,
+      ...((await candidates?.(scope)) ?? []),
+    ]),
   );
   const { partial } = scope;
   return lists.flat().filter((word) => word.startsWith(partial) && !(word === partial && word.endsWith('=')));

@@ -31,7 +31,9 @@ export function parseDefinition(statement: Statement, options: ParseOptions): re
   const locate = (name: string): Place | undefined => findName(statement, name);
   // The outermost item comes last. The comments in a script describe the script, so only loaded ones are kept.
   const commented = options.mode === 'loaded' && comments.length > 0 ? items.at(-1) : undefined;
-  return items.map((item) => Object.assign(item === commented ? withComments(item, comments) : item, { place, locate }));
+  return items.map((item) =>
+    Object.assign(item === commented ? withComments(item, comments) : item, { place, locate }),
+  );
 }
 
 function withComments(item: Item, comments: readonly string[]): Item {

@@ -1,5 +1,13 @@
 /** Prints attribute sets, pairs and rules. */
-import { type AttributeSet, type DateExpression, type Expression, formatScore, INFINITY, type Pair, type Rule } from '@systole/cib';
+import {
+  type AttributeSet,
+  type DateExpression,
+  type Expression,
+  formatScore,
+  INFINITY,
+  type Pair,
+  type Rule,
+} from '@systole/cib';
 import { pairText, quote } from './quote.ts';
 
 /** IDs that are referred to elsewhere and must therefore be printed. */
@@ -33,7 +41,8 @@ export function onePair({ id, idRef, name, value }: Pair, referenced: Referenced
   return joinedByColon(id !== undefined && referenced.has(id) ? `$${id}` : undefined, pairText(name ?? '', value));
 }
 
-const joinedByColon = (...parts: readonly (string | undefined)[]): string => parts.filter((part) => part !== undefined).join(':');
+const joinedByColon = (...parts: readonly (string | undefined)[]): string =>
+  parts.filter((part) => part !== undefined).join(':');
 
 export function ruleText(rule: Rule, referenced: Referenced): string {
   const { id, idRef, role, score = INFINITY, booleanOp = 'and' } = rule;
@@ -66,4 +75,6 @@ const dateForms: Readonly<Record<DateExpression['operation'], (date: DateExpress
 };
 
 const dateFields = (fields: Readonly<Record<string, string | undefined>>): readonly string[] =>
-  Object.entries(fields).flatMap(([name, value]) => (name === 'id' || value === undefined ? [] : pairText(name, value)));
+  Object.entries(fields).flatMap(([name, value]) =>
+    name === 'id' || value === undefined ? [] : pairText(name, value),
+  );

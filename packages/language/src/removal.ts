@@ -48,7 +48,10 @@ function removeOne(store: ItemStore, removed: Item): void {
 
 const referringKinds: ReadonlySet<Item['kind']> = new Set(['constraint', 'tag', 'fencing', 'aclRole']);
 
-/** A container's first member inherits its plain constraints, and all members inherit its place in a location's sets. */
+/**
+ * A container's first member inherits its plain constraints. All members inherit its place in the sets of a location or
+ * ticket constraint, which apply to each resource separately.
+ */
 function withoutResource(store: ItemStore, item: ItemOf<'constraint'>, removed: Item): void {
   const { value } = item;
   const { id } = removed;
@@ -57,8 +60,13 @@ function withoutResource(store: ItemStore, item: ItemOf<'constraint'>, removed: 
   const [first] = members;
   if (first !== undefined && value.sets === undefined)
     setConstraint(store, item, renameIn(value, id, first), `now refers to ${first} instead of ${id}`);
-  else if (first !== undefined && value.kind === 'location')
-    setConstraint(store, item, replaceInSets(value, id, members), `now refers to ${members.join(', ')} instead of ${id}`);
+  else if (first !== undefined && (value.kind === 'location' || value.kind === 'ticket'))
+    setConstraint(
+      store,
+      item,
+      replaceInSets(value, id, members),
+      `now refers to ${members.join(', ')} instead of ${id}`,
+    );
   else setConstraint(store, item, removeFrom(value, id), `no longer refers to ${id}`);
 }
 
@@ -68,7 +76,7 @@ function setConstraint(
   edited: Constraint | undefined,
   what: string,
 ): void {
- const value = edited && reduced(edited);
+  const value = edited && reduced(edited);
   if (value === undefined) {
     store.remarks.push(`${item.value.kind} ${item.id} is deleted: it has nothing left to constrain`);
     removeOne(store, item);
@@ -79,7 +87,7 @@ function setConstraint(
 }
 
 function untag(store: ItemStore, item: ItemOf<'tag'>, id: string): void {
- if (!item.value.members.includes(id)) return;
+  if (!item.value.members.includes(id)) return;
   const members = item.value.members.filter((member) => member !== id);
   if (members.length === 0) {
     store.remarks.push(`tag ${item.id} is deleted: it has no members left`);

@@ -58,9 +58,12 @@ function referencesOf(item: Item): readonly (string | undefined)[] {
 
 /** @throws LanguageProblem if no item has the ID or matches the glob pattern. */
 function matchesId(glob: string, items: readonly Item[]): Predicate {
-  const source = glob.replace(/[\\^$.|+()[\]{}]/g, '\\$&').replaceAll('?', '.').replaceAll('*', '.*');
+  const source = glob
+    .replace(/[\\^$.|+()[\]{}]/g, '\\$&')
+    .replaceAll('?', '.')
+    .replaceAll('*', '.*');
   const pattern = /[*?]/.test(glob) ? compilePosixRegex(`^${source}$`) : undefined;
-  const matches: Predicate = ({ id }) => id === glob || (pattern?.ok === true && pattern.value.test(id));
+  const matches: Predicate = ({ id }) => id === glob || (pattern?.ok === true && pattern.value.match(id) !== undefined);
   if (items.some(matches)) return matches;
   const ids = items.map(({ id }) => id);
   throw new LanguageProblem(`"${glob}" does not exist${didYouMean(glob, ids)}`, { code: 'notFound' });
@@ -75,4 +78,5 @@ function differsFrom(before: readonly Item[]): Predicate {
 }
 
 /** Returns the items that are new or modified. */
-export const changedItems = (items: readonly Item[], before: readonly Item[]): readonly Item[] => items.filter(differsFrom(before));
+export const changedItems = (items: readonly Item[], before: readonly Item[]): readonly Item[] =>
+  items.filter(differsFrom(before));

@@ -98,23 +98,38 @@ export class Session {
     if (word === undefined) throw unknownWord(given, allWords);
     const statement: Statement = { ...given, words: [{ ...first, text: word }, ...given.words.slice(1)] };
     if (edits.has(word)) return this.#apply(parseEdit(statement), placeOf(statement.source, first));
-    for (const item of parseDefinition(statement, { mode: 'typed', nodes: () => this.#draft.nodeNames })) this.#draft.add(item);
+    for (const item of parseDefinition(statement, { mode: 'typed', nodes: () => this.#draft.nodeNames }))
+      this.#draft.add(item);
   }
 
   #apply(edit: Edit, place: Place): void {
     const draft = this.#draft;
     switch (edit.type) {
-      case 'delete': return draft.remove(edit.ids.map((id) => draft.need(id.text, id.place).id), place);
-      case 'rename': return draft.rename(edit.from, edit.to, place);
-      case 'modgroup': return draft.changeGroup(edit.group, edit.change, edit.places);
-      case 'set': return draft.set(edit.path.text, edit.value, edit.path.place);
-      case 'monitor': return draft.addOperation(edit.resource.text, edit.operation, edit.resource.place);
-      case 'load': return this.#load(edit);
-      case 'filter': return this.#filter(edit);
-      case 'erase': return draft.erase();
-      case 'eraseNodes': return draft.remove(draft.nodeNames);
-      case 'refresh': return this.refresh();
-      case 'commit': return this.settle(draft.finish());
+      case 'delete':
+        return draft.remove(
+          edit.ids.map((id) => draft.need(id.text, id.place).id),
+          place,
+        );
+      case 'rename':
+        return draft.rename(edit.from, edit.to, place);
+      case 'modgroup':
+        return draft.changeGroup(edit.group, edit.change, edit.places);
+      case 'set':
+        return draft.set(edit.path.text, edit.value, edit.path.place);
+      case 'monitor':
+        return draft.addOperation(edit.resource.text, edit.operation, edit.resource.place);
+      case 'load':
+        return this.#load(edit);
+      case 'filter':
+        return this.#filter(edit);
+      case 'erase':
+        return draft.erase();
+      case 'eraseNodes':
+        return draft.remove(draft.nodeNames);
+      case 'refresh':
+        return this.refresh();
+      case 'commit':
+        return this.settle(draft.finish());
     }
   }
 
@@ -132,7 +147,7 @@ export class Session {
   }
 
   #load({ isXml, method, path }: Extract<Edit, { type: 'load' }>): void {
- const text = this.#readFile(path.text, path.place);
+    const text = this.#readFile(path.text, path.place);
     const live = this.#draft.items;
     this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
     const loaded = new Set(this.#draft.items);
@@ -164,9 +179,14 @@ export class Session {
 
   /** Pipes the selected items through a program as text, and loads the result. */
   #filter({ program, selectors }: Extract<Edit, { type: 'filter' }>): void {
- const items = selectItems(this.#draft, selectors, this.baseItems);
- if (this.#host.runFilter === undefined) throw new LanguageProblem('programs cannot be run here', { place: program.place });
-    this.edit(items, this.#host.runFilter(program.text, printItems(items, this.#draft.items)), 'the output of the filter');
+    const items = selectItems(this.#draft, selectors, this.baseItems);
+    if (this.#host.runFilter === undefined)
+      throw new LanguageProblem('programs cannot be run here', { place: program.place });
+    this.edit(
+      items,
+      this.#host.runFilter(program.text, printItems(items, this.#draft.items)),
+      'the output of the filter',
+    );
   }
 
   /** Replaces items with the definitions in a text. Items that are missing from the text are deleted. */

@@ -40,7 +40,8 @@ export interface Text {
 export class Source {
   readonly name: string;
   readonly text: string;
-  #lines: readonly string[] | undefined;
+  /** The offsets at which lines start, up to the last line that was requested. */
+  readonly #starts = [0];
 
   constructor(name: string, text: string) {
     this.name = name;
@@ -48,8 +49,14 @@ export class Source {
   }
 
   line(number: number): string {
-    this.#lines ??= this.text.split(/\r?\n/);
-    return this.#lines[number - 1] ?? '';
+    const starts = this.#starts;
+    while (starts.length <= number) {
+      const end = this.text.indexOf('\n', starts.at(-1));
+      if (end === -1) return starts.length === number ? this.text.slice(starts.at(-1)) : '';
+      starts.push(end + 1);
+    }
+    const line = this.text.slice(starts[number - 1], (starts[number] ?? 0) - 1);
+    return line.endsWith('\r') ? line.slice(0, -1) : line;
   }
 }
 
@@ -92,7 +99,7 @@ const controlCharacter = /[\0-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/;
 
 /** The characters that end a run of literal text. */
 const specialInWord = /[\s'"\\\u00ad\u200b\u2060\u2018-\u201f]/g;
-const specialInQuotes = /["\\\n]/g;
+const specialInQuotes = /["\\]/g;
 
 const typographicQuote = /[\u2018-\u201f]/;
 
@@ -241,7 +248,7 @@ class Reader {
         const wrong = typographicQuote.test(character) ? printedQuote(text.slice(-1) + character) : undefined;
         if (wrong !== undefined) throw this.#problemHere(wrong);
         if (isWidthless(character)) this.#at += 1;
- else text += this.#readUntil(specialInWord);
+        else text += this.#readUntil(specialInWord);
       }
     }
     return { text, line, column, length: this.#lengthFrom(start, line) };
@@ -281,10 +288,12 @@ class Reader {
         text += next;
         this.#at += 2;
       } else if (this.#isContinuation()) this.#skipContinuation();
-      else if (character === '\n') {
-        text += character;
-        this.#newLine();
-      } else text += this.#readUntil(specialInQuotes);
+      else {
+        const start = this.#at;
+        const literal = this.#readUntil(specialInQuotes);
+        this.#countLines(literal, start);
+        text += literal;
+      }
     }
   }
 

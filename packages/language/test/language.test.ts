@@ -211,6 +211,10 @@ describe('deleting', () => {
     expect(printConfiguration(configured('delete b2', base))).toContain('colocation s inf: a2 c2');
   });
 
+  test('a resource and its constraint removes both from a tag that lists them', () => {
+    expect(printConfiguration(configured('order o a b\ntag t a o c\ndelete a', abc))).toContain('tag t c\n');
+  });
+
   test('a template that is in use is refused', () => {
     expect(problemsOf('rsc_template t Dummy\nprimitive x @t\ndelete t')).toEqual([
       '3:1 the template t is used by x; delete x first, or delete both together',

@@ -76,8 +76,16 @@ async function statement(
   last: string,
   names: CompletionNames,
 ): Promise<readonly string[]> {
-  const [{ completeStatement }, { filesBeginning }] = await Promise.all([import('@systole/language/complete'), import('./complete-files.ts')]);
-  return await completeStatement({ ...names, words: [word, ...args], partial: last, files: () => filesBeginning(last) });
+  const [{ completeStatement }, { filesBeginning }] = await Promise.all([
+    import('@systole/language/complete'),
+    import('./complete-files.ts'),
+  ]);
+  return await completeStatement({
+    ...names,
+    words: [word, ...args],
+    partial: last,
+    files: () => filesBeginning(last),
+  });
 }
 
 async function argumentCandidates(

@@ -41,6 +41,21 @@ describe('completion', () => {
       ['configure', 'colocation', 'c', 'inf:', 'we'],
       ['web', 'web:Promoted'],
     ],
+    [
+      ['configure', 'location', 'l', 'g', '-inf:', ''],
+      ['n1', 'n2'],
+    ],
+    [
+      ['configure', 'location', 'l', 'g', 'rule', '-inf:', 'date', ''],
+      ['gt', 'in', 'lt', 'spec'],
+    ],
+    [['configure', 'order', 'o', '(', 'web', 'db', 'seq'], ['sequential=']],
+    [['configure', 'rsc_ticket', 't', 'site:', 'db', 'loss-policy=d'], ['loss-policy=demote']],
+    [['configure', 'primitive', 'x', 'Dummy', 'op', 'mo'], ['monitor']],
+    [['configure', 'bundle', 'b', 'podman', 'im'], ['image=']],
+    [['configure', 'alert', 'a', '/bin/true', 'select', 'f'], ['fencing']],
+    [['configure', 'modgroup', 'g', 'remove', 'web', ''], []],
+    [['configure', 'clone', 'c', 'web', 'description="two', 'words"', 'me'], ['meta']],
     [['cib', 'use', ''], ['test']],
     [['configure', 'property', 'no-q'], ['no-quorum-policy=']],
     [

@@ -5,7 +5,7 @@ import type { Item } from '../items.ts';
 import { idsOf, resourceKinds } from './candidates.ts';
 import { compact, merged } from './compact.ts';
 import { choice, map, repeated, sequence, type Syntax, terminal } from './syntax.ts';
-import { anyWord, asId, keywords, matching, newId, optionalDescription } from './terminals.ts';
+import { anyWord, asId, keywords, matching, newId, optionalDescription, optionalId } from './terminals.ts';
 
 type Permission = AclRole['permissions'][number];
 type Target = Pick<Permission, 'xpath' | 'reference' | 'objectType' | 'attribute'>;
@@ -17,7 +17,7 @@ const shortName = terminal(
     candidates: idsOf(resourceKinds, (id) => [`meta:${id}`]),
   },
   (text, input): Target | undefined => {
-    const xpath = /^\w+:$/.test(text) ? undefined : expandPath(text);
+    const xpath = expandPath(text.replace(/^(\w+):$/, '$1'));
     if (xpath !== undefined) return { xpath };
     const intended = shortForms.filter((form) => form.split(':')[0] === text.split(':')[0]);
     return intended.length === 0 ? undefined : input.reject(`invalid target "${text}"; use ${intended.join(' or ')}`);
@@ -34,19 +34,24 @@ const target = choice<Target>(
 
 /** A stored permission selects elements in one way, so each kind of target becomes its own permission. */
 const grant = map(
-  sequence(keywords('read', 'write', 'deny'), optionalDescription, repeated(target, 1)),
-  ([kind, description, targets], input, start) => {
+  sequence(keywords('read', 'write', 'deny'), optionalId, optionalDescription, repeated(target, 1)),
+  ([kind, id, description, targets], input, start) => {
     const { xpath, reference, objectType, attribute } = merged<Target>({}, targets);
-    if (attribute !== undefined && objectType === undefined) input.reject(`attr:${attribute} requires type:NAME in the same permission`, start);
+    if (attribute !== undefined && objectType === undefined)
+      input.reject(`attr:${attribute} requires type:NAME in the same permission`, start);
     return [{ xpath }, { reference }, { objectType, attribute }]
       .filter((fields) => Object.values(fields).some((value) => value !== undefined))
-      .map((fields) => compact<Permission>({ kind, description, ...fields }));
+      .map((fields) => compact<Permission>({ id, kind, description, ...fields }));
   },
 );
 
 export const aclRole = map(
   sequence(newId('role'), optionalDescription, repeated(grant, 1)),
-  ([id, description, grants]): Item => ({ kind: 'aclRole', id, value: compact<AclRole>({ id, description, permissions: grants.flat() }) }),
+  ([id, description, grants]): Item => ({
+    kind: 'aclRole',
+    id,
+    value: compact<AclRole>({ id, description, permissions: grants.flat() }),
+  }),
 );
 
 export const aclSubject = (kind: 'aclTarget' | 'aclGroup', what: string): Syntax<Item> =>

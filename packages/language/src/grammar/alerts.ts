@@ -21,7 +21,10 @@ const watchedAttributes = sequence(
   terminal({ label: 'attributes { NAME … }', words: ['attributes'] }, (text, input) =>
     text.toLowerCase() === 'attributes' && input.peek(1) === '{' ? text : undefined,
   ),
-  after(keyword('{'), repeated(terminal({ label: 'a node attribute' }, (name) => (name === '}' ? undefined : { name })))),
+  after(
+    keyword('{'),
+    repeated(terminal({ label: 'a node attribute' }, (name) => (name === '}' ? undefined : { name }))),
+  ),
   keyword('}'),
 );
 
@@ -30,10 +33,16 @@ const eventKind = choice<Partial<Selection>>(
   map(watchedAttributes, ([, attributes]) => ({ attributes })),
 );
 
-const selection = map(repeated(eventKind, 1), (kinds) => merged<Selection>({ nodes: false, fencing: false, resources: false }, kinds));
+const selection = map(repeated(eventKind, 1), (kinds) =>
+  merged<Selection>({ nodes: false, fencing: false, resources: false }, kinds),
+);
 
 const recipient = map(
-  sequence(anyWord({ label: 'a recipient' }), optionalDescription, clauses(sections)),
+  sequence(
+    terminal({ label: 'a recipient' }, (text) => (text === '}' ? undefined : text)),
+    optionalDescription,
+    clauses(sections),
+  ),
   ([value, description, { meta, parameters }]) => ({ value, description, meta, parameters }),
 );
 
@@ -48,10 +57,20 @@ export const alert = map(
     newId('alert'),
     anyWord({ label: 'the path of the program to run', candidates: fileNames }),
     optionalDescription,
-    clauses({ ...sections, selections: after(keyword('select'), selection), to: after(keyword('to'), choice(bracedRecipient, recipient)) }),
+    clauses({
+      ...sections,
+      selections: after(keyword('select'), selection),
+      to: after(keyword('to'), choice(bracedRecipient, recipient)),
+    }),
   ),
   ([id, path, description, { meta, parameters, selections, to }]): Item => {
-    const recipients = to.map((each, index) => compact<AlertRecipient>({ id: `${id}-recipient-${index + 1}`, ...each }));
-    return { kind: 'alert', id, value: compact<Alert>({ id, description, path, select: selections.at(-1), meta, parameters, recipients }) };
+    const recipients = to.map((each, index) =>
+      compact<AlertRecipient>({ id: `${id}-recipient-${index + 1}`, ...each }),
+    );
+    return {
+      kind: 'alert',
+      id,
+      value: compact<Alert>({ id, path, description, select: selections.at(-1), meta, parameters, recipients }),
+    };
   },
 );

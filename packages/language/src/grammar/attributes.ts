@@ -50,8 +50,9 @@ const priority = matching({}, /^([^:=]+):$/, asScore);
 export const attributeSet = (...forms: readonly Syntax<Pair>[]): Syntax<AttributeSet> =>
   choice<AttributeSet>(
     map(idReference(), (idRef) => ({ idRef, pairs: [] })),
-    map(sequence(optional(ownId()), optional(priority), optionalRule, repeated(choice(...forms))), ([id, score, rule, pairs]) =>
-      compact<AttributeSet>({ id, score, rule, pairs }),
+    map(
+      sequence(optional(ownId()), optional(priority), optionalRule, repeated(choice(...forms))),
+      ([id, score, rule, pairs]) => compact<AttributeSet>({ id, score, rule, pairs }),
     ),
   );
 
@@ -60,7 +61,9 @@ export const section = (word: string, ...forms: readonly Syntax<Pair>[]): Syntax
   after(keyword(word), attributeSet(...forms));
 
 /** The first set of a statement may be written without its keyword. */
-export const withLeading = (leading: AttributeSet | undefined, sets: readonly AttributeSet[]): readonly AttributeSet[] =>
-  leading === undefined ? sets : [leading, ...sets];
+export const withLeading = (
+  leading: AttributeSet | undefined,
+  sets: readonly AttributeSet[],
+): readonly AttributeSet[] => (leading === undefined ? sets : [leading, ...sets]);
 
 export const bareResourceAttribute = bareName(['meta', 'op', 'op_params', 'op_meta', 'rule']);

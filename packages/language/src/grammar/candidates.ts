@@ -1,5 +1,13 @@
 /** Completion candidates that come from the configuration, the agents and the option tables. */
-import { cloneMeta, clusterOptions, fenceParameters, findOption, offeredNames, type OptionTable, resourceMeta } from '@systole/cib';
+import {
+  cloneMeta,
+  clusterOptions,
+  fenceParameters,
+  findOption,
+  offeredNames,
+  type OptionTable,
+  resourceMeta,
+} from '@systole/cib';
 import type { ItemKind } from '../items.ts';
 import type { Candidates } from './syntax.ts';
 
@@ -23,7 +31,8 @@ export function optionsOf(table: OptionTable, names = (): readonly string[] => o
 export const clusterOptionNames = (): readonly string[] => offeredNames(clusterOptions);
 
 /** The meta attributes that apply to every kind of resource. */
-export const commonMetaNames = (): readonly string[] => offeredNames(resourceMeta).filter((name) => !(name in cloneMeta));
+export const commonMetaNames = (): readonly string[] =>
+  offeredNames(resourceMeta).filter((name) => !(name in cloneMeta));
 
 export const commonMeta = optionsOf(resourceMeta, commonMetaNames);
 

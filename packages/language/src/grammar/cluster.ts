@@ -1,17 +1,47 @@
 /** The statements that describe the cluster itself: nodes, properties, defaults, tags and fencing levels. */
-import { type AttributeSet, clusterOptions, type ConfiguredNode, type FencingLevel, nodeAttributes, operationAttributes, type OptionDefinition } from '@systole/cib';
+import {
+  type AttributeSet,
+  clusterOptions,
+  type ConfiguredNode,
+  type FencingLevel,
+  nodeAttributes,
+  operationAttributes,
+  type OptionDefinition,
+  type Pair,
+} from '@systole/cib';
 import { defaultSetIds, FENCING, type Item, type OptionsKind } from '../items.ts';
 import { attributeSet, bareName, optionalRule, pair, section, withLeading } from './attributes.ts';
 import { clusterOptionNames, commonMeta, idsOf, optionsOf } from './candidates.ts';
 import { compact } from './compact.ts';
-import { type Candidates, choice, clauses, located, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
-import { asOneOf, asText, idReference, matching, mistake, optionalDescription, ownId } from './terminals.ts';
+import {
+  type Candidates,
+  choice,
+  clauses,
+  located,
+  map,
+  optional,
+  repeated,
+  sequence,
+  type Syntax,
+  terminal,
+} from './syntax.ts';
+import {
+  asOneOf,
+  asText,
+  idReference,
+  matching,
+  mistake,
+  optionalDescription,
+  optionalId,
+  ownId,
+} from './terminals.ts';
 
 const asNodeType = asOneOf('the node type', ['member', 'remote']);
 
 /** `NAME[:TYPE]` */
 const nodeName = terminal({ label: "the node's name", candidates: idsOf(['node']) }, (text, input) => {
-  const [, name = '', type = 'member'] = /^([^\s:=]+)(?::(.+))?$/.exec(text) ?? input.reject(`"${text}" is not a valid node name`);
+  const [, name = '', type = 'member'] =
+    /^([^\s:=]+)(?::(.+))?$/.exec(text) ?? input.reject(`"${text}" is not a valid node name`);
   return { name, isRemote: asNodeType(type.toLowerCase(), input) === 'remote' };
 });
 
@@ -24,27 +54,42 @@ export const node = map(
     nodeName,
     optionalDescription,
     optional(attributeSet(nodeAttribute)),
-    clauses({ attributes: section('attributes', nodeAttribute), utilization: section('utilization', pair(), bareNodeAttribute) }),
+    clauses({
+      attributes: section('attributes', nodeAttribute),
+      utilization: section('utilization', pair(), bareNodeAttribute),
+    }),
   ),
   ([id, { name, isRemote }, description, leading, { attributes, utilization }]): Item => ({
     kind: 'node',
     id: name,
-    value: compact<ConfiguredNode>({ id: id ?? name, name, type: isRemote ? 'remote' : undefined, description, attributes: withLeading(leading, attributes), utilization }),
+    value: compact<ConfiguredNode>({
+      id: id ?? name,
+      name,
+      type: isRemote ? 'remote' : undefined,
+      description,
+      attributes: withLeading(leading, attributes),
+      utilization,
+    }),
     hasId: id !== undefined,
   }),
 );
 
+/** A typed option needs a value. A stored one may have none. */
+const option = (names: Candidates): Syntax<Pair> =>
+  map(choice(pair(names), bareName([], 'loaded')), (found, input, start) =>
+    input.options.mode === 'typed' && found.value === '' && found.id === undefined
+      ? input.reject(`missing value for ${found.name}`, start)
+      : found,
+  );
+
 const optionSet = (kind: OptionsKind, names: Candidates): Syntax<Item> =>
   choice<Item>(
     map(idReference(), (idRef) => ({ kind, id: idRef, value: { idRef, pairs: [] } })),
-    map(
-      sequence(optional(choice(ownId(), matching({}, /^([\w.-]+):$/, asText))), optionalRule, repeated(choice(pair(names), bareName([], 'loaded')))),
-      ([written, rule, pairs], input, start) => {
-        if (input.position === start) input.mismatch([{ label: 'NAME=VALUE' }]);
-        const id = written ?? defaultSetIds[kind];
-        return { kind, id, value: compact<AttributeSet>({ id, rule, pairs }), hasId: written !== undefined };
-      },
-    ),
+    map(sequence(optionalId, optionalRule, repeated(option(names))), ([written, rule, pairs], input, start) => {
+      if (input.position === start) input.mismatch([{ label: 'NAME=VALUE' }]);
+      const id = written ?? defaultSetIds[kind];
+      return { kind, id, value: compact<AttributeSet>({ id, rule, pairs }), hasId: written !== undefined };
+    }),
   );
 
 const propertyNames = (): readonly string[] => [
@@ -61,7 +106,13 @@ const invalidId = mistake(/^/, (text) => `"${text}" is not a valid id`);
 export const tag = map(
   sequence(
     choice(matching({ label: 'the name of the tag' }, /^([\p{L}_][^\s:=]*):?$/u, asText), invalidId),
-    repeated(choice(matching({ label: "the ids of the tag's members", candidates: idsOf('all') }, /^[\p{L}_][^=]*$/u, asText), invalidId), 1),
+    repeated(
+      choice(
+        matching({ label: "the ids of the tag's members", candidates: idsOf('all') }, /^[\p{L}_][^=]*$/u, asText),
+        invalidId,
+      ),
+      1,
+    ),
   ),
   ([id, members]): Item => ({ kind: 'tag', id, value: { id, members } }),
 );
@@ -76,7 +127,10 @@ function readTarget(text: string): Target | undefined {
   return name === undefined ? undefined : { type: 'attribute', name, value };
 }
 
-const fencingTarget = terminal({ label: 'NODE:', words: ['pattern:', 'attr:'], candidates: idsOf(['node'], (id) => [`${id}:`]) }, readTarget);
+const fencingTarget = terminal(
+  { label: 'NODE:', words: ['pattern:', 'attr:'], candidates: idsOf(['node'], (id) => [`${id}:`]) },
+  readTarget,
+);
 
 /** `DEVICE[,DEVICE…]` */
 const level = located(
@@ -96,7 +150,8 @@ export const fencingTopology = map(
       ...common.flatMap((each) => input.options.nodes().map((name) => [{ type: 'node', name }, each] as const)),
       ...specific.flatMap(([target, levels]) => levels.map((each) => [target, each] as const)),
     ];
-    if (assigned.length === 0) input.reject('no nodes are configured; write the node before its devices, as in n1: DEVICE', start);
+    if (assigned.length === 0)
+      input.reject('no nodes are configured; write the node before its devices, as in n1: DEVICE', start);
     const counts = new Map<string, number>();
     const value = assigned.map(([target, { value: devices, position }]): FencingLevel => {
       const key = JSON.stringify(target);

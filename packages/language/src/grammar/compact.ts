@@ -4,7 +4,10 @@ type Fields<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T
 
 export function compact<T extends object>(fields: Fields<T>): T {
   const result: Partial<Fields<T>> = {};
-  for (const key in fields) if (fields[key] !== undefined) result[key] = fields[key];
+  for (const key in fields) {
+    const value = fields[key];
+    if (value !== undefined) result[key] = value;
+  }
   return result as T;
 }
 

@@ -7,7 +7,22 @@ import { compact } from './compact.ts';
 import { bracedSets, byAction, byRole, resourceList } from './resource-sets.ts';
 import { ruleClause } from './rules.ts';
 import { choice, clauses, map, optional, repeated, sequence } from './syntax.ts';
-import { anyWord, asBoolean, asOneOf, asScore, asText, matching, newId, notAScore, resourceName, roleSetting, settingOf, usualScores, withColon, withoutScoreName } from './terminals.ts';
+import {
+  anyWord,
+  asBoolean,
+  asOneOf,
+  asScore,
+  asText,
+  matching,
+  newId,
+  notAScore,
+  resourceName,
+  roleSetting,
+  settingOf,
+  usualScores,
+  withColon,
+  withoutScoreName,
+} from './terminals.ts';
 
 const constraintId = newId('constraint');
 
@@ -21,7 +36,11 @@ const subject = choice<Pick<Location, 'resource' | 'pattern' | 'sets'>>(
 
 const discoveryModes = ['always', 'never', 'exclusive'] as const;
 
-const discoverySetting = matching(settingOf('resource-discovery', discoveryModes), /^\$?resource-discovery=(.+)$/i, asOneOf('resource-discovery', discoveryModes));
+const discoverySetting = matching(
+  settingOf('resource-discovery', discoveryModes),
+  /^\$?resource-discovery=(.+)$/i,
+  asOneOf('resource-discovery', discoveryModes),
+);
 
 const nodeScore = withColon({ label: 'a score and a node, as in 100: alpha', words: usualScores }, (text, input) =>
   text.includes('.') ? notAScore(text, input) : asScore(text, input),
@@ -30,8 +49,9 @@ const nodeScore = withColon({ label: 'a score and a node, as in 100: alpha', wor
 type Preference = Pick<Location, 'score' | 'node' | 'role' | 'rules'>;
 
 const preference = choice<Preference>(
-  map(sequence(nodeScore, anyWord({ label: 'a node', candidates: idsOf(['node']) }), optional(roleSetting)), ([score, node, role]) =>
-    compact<Preference>({ score, node, role, rules: [] }),
+  map(
+    sequence(nodeScore, anyWord({ label: 'a node', candidates: idsOf(['node']) }), optional(roleSetting)),
+    ([score, node, role]) => compact<Preference>({ score, node, role, rules: [] }),
   ),
   map(repeated(ruleClause, 1), (rules) => ({ rules })),
 );
@@ -39,24 +59,48 @@ const preference = choice<Preference>(
 export const location = map(
   sequence(constraintId, subject, clauses({ roles: roleSetting, modes: discoverySetting }), preference),
   ([id, { resource, pattern, sets }, { roles, modes }, { node, score, role = roles.at(-1), rules }]) =>
-    itemOf(compact<Location>({ kind: 'location', id, resource, pattern, sets, role, discovery: modes.at(-1), node, score, rules })),
+    itemOf(
+      compact<Location>({
+        kind: 'location',
+        id,
+        resource,
+        pattern,
+        sets,
+        role,
+        discovery: modes.at(-1),
+        node,
+        score,
+        rules,
+      }),
+    ),
 );
 
 export const colocation = map(
   sequence(
     constraintId,
-    withColon({ label: 'a score, as in inf: or -100:', words: usualScores }, (text, input) => asScore(withoutScoreName(text), input)),
+    withColon({ label: 'a score, as in inf: or -100:', words: usualScores }, (text, input) =>
+      asScore(withoutScoreName(text), input),
+    ),
     resourceList(byRole, 2),
     optional(matching(settingOf('node-attribute'), /^node-attribute=(.+)$/i, asText)),
   ),
   ([id, score, { plain, sets }, nodeAttribute]) => {
     const [dependent, primary] = plain;
-    return itemOf(compact<Colocation>({
-      kind: 'colocation', id, score,
-      dependent: dependent?.name, dependentRole: dependent?.role, dependentInstance: dependent?.instance,
-      primary: primary?.name, primaryRole: primary?.role, primaryInstance: primary?.instance,
-      sets, nodeAttribute,
-    }));
+    return itemOf(
+      compact<Colocation>({
+        kind: 'colocation',
+        id,
+        score,
+        dependent: dependent?.name,
+        dependentRole: dependent?.role,
+        dependentInstance: dependent?.instance,
+        primary: primary?.name,
+        primaryRole: primary?.role,
+        primaryInstance: primary?.instance,
+        sets,
+        nodeAttribute,
+      }),
+    );
   },
 );
 
@@ -72,15 +116,29 @@ const kindOrScore = withColon({ words: orderKinds.map((kind) => `${kind}:`) }, (
 });
 
 export const order = map(
-  sequence(constraintId, optional(kindOrScore), resourceList(byAction, 2), optional(matching(settingOf('symmetrical', ['true', 'false']), /^symmetrical=(.+)$/i, asBoolean))),
+  sequence(
+    constraintId,
+    optional(kindOrScore),
+    resourceList(byAction, 2),
+    optional(matching(settingOf('symmetrical', ['true', 'false']), /^symmetrical=(.+)$/i, asBoolean)),
+  ),
   ([id, orderKind, { plain, sets }, symmetrical]) => {
     const [first, then] = plain;
-    return itemOf(compact<Order>({
-      kind: 'order', id, orderKind, symmetrical,
-      first: first?.name, firstAction: first?.action, firstInstance: first?.instance,
-      then: then?.name, thenAction: then?.action, thenInstance: then?.instance,
-      sets,
-    }));
+    return itemOf(
+      compact<Order>({
+        kind: 'order',
+        id,
+        orderKind,
+        symmetrical,
+        first: first?.name,
+        firstAction: first?.action,
+        firstInstance: first?.instance,
+        then: then?.name,
+        thenAction: then?.action,
+        thenInstance: then?.instance,
+        sets,
+      }),
+    );
   },
 );
 
@@ -91,8 +149,20 @@ export const ticketDependency = map(
     constraintId,
     withColon({ label: 'the ticket and a colon, as in ticketA:' }, asText),
     resourceList(byRole, 1),
-    optional(matching(settingOf('loss-policy', lossPolicies), /^loss-policy=(.+)$/i, asOneOf('loss-policy', lossPolicies))),
+    optional(
+      matching(settingOf('loss-policy', lossPolicies), /^loss-policy=(.+)$/i, asOneOf('loss-policy', lossPolicies)),
+    ),
   ),
   ([id, ticket, { plain, sets }, lossPolicy]) =>
-    itemOf(compact<Constraint>({ kind: 'ticket', id, ticket, lossPolicy, resource: plain[0]?.name, role: plain[0]?.role, sets })),
+    itemOf(
+      compact<Constraint>({
+        kind: 'ticket',
+        id,
+        ticket,
+        lossPolicy,
+        resource: plain[0]?.name,
+        role: plain[0]?.role,
+        sets,
+      }),
+    ),
 );

@@ -19,7 +19,12 @@ export type Edit =
   | { readonly type: 'modgroup'; readonly group: string; readonly change: GroupChange; readonly places: ChangePlaces }
   | { readonly type: 'set'; readonly path: Argument; readonly value: string }
   | { readonly type: 'monitor'; readonly resource: Argument; readonly operation: Operation }
-  | { readonly type: 'load'; readonly isXml: boolean; readonly method: 'replace' | 'update' | 'push'; readonly path: Argument }
+  | {
+      readonly type: 'load';
+      readonly isXml: boolean;
+      readonly method: 'replace' | 'update' | 'push';
+      readonly path: Argument;
+    }
   | { readonly type: 'filter'; readonly program: Argument; readonly selectors: readonly string[] }
   | { readonly type: 'erase' | 'eraseNodes' | 'commit' | 'refresh' };
 
@@ -40,19 +45,30 @@ const groupMember = argument('a primitive', idsOf(['primitive']));
 const neighbour = sequence(keywords('before', 'after'), argument('a member of the group', idsOf(['primitive'])));
 
 const memberChange = choice<readonly [member: Argument, type: GroupChange['type'], beside?: Argument]>(
-  map(after(keyword('add'), sequence(groupMember, optional(neighbour))), ([member, where]) => (where === undefined ? [member, 'after'] : [member, ...where])),
+  map(after(keyword('add'), sequence(groupMember, optional(neighbour))), ([member, where]) =>
+    where === undefined ? [member, 'after'] : [member, ...where],
+  ),
   map(after(keyword('remove'), groupMember), (member) => [member, 'remove']),
 );
 
-export const modgroup = map(sequence(argument('the group', idsOf(['group'])), memberChange), ([group, [member, type, beside]]): Edit => ({
-  type: 'modgroup',
-  group: group.text,
-  change: { type, member: member.text, ...(beside === undefined ? {} : { beside: beside.text }) },
-  places: { group: group.place, member: member.place, beside: beside?.place },
-}));
+export const modgroup = map(
+  sequence(argument('the group', idsOf(['group'])), memberChange),
+  ([group, [member, type, beside]]): Edit => ({
+    type: 'modgroup',
+    group: group.text,
+    change: { type, member: member.text, ...(beside === undefined ? {} : { beside: beside.text }) },
+    places: { group: group.place, member: member.place, beside: beside?.place },
+  }),
+);
 
 export const set = map(
-  sequence(argument('a path such as vip.ip or vip.monitor.timeout', idsOf('all', (id) => [`${id}.`])), anyWord({ label: 'the new value' })),
+  sequence(
+    argument(
+      'a path such as vip.ip or vip.monitor.timeout',
+      idsOf('all', (id) => [`${id}.`]),
+    ),
+    anyWord({ label: 'the new value' }),
+  ),
   ([path, value]): Edit => ({ type: 'set', path, value }),
 );
 
@@ -78,7 +94,11 @@ export const monitor = map(
 );
 
 export const load = map(
-  sequence(optional(keyword('xml', { words: ['xml'] })), keywords('replace', 'update', 'push'), argument('a file', fileNames)),
+  sequence(
+    optional(keyword('xml', { words: ['xml'] })),
+    keywords('replace', 'update', 'push'),
+    argument('a file', fileNames),
+  ),
   ([xml, method, path]): Edit => ({ type: 'load', isXml: xml !== undefined, method, path }),
 );
 
@@ -89,8 +109,12 @@ export const filter = map(
   ([program, selectors]): Edit => ({ type: 'filter', program, selectors }),
 );
 
-export const erase = map(optional(keyword('nodes')), (nodes): Edit => ({ type: nodes === undefined ? 'erase' : 'eraseNodes' }));
+export const erase = map(optional(keyword('nodes')), (nodes): Edit => ({
+  type: nodes === undefined ? 'erase' : 'eraseNodes',
+}));
 
-export const commit = map(sequence(optional(keyword('force')), optional(keyword('replace'))), (): Edit => ({ type: 'commit' }));
+export const commit = map(sequence(optional(keyword('force')), optional(keyword('replace'))), (): Edit => ({
+  type: 'commit',
+}));
 
 export const refresh = map(sequence(), (): Edit => ({ type: 'refresh' }));

@@ -5,7 +5,17 @@ import { bareResourceAttribute, pair, section, withLeading } from './attributes.
 import { optionsOf } from './candidates.ts';
 import { compact } from './compact.ts';
 import { after, choice, clauses, type Input, type Located, located, map, repeated, sequence } from './syntax.ts';
-import { asBoolean, asOneOf, asRole, asText, type Convert, idReference, keyword, matching, ownId } from './terminals.ts';
+import {
+  asBoolean,
+  asOneOf,
+  asRole,
+  asText,
+  type Convert,
+  idReference,
+  keyword,
+  matching,
+  ownId,
+} from './terminals.ts';
 
 /** Catches only words that cannot be a duration. Units are validated with the rest of the configuration. */
 export const asDuration: Convert<string> = (text, input, position) => {
@@ -14,7 +24,16 @@ export const asDuration: Convert<string> = (text, input, position) => {
   return input.reject(`"${text}" is not a duration; use a value such as 30s, 5min or 1h`, position);
 };
 
-const asFailureResponse = asOneOf('on-fail', ['ignore', 'block', 'stop', 'demote', 'restart', 'standby', 'fence', 'restart-container']);
+const asFailureResponse = asOneOf('on-fail', [
+  'ignore',
+  'block',
+  'stop',
+  'demote',
+  'restart',
+  'standby',
+  'fence',
+  'restart-container',
+]);
 
 const settingPair = pair(optionsOf(operationAttributes));
 
@@ -29,7 +48,14 @@ export const operationClause = map(
   after(
     keyword('op'),
     sequence(
-      matching({ label: 'the name of an operation, such as monitor', words: ['monitor', 'start', 'stop', 'promote', 'demote'] }, /^[\w-]+$/, asText),
+      matching(
+        {
+          label: 'the name of an operation, such as monitor',
+          words: ['monitor', 'start', 'stop', 'promote', 'demote'],
+        },
+        /^[\w-]+$/,
+        asText,
+      ),
       repeated(located(setting)),
       clauses({
         parameters: section('op_params', pair(), bareResourceAttribute),
@@ -41,7 +67,12 @@ export const operationClause = map(
 );
 
 /** Each field takes the last setting of its name. The settings that remain are parameters for the agent. */
-function buildOperation(name: string, settings: readonly Located<Pair>[], sets: Pick<Operation, 'parameters' | 'meta'>, input: Input): Operation {
+function buildOperation(
+  name: string,
+  settings: readonly Located<Pair>[],
+  sets: Pick<Operation, 'parameters' | 'meta'>,
+  input: Input,
+): Operation {
   let remaining = settings;
   const take = <T>(key: string, convert: Convert<T>): T | undefined => {
     const isField = ({ value }: Located<Pair>): boolean => value.name === key && value.id === undefined;
@@ -65,7 +96,10 @@ function buildOperation(name: string, settings: readonly Located<Pair>[], sets: 
     recordPending: take('record-pending', asBoolean),
     role: take('role', asRole),
     description: take('description', asText),
-    parameters: withLeading(remaining.length === 0 ? undefined : { pairs: remaining.map(({ value }) => value) }, sets.parameters),
+    parameters: withLeading(
+      remaining.length === 0 ? undefined : { pairs: remaining.map(({ value }) => value) },
+      sets.parameters,
+    ),
     meta: sets.meta,
   });
 }

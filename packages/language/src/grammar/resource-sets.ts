@@ -3,7 +3,18 @@ import type { ResourceSet } from '@systole/cib';
 import type { Word } from '../words.ts';
 import { idsOf, resourceKinds } from './candidates.ts';
 import { compact } from './compact.ts';
-import { after, choice, type Input, map, optional, repeated, sequence, splitting, type Syntax, terminal } from './syntax.ts';
+import {
+  after,
+  choice,
+  type Input,
+  map,
+  optional,
+  repeated,
+  sequence,
+  splitting,
+  type Syntax,
+  terminal,
+} from './syntax.ts';
 import { asBoolean, asOneOf, asRole, type Convert, keyword, matching, mistake, settingOf } from './terminals.ts';
 
 /** What may follow a resource and a colon. */
@@ -13,7 +24,11 @@ interface Qualifier {
   readonly convert: Convert<Pick<ResourceSet, 'role' | 'action'>>;
 }
 
-export const byRole: Qualifier = { label: 'ROLE', usual: ['Promoted'], convert: (text, input) => ({ role: asRole(text, input) }) };
+export const byRole: Qualifier = {
+  label: 'ROLE',
+  usual: ['Promoted'],
+  convert: (text, input) => ({ role: asRole(text, input) }),
+};
 
 const asAction = asOneOf('the action', ['start', 'stop', 'promote', 'demote']);
 
@@ -38,29 +53,39 @@ const isMember = (entry: Member | Options): entry is Member => 'name' in entry;
 
 const member = ({ label, usual, convert }: Qualifier, punctuation: readonly string[]): Syntax<Member> =>
   terminal(
-    { label: `RESOURCE[:${label}]`, candidates: idsOf(resourceKinds, (id) => [id, ...usual.map((each) => `${id}:${each}`)]) },
+    {
+      label: `RESOURCE[:${label}]`,
+      candidates: idsOf(resourceKinds, (id) => [id, ...usual.map((each) => `${id}:${each}`)]),
+    },
     (text, input) => {
       const [, name, suffix] = /^([^:=]+)(?::([^:=]+))?$/.exec(text) ?? [];
       if (name === undefined || punctuation.includes(text)) return undefined;
       const { position } = input;
       if (suffix === undefined) return { name, position };
-      return /^\d+$/.test(suffix) ? { name, position, instance: suffix } : { name, position, ...convert(suffix, input) };
+      return /^\d+$/.test(suffix)
+        ? { name, position, instance: suffix }
+        : { name, position, ...convert(suffix, input) };
     },
   );
 
 const option = (name: string, field: keyof Options): Syntax<Options> =>
-  matching(settingOf(name, ['true', 'false']), new RegExp(`^${name}=(.*)$`, 's'), (text, input) => ({ [field]: asBoolean(text, input) }));
+  matching(settingOf(name, ['true', 'false']), new RegExp(`^${name}=([^=]*)`), (text, input) => ({
+    [field]: asBoolean(text, input),
+  }));
 
 /** Changes no option, but turns a plain list into a set. */
 const marker: Options = {};
 
 /** `body` and the bracket that closes the preceding word. */
 function closedBy<T>(close: string, body: Syntax<T>): Syntax<T> {
-  return map(sequence(body, optional(keyword(close, { label: `"${close}"`, words: [close] }))), ([value, end], input, start) => {
-    if (end !== undefined) return value;
-    if (input.words.slice(input.position).some(({ text }) => /^[)\]}]$/.test(text))) input.mismatch(input.expected);
-    return input.reject(`"${input.words[start - 1]?.text}" is never closed`, start - 1);
-  });
+  return map(
+    sequence(body, optional(keyword(close, { label: `"${close}"`, words: [close] }))),
+    ([value, end], input, start) => {
+      if (end !== undefined) return value;
+      if (input.words.slice(input.position).some(({ text }) => /^[)\]}]$/.test(text))) input.mismatch(input.expected);
+      return input.reject(`"${input.words[start - 1]?.text}" is never closed`, start - 1);
+    },
+  );
 }
 
 function runs(qualifier: Qualifier, ...terminators: readonly string[]): Syntax<Run[]> {
@@ -70,7 +95,12 @@ function runs(qualifier: Qualifier, ...terminators: readonly string[]): Syntax<R
     option('sequential', 'sequential'),
     option('require-all', 'requireAll'),
   );
-  const inside = repeated(choice(entry, mistake(/^[([]$/, () => 'resource sets cannot be nested')));
+  const inside = repeated(
+    choice(
+      entry,
+      mistake(/^[([]$/, () => 'resource sets cannot be nested'),
+    ),
+  );
   const bracketed = (open: string, close: string, implied: Options): Syntax<Run> =>
     map(after(keyword(open, {}), closedBy(close, inside)), (entries, input, start) =>
       entries.some(isMember) ? [implied, ...entries] : input.reject('this set is empty', start),
@@ -98,19 +128,30 @@ function setsOf(run: Run, input: Input): readonly ResourceSet[] {
     if (!isMember(entry)) {
       options = { ...options, ...entry };
       if (part !== undefined) part.options = options;
-    } else if (entry.instance !== undefined) input.reject('a resource set cannot refer to a single clone instance', entry.position);
-    else if (part !== undefined && part.first.role === entry.role && part.first.action === entry.action) part.members.push(entry.name);
+    } else if (entry.instance !== undefined)
+      input.reject('a resource set cannot refer to a single clone instance', entry.position);
+    else if (part !== undefined && part.first.role === entry.role && part.first.action === entry.action)
+      part.members.push(entry.name);
     else parts.push({ first: entry, members: [entry.name], options });
   }
   return parts.map(({ first: { role, action }, members, options: { sequential, requireAll } }) =>
-    compact<ResourceSet>({ members, sequential: unlessTrue(sequential), requireAll: unlessTrue(requireAll), role, action }),
+    compact<ResourceSet>({
+      members,
+      sequential: unlessTrue(sequential),
+      requireAll: unlessTrue(requireAll),
+      role,
+      action,
+    }),
   );
 }
 
 const unlessTrue = (value: boolean | undefined): false | undefined => (value === false ? false : undefined);
 
 const pieces = (word: Word, separator: RegExp): readonly Word[] =>
-  word.text.split(separator).filter((text) => text !== '').map((text) => ({ ...word, text }));
+  word.text
+    .split(separator)
+    .filter((text) => text !== '')
+    .map((text) => ({ ...word, text }));
 
 /** The value of a constraint's own setting may contain brackets. */
 const hasBrackets = ({ text }: Word): boolean => /[()[\]]/.test(text) && !/^node-attribute=/i.test(text);
@@ -122,8 +163,8 @@ const splitBrackets = (words: readonly Word[]): readonly Word[] =>
 function splitBraces(words: readonly Word[]): readonly Word[] {
   if (words[0]?.text.startsWith('{') !== true) return words;
   const opened = [...pieces(words[0], /^(\{)/), ...words.slice(1)];
-  const closing = opened.find(({ text }) => text.endsWith('}'));
-  return opened.flatMap((word) => (word === closing ? pieces(word, /(\})$/) : word));
+  const closing = opened.findIndex(({ text }) => text.endsWith('}'));
+  return opened.flatMap((word, index) => (index <= closing ? pieces(word, /(\})$/) : word));
 }
 
 interface ResourceList {

@@ -6,8 +6,30 @@ import { attributeSet, bareResourceAttribute, pair, section, withLeading } from 
 import { agentParameters, commonMeta, idsOf, optionsOf } from './candidates.ts';
 import { compact, merged } from './compact.ts';
 import { operationClause, operationListClause } from './operations.ts';
-import { after, type Candidates, choice, clauses, located, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
-import { asId, asText, keyword, keywords, matching, mistake, newId, optionalDescription, resourceName } from './terminals.ts';
+import {
+  after,
+  type Candidates,
+  choice,
+  clauses,
+  located,
+  map,
+  optional,
+  repeated,
+  sequence,
+  type Syntax,
+  terminal,
+} from './syntax.ts';
+import {
+  asId,
+  asText,
+  keyword,
+  keywords,
+  matching,
+  mistake,
+  newId,
+  optionalDescription,
+  resourceName,
+} from './terminals.ts';
 
 /** `[CLASS:[PROVIDER:]]TYPE`, where the type may be a path. */
 const agentPattern = /^(?:([\w.@\\-]+):(?:([\w.@\\-]+):)?)?(\/?[\w.@\\-]+(?:\/[\w.@\\-]+)*)$/;
@@ -19,7 +41,11 @@ const agentName = terminal(
       agentPattern.exec(text) ??
       input.reject(`"${text}" is not a valid agent name; use class:provider:type, for example ocf:heartbeat:IPaddr2`);
     const agentClass = written ?? (type.startsWith('fence_') ? 'stonith' : 'ocf');
-    return compact<AgentName>({ class: agentClass, provider: provider ?? (agentClass === 'ocf' ? 'heartbeat' : undefined), type });
+    return compact<AgentName>({
+      class: agentClass,
+      provider: provider ?? (agentClass === 'ocf' ? 'heartbeat' : undefined),
+      type,
+    });
   },
 );
 
@@ -39,8 +65,8 @@ const primitiveBody = map(
   ),
   ([description, leading, { parameters, meta, utilization, listIds, list }]) => ({
     description,
-    meta,
     parameters: withLeading(leading, parameters),
+    meta,
     utilization,
     operations: merged<Operations>({ list }, listIds),
   }),
@@ -48,15 +74,23 @@ const primitiveBody = map(
 
 export const primitive = map(
   sequence(newId('primitive'), choice<string | AgentName>(templateName, agentName), primitiveBody),
-  ([id, origin, body]): Item => {
+  ([id, origin, { description, ...body }]): Item => {
     const [template, agent] = typeof origin === 'string' ? [origin, undefined] : [undefined, origin];
-    return { kind: 'primitive', id, value: compact<Primitive>({ kind: 'primitive', id, template, agent, ...body }) };
+    return {
+      kind: 'primitive',
+      id,
+      value: compact<Primitive>({ kind: 'primitive', id, description, template, agent, ...body }),
+    };
   },
 );
 
 export const resourceTemplate = map(
   sequence(newId('template'), agentName, primitiveBody),
-  ([id, agent, body]): Item => ({ kind: 'template', id, value: compact<Template>({ kind: 'template', id, agent, ...body }) }),
+  ([id, agent, { description, ...body }]): Item => ({
+    kind: 'template',
+    id,
+    value: compact<Template>({ kind: 'template', id, description, agent, ...body }),
+  }),
 );
 
 const containerSets = (metaNames: Candidates): Syntax<Pick<Primitive, 'meta' | 'parameters'>> =>
@@ -121,12 +155,23 @@ const bundleSettings = (...usual: readonly string[]): Syntax<Record<string, stri
   );
 
 const bundleClauses = clauses({
-  runtimes: located(sequence(keywords('docker', 'podman', 'rkt'), bundleSettings('image', 'replicas', 'replicas-per-host', 'promoted-max', 'run-command', 'options'))),
-  networks: after(keyword('network'), bundleSettings('ip-range-start', 'control-port', 'host-interface', 'host-netmask', 'add-host')),
+  runtimes: located(
+    sequence(
+      keywords('docker', 'podman', 'rkt'),
+      bundleSettings('image', 'replicas', 'replicas-per-host', 'promoted-max', 'run-command', 'options'),
+    ),
+  ),
+  networks: after(
+    keyword('network'),
+    bundleSettings('ip-range-start', 'control-port', 'host-interface', 'host-netmask', 'add-host'),
+  ),
   ports: after(keyword('port-mapping'), bundleSettings('port', 'internal-port', 'range')),
   storageHeadings: keyword('storage'),
   storage: after(keyword('storage-mapping'), bundleSettings('source-dir', 'source-dir-root', 'target-dir', 'options')),
-  members: after(keyword('primitive'), terminal({ label: 'the primitive to run in the bundle', candidates: idsOf(['primitive']) }, asId)),
+  members: after(
+    keyword('primitive'),
+    terminal({ label: 'the primitive to run in the bundle', candidates: idsOf(['primitive']) }, asId),
+  ),
   meta: section('meta', pair(commonMeta)),
   parameters: section('params', pair()),
 });
@@ -134,12 +179,30 @@ const bundleClauses = clauses({
 export const bundle = map(
   sequence(newId('bundle'), optionalDescription, bundleClauses),
   ([id, description, { runtimes, networks, ports, storage, members, meta, parameters }], input): Item => {
-    const [runtime = input.mismatch([{ label: 'docker or podman with image=NAME' }]), second] = runtimes;
-    const [containerType, container] = runtime.value;
-    if (second !== undefined) input.reject(`the bundle ${id} already uses ${containerType}`, second.position);
+    const containerType = runtimes[0]?.value[0] ?? input.mismatch([{ label: 'docker or podman with image=NAME' }]);
+    const container: Record<string, string> = {};
+    for (const {
+      value: [type, settings],
+      position,
+    } of runtimes) {
+      if (type !== containerType) input.reject(`the bundle ${id} already uses ${containerType}`, position);
+      Object.assign(container, settings);
+    }
     if (!('image' in container)) input.reject(`the bundle ${id} requires image=NAME after ${containerType}`);
     const network = networks.length + ports.length === 0 ? undefined : merged<Record<string, string>>({}, networks);
-    const value = compact<BundleItem>({ kind: 'bundle', id, description, meta, parameters, containerType, container, network, ports, storage, primitive: members.at(-1) });
+    const value = compact<BundleItem>({
+      kind: 'bundle',
+      id,
+      description,
+      meta,
+      parameters,
+      containerType,
+      container,
+      network,
+      ports,
+      storage,
+      primitive: members.at(-1),
+    });
     return { kind: 'bundle', id, value };
   },
 );

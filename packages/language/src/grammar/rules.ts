@@ -2,7 +2,20 @@
 import { type DateExpression, type Expression, INFINITY, parseScore, type Rule } from '@systole/cib';
 import { compact } from './compact.ts';
 import { after, choice, located, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
-import { anyWord, asText, compound, idReference, keyword, keywords, matching, ownId, roleSetting, usualScores, withColon, withoutScoreName } from './terminals.ts';
+import {
+  anyWord,
+  asText,
+  compound,
+  idReference,
+  keyword,
+  keywords,
+  matching,
+  ownId,
+  roleSetting,
+  usualScores,
+  withColon,
+  withoutScoreName,
+} from './terminals.ts';
 
 type Comparison = Extract<Expression, { type: 'attribute' }>;
 
@@ -22,14 +35,23 @@ const operatorSpellings = new Map<string, Pick<Comparison, 'operation' | 'valueT
 const comparison = map(
   sequence(
     attributeName,
-    terminal({ label: 'a comparison (lt, gt, lte, gte, eq or ne)', words: operators }, (text) => operatorSpellings.get(text.toLowerCase())),
+    terminal({ label: 'a comparison (lt, gt, lte, gte, eq or ne)', words: operators }, (text) =>
+      operatorSpellings.get(text.toLowerCase()),
+    ),
     choice(
       compound({}, /^(literal|param|meta)\{(.+)\}$/),
       terminal({ label: 'a value to compare with' }, (text) => [undefined, text]),
     ),
   ),
   ([attribute, { operation, valueType }, [source, value]]) =>
-    compact<Comparison>({ type: 'attribute', attribute, operation, value, valueType, valueSource: source as Comparison['valueSource'] }),
+    compact<Comparison>({
+      type: 'attribute',
+      attribute,
+      operation,
+      value,
+      valueType,
+      valueSource: source as Comparison['valueSource'],
+    }),
 );
 
 const presence = map(
@@ -37,13 +59,27 @@ const presence = map(
   ([operation, attribute]): Comparison => ({ type: 'attribute', attribute, operation }),
 );
 
-const units = ['years', 'months', 'weeks', 'days', 'hours', 'minutes', 'seconds', 'monthdays', 'weekdays', 'yeardays', 'weekyears'];
+const units = [
+  'years',
+  'months',
+  'weeks',
+  'days',
+  'hours',
+  'minutes',
+  'seconds',
+  'monthdays',
+  'weekdays',
+  'yeardays',
+  'weekyears',
+];
 
 /** Any other name ends the rule, and begins the pairs that it applies to. crmsh's manual has the spelling `yearsdays`. */
 function dateFields(label: string, names: readonly string[]): Syntax<Record<string, string>> {
   const pattern = new RegExp(`^(${names.join('|')}|yearsdays)=(.+)$`, 's');
   const field = compound({ label, words: names.map((name) => `${name}=`) }, pattern);
-  return map(repeated(field, 1), (fields) => Object.fromEntries(fields.map(([name = '', value = '']) => [name, value])));
+  return map(repeated(field, 1), (fields) =>
+    Object.fromEntries(fields.map(([name = '', value = '']) => [name, value])),
+  );
 }
 
 const dateRange = map(dateFields('start=DATE', ['start', 'end', ...units]), ({ start, end, ...amounts }, input) => {
@@ -60,7 +96,11 @@ const dateCondition = choice<DateExpression>(
   map(after(keyword('lt'), date), (end) => ({ type: 'date', operation: 'lt', end })),
   map(after(keyword('gt'), date), (start) => ({ type: 'date', operation: 'gt', start })),
   after(choice(keyword('in'), keyword('in_range', {})), dateRange),
-  map(after(choice(keyword('spec'), keyword('date_spec', {})), dateSpecification), (dateSpec) => ({ type: 'date', operation: 'date_spec', dateSpec })),
+  map(after(choice(keyword('spec'), keyword('date_spec', {})), dateSpecification), (dateSpec) => ({
+    type: 'date',
+    operation: 'date_spec',
+    dateSpec,
+  })),
 );
 
 const condition = choice<Expression>(presence, after(keyword('date'), dateCondition), comparison);
@@ -68,15 +108,24 @@ const condition = choice<Expression>(presence, after(keyword('date'), dateCondit
 const ruleScore = withColon({ words: usualScores }, (text, input): Pick<Rule, 'score' | 'scoreAttribute'> => {
   const score = parseScore(withoutScoreName(text));
   if (score !== undefined) return { score };
-  return /^[+-]?\d/.test(text) ? input.reject(`"${text}" is neither a score nor a node attribute`) : { scoreAttribute: text };
+  return /^[+-]?\d/.test(text)
+    ? input.reject(`"${text}" is neither a score nor a node attribute`)
+    : { scoreAttribute: text };
 });
 
 const ruleBody = map(
-  sequence(optional(ownId()), optional(roleSetting), optional(ruleScore), condition, repeated(sequence(located(keywords('and', 'or')), condition))),
+  sequence(
+    optional(ownId()),
+    optional(roleSetting),
+    optional(ruleScore),
+    condition,
+    repeated(sequence(located(keywords('and', 'or')), condition)),
+  ),
   ([id, role, score, first, others], input) => {
     const connective = others[0]?.[0].value;
     for (const [{ value, position }] of others)
-      if (value !== connective) input.reject('"and" and "or" cannot be mixed in one rule; use separate rules', position);
+      if (value !== connective)
+        input.reject('"and" and "or" cannot be mixed in one rule; use separate rules', position);
     return compact<Rule>({
       id,
       role,
@@ -88,4 +137,10 @@ const ruleBody = map(
   },
 );
 
-export const ruleClause = after(keyword('rule'), choice<Rule>(map(idReference(), (idRef) => ({ idRef, expressions: [] })), ruleBody));
+export const ruleClause = after(
+  keyword('rule'),
+  choice<Rule>(
+    map(idReference(), (idRef) => ({ idRef, expressions: [] })),
+    ruleBody,
+  ),
+);

@@ -19,7 +19,8 @@ interface Production<T> {
 
 export type Productions<T> = ReadonlyMap<string, Production<T>>;
 
-const productions = <T>(table: Readonly<Record<string, Production<T>>>): Productions<T> => new Map(Object.entries(table));
+const productions = <T>(table: Readonly<Record<string, Production<T>>>): Productions<T> =>
+  new Map(Object.entries(table));
 
 export const definitions = productions<Item | readonly Item[]>({
   node: { syntax: node, example: 'n1 attributes rack=1' },

@@ -47,14 +47,30 @@ export class Input {
   words: readonly Word[];
   /** The first word is the keyword that selected the syntax. */
   position = 1;
-  /** The terminals that have declined the current word. */
-  expected: Expectation[] = [];
+  /** Reused for every word, because most words are declined by several terminals. */
+  readonly #declined: Expectation[] = [];
+  declinedCount = 0;
 
   constructor(statement: Statement, options: ParseOptions, example?: string) {
     this.#statement = statement;
     this.#example = example;
     this.words = statement.words;
     this.options = options;
+  }
+
+  /** The terminals that have declined the current word. */
+  get expected(): readonly Expectation[] {
+    return this.#declined.slice(0, this.declinedCount);
+  }
+
+  decline(expectation: Expectation): void {
+    this.#declined[this.declinedCount] = expectation;
+    this.declinedCount += 1;
+  }
+
+  advance(): void {
+    this.position += 1;
+    this.declinedCount = 0;
   }
 
   peek(offset = 0): string | undefined {
@@ -106,18 +122,16 @@ const DECLINED = Symbol('declined');
 
 export type Syntax<T> = (input: Input) => T | typeof DECLINED;
 
-
 /** One word. `read` returns its value, returns undefined to decline it, or rejects it with a specific message. */
 export function terminal<T>(expectation: Expectation, read: (text: string, input: Input) => T | undefined): Syntax<T> {
   return (input) => {
     const text = input.peek();
     const value = text === undefined ? undefined : read(text, input);
     if (value === undefined) {
-      input.expected.push(expectation);
+      input.decline(expectation);
       return DECLINED;
     }
-    input.position += 1;
-    if (input.expected.length > 0) input.expected = [];
+    input.advance();
     return value;
   };
 }
@@ -138,7 +152,7 @@ export function sequence<T extends unknown[]>(...parts: { [K in keyof T]: Syntax
 
 /** The error names only what is missing, and not the optional words that could have preceded it. */
 function demand<T>(syntax: Syntax<T>, input: Input): T {
-  const optionalCount = input.expected.length;
+  const optionalCount = input.declinedCount;
   const value = syntax(input);
   return value === DECLINED ? input.mismatch(input.expected.slice(optionalCount)) : value;
 }

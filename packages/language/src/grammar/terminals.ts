@@ -46,10 +46,12 @@ export const settingOf = (name: string, values: readonly string[] = []): Expecta
   candidates: ({ partial }) => (partial.includes('=') ? values.map((value) => `${name}=${value}`) : []),
 });
 
-export const asId: Convert<string> = (text, input) =>
-  idPattern.test(text)
-    ? text
-    : input.reject(`"${text}" is not a valid id; use letters, digits, ".", "_" and "-", and start with a letter`);
+/** `ID` or `id=ID` */
+export const asId: Convert<string> = (text, input) => {
+  const id = text.replace(/^id=/i, '');
+  if (idPattern.test(id)) return id;
+  return input.reject(`"${id}" is not a valid id; use letters, digits, ".", "_" and "-", and start with a letter`);
+};
 
 export const roles: readonly Role[] = ['Started', 'Stopped', 'Promoted', 'Unpromoted'];
 
@@ -69,7 +71,8 @@ export const notAScore: Convert<never> = (text, input) =>
 export const asScore: Convert<Score> = (text, input) => parseScore(text) ?? notAScore(text, input);
 
 /** Rules and colocations also accept the deprecated names of two scores. */
-export const withoutScoreName = (text: string): string => text.replace(/^mandatory$/i, 'inf').replace(/^advisory$/i, '0');
+export const withoutScoreName = (text: string): string =>
+  text.replace(/^mandatory$/i, 'inf').replace(/^advisory$/i, '0');
 
 export const usualScores = ['inf:', '-inf:', '100:'];
 
@@ -79,15 +82,17 @@ export function asOneOf<const V extends string>(name: string, values: readonly V
     input.reject(`${name} must be one of ${values.join(', ')}, not "${text}"${didYouMean(text, values)}`, position);
 }
 
-/** The ID that a statement defines: `ID` or `id=ID`. */
-export const newId = (what: string): Syntax<string> =>
-  terminal({ label: `the id of the ${what}` }, (text, input) => asId(text.replace(/^id=/i, ''), input));
+/** The ID that a statement defines. */
+export const newId = (what: string): Syntax<string> => terminal({ label: `the id of the ${what}` }, asId);
 
 /** Looser than an ID, because an imported resource may have any name. The draft checks that it exists. */
 export const resourceName = (expectation: Expectation): Syntax<string> =>
   matching(expectation, /^[\p{L}_#$][^=]*$/u, asText);
 
 export const ownId = (expectation: Expectation = {}): Syntax<string> => matching(expectation, /^\$id=(.+)$/i, asText);
+
+/** `$id=ID` or `ID:` */
+export const optionalId = optional(choice(ownId(), matching({}, /^([\w.-]+):$/, asText)));
 
 export const idReference = (expectation: Expectation = {}): Syntax<string> =>
   matching(expectation, /^\$id-ref=(.+)$/i, asText);

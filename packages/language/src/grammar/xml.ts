@@ -32,7 +32,7 @@ const sectionOf: Readonly<Record<string, string>> = {
 
 /** Yields the items that the element defines. For a group, these are its primitives followed by the group. */
 export const xmlElement = map(repeated(anyWord({ label: 'an element' }), 1), (words, input, first): readonly Item[] => {
- const text = words.join(' ');
+  const text = words.join(' ');
   const name = /^\s*<([A-Za-z_][\w.-]*)/.exec(text)?.[1];
   if (name === undefined) return input.reject('expected an XML element', first);
   const section = Object.hasOwn(sectionOf, name) ? sectionOf[name] : undefined;
