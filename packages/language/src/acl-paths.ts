@@ -1,4 +1,5 @@
 /** Converts between the short names of ACL targets, such as `meta:web:target-role`, and their XPath expressions. */
+import { idPattern } from './items.ts';
 
 /** Each short form and its path. Upper-case words are placeholders. */
 const paths: Readonly<Record<string, string>> = {
@@ -37,7 +38,7 @@ export function expandPath(text: string): string | undefined {
 
 /** Returns the short name that expands to exactly this expression, if any. Its arguments are the last quoted strings. */
 export function abbreviatePath(xpath: string): string | undefined {
-  const quoted = xpath.split("'").filter((text, index) => index % 2 === 1 && text !== '');
+  const quoted = xpath.split("'").filter((text, index) => index % 2 === 1 && idPattern.test(text));
   return shortForms
     .map((form) => {
       const [name, ...parameters] = form.split(':');

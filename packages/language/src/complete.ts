@@ -1,6 +1,6 @@
 /** Completes a statement by parsing what has been typed, and asking the grammar what may come next. */
-import { statements } from './grammar/statements.ts';
-import { type CompletionScope, type Expectation, Input } from './grammar/syntax.ts';
+import { statements } from './grammar.ts';
+import { type CompletionScope, type Expectation, Input } from './syntax.ts';
 import { LanguageProblem } from './problem.ts';
 import { Source, type Word } from './words.ts';
 

@@ -1,7 +1,7 @@
 /** Parses a statement with the grammar, into the items that it defines or the edit that it requests. */
-import type { Edit } from './grammar/edits.ts';
-import { definitions, edits, type Productions } from './grammar/statements.ts';
-import { Input, matchAll, type ParseOptions } from './grammar/syntax.ts';
+import type { Edit } from './grammar-edits.ts';
+import { definitions, edits, type Productions } from './grammar.ts';
+import { Input, matchAll, type ParseOptions } from './syntax.ts';
 import type { Item } from './items.ts';
 import type { Place } from './problem.ts';
 import { placeOf, type Statement } from './words.ts';

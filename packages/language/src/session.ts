@@ -4,8 +4,8 @@
  */
 import { type Configuration, importCib } from '@systole/cib';
 import { Draft } from './draft.ts';
-import type { Edit } from './grammar/edits.ts';
-import { edits, statements as grammar } from './grammar/statements.ts';
+import type { Edit } from './grammar-edits.ts';
+import { edits, statements as grammar } from './grammar.ts';
 import { fromConfiguration, type Item } from './items.ts';
 import { definitionWords, parseDefinition, parseEdit } from './parse.ts';
 import { commentLines, printItems } from './print.ts';

@@ -1,7 +1,7 @@
 /** The less common forms of the grammar, its error messages, and selectors. */
 import { describe, expect, test } from 'vitest';
 import { abbreviatePath, expandPath, shortForms } from '../src/acl-paths.ts';
-import { statements } from '../src/grammar/statements.ts';
+import { statements } from '../src/grammar.ts';
 import { editingWords, parseDefinition, parseEdit } from '../src/parse.ts';
 import { printItems } from '../src/print.ts';
 import { selectItems } from '../src/select.ts';

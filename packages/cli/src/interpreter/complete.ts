@@ -120,9 +120,9 @@ async function ofKind(
     case 'agent':
       return await names.agents();
     case 'meta':
-      return (await import('@systole/language/grammar/candidates')).commonMetaNames();
+      return (await import('@systole/language/candidates')).commonMetaNames();
     case 'option':
-      return (await import('@systole/language/grammar/candidates')).clusterOptionNames();
+      return (await import('@systole/language/candidates')).clusterOptionNames();
     case 'parameter':
       return await parametersOf(args[0] ?? '', names);
     default:

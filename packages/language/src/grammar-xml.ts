@@ -1,9 +1,9 @@
 /** Parses `xml` statements, which contain any configuration element as XML. */
 import { importCib } from '@systole/cib';
-import { fromConfiguration, type Item } from '../items.ts';
-import { didYouMean } from '../suggest.ts';
+import { fromConfiguration, type Item } from './items.ts';
+import { didYouMean } from './suggest.ts';
 import { map, repeated } from './syntax.ts';
-import { anyWord } from './terminals.ts';
+import { anyWord } from './grammar-terminals.ts';
 
 /** Maps each element to the section that contains it. An empty string marks an element that is a section itself. */
 const sectionOf: Readonly<Record<string, string>> = {

@@ -1,11 +1,11 @@
 /** The statements that define constraints: location, colocation, order and rsc_ticket. */
 import type { Colocation, Constraint, Location, Order } from '@systole/cib';
-import type { Item } from '../items.ts';
-import { didYouMean } from '../suggest.ts';
+import type { Item } from './items.ts';
+import { didYouMean } from './suggest.ts';
 import { idsOf, resourceKinds } from './candidates.ts';
 import { compact } from './compact.ts';
-import { bracedSets, byAction, byRole, resourceList } from './resource-sets.ts';
-import { ruleClause } from './rules.ts';
+import { bracedSets, byAction, byRole, resourceList } from './grammar-resource-sets.ts';
+import { ruleClause } from './grammar-rules.ts';
 import { choice, clauses, map, optional, repeated, sequence } from './syntax.ts';
 import {
   anyWord,
@@ -22,7 +22,7 @@ import {
   usualScores,
   withColon,
   withoutScoreName,
-} from './terminals.ts';
+} from './grammar-terminals.ts';
 
 const constraintId = newId('constraint');
 

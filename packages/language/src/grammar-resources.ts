@@ -1,11 +1,11 @@
 /** The statements that define resources: primitives, templates, groups, clones and bundles. */
 import { type AgentName, type Operations, type Primitive, resourceMeta, type Template } from '@systole/cib';
-import type { BundleItem, Item, ItemOf } from '../items.ts';
-import { withDefault } from '../values.ts';
-import { attributeSet, bareResourceAttribute, pair, section, withLeading } from './attributes.ts';
+import type { BundleItem, Item, ItemOf } from './items.ts';
+import { withDefault } from './values.ts';
+import { attributeSet, bareResourceAttribute, pair, section, withLeading } from './grammar-attributes.ts';
 import { agentParameters, commonMeta, idsOf, optionsOf } from './candidates.ts';
 import { compact, merged } from './compact.ts';
-import { operationClause, operationListClause } from './operations.ts';
+import { operationClause, operationListClause } from './grammar-operations.ts';
 import {
   after,
   type Candidates,
@@ -29,7 +29,7 @@ import {
   newId,
   optionalDescription,
   resourceName,
-} from './terminals.ts';
+} from './grammar-terminals.ts';
 
 /** `[CLASS:[PROVIDER:]]TYPE`, where the type may be a path. */
 const agentPattern = /^(?:([\w.@\\-]+):(?:([\w.@\\-]+):)?)?(\/?[\w.@\\-]+(?:\/[\w.@\\-]+)*)$/;
@@ -180,14 +180,12 @@ export const bundle = map(
   sequence(newId('bundle'), optionalDescription, bundleClauses),
   ([id, description, { runtimes, networks, ports, storage, members, meta, parameters }], input): Item => {
     const containerType = runtimes[0]?.value[0] ?? input.mismatch([{ label: 'docker or podman with image=NAME' }]);
-    const container: Record<string, string> = {};
-    for (const {
-      value: [type, settings],
-      position,
-    } of runtimes) {
-      if (type !== containerType) input.reject(`the bundle ${id} already uses ${containerType}`, position);
-      Object.assign(container, settings);
-    }
+    const other = runtimes.find(({ value: [type] }) => type !== containerType);
+    if (other !== undefined) input.reject(`the bundle ${id} already uses ${containerType}`, other.position);
+    const container = merged<Record<string, string>>(
+      {},
+      runtimes.map(({ value: [, settings] }) => settings),
+    );
     if (!('image' in container)) input.reject(`the bundle ${id} requires image=NAME after ${containerType}`);
     const network = networks.length + ports.length === 0 ? undefined : merged<Record<string, string>>({}, networks);
     const value = compact<BundleItem>({

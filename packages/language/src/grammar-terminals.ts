@@ -1,7 +1,7 @@
 /** The kinds of word that many statements share: keywords, IDs, scores and settings. */
 import { parseBoolean, parseRole, parseScore, type Role, type Score } from '@systole/cib';
-import { idPattern } from '../items.ts';
-import { didYouMean } from '../suggest.ts';
+import { idPattern } from './items.ts';
+import { didYouMean } from './suggest.ts';
 import { choice, type Expectation, type Input, optional, type Syntax, terminal } from './syntax.ts';
 
 /** Converts the text of the word at `position`, or rejects it. */
@@ -53,7 +53,7 @@ export const asId: Convert<string> = (text, input) => {
   return input.reject(`"${id}" is not a valid id; use letters, digits, ".", "_" and "-", and start with a letter`);
 };
 
-export const roles: readonly Role[] = ['Started', 'Stopped', 'Promoted', 'Unpromoted'];
+const roles: readonly Role[] = ['Started', 'Stopped', 'Promoted', 'Unpromoted'];
 
 export const asRole: Convert<Role> = (text, input, position) =>
   parseRole(text) ??

@@ -1,11 +1,11 @@
 /** The statements that define access control: roles, and the users and groups that have them. */
 import type { AclRole } from '@systole/cib';
-import { expandPath, shortForms } from '../acl-paths.ts';
-import type { Item } from '../items.ts';
+import { expandPath, shortForms } from './acl-paths.ts';
+import type { Item } from './items.ts';
 import { idsOf, resourceKinds } from './candidates.ts';
 import { compact, merged } from './compact.ts';
 import { choice, map, repeated, sequence, type Syntax, terminal } from './syntax.ts';
-import { anyWord, asId, keywords, matching, newId, optionalDescription, optionalId } from './terminals.ts';
+import { anyWord, asId, keywords, matching, newId, optionalDescription, optionalId } from './grammar-terminals.ts';
 
 type Permission = AclRole['permissions'][number];
 type Target = Pick<Permission, 'xpath' | 'reference' | 'objectType' | 'attribute'>;

@@ -1,10 +1,10 @@
 /** The syntax of name-value pairs and attribute sets. */
 import type { AttributeSet, Pair } from '@systole/cib';
-import { nearest } from '../suggest.ts';
+import { nearest } from './suggest.ts';
 import { compact } from './compact.ts';
-import { ruleClause } from './rules.ts';
+import { ruleClause } from './grammar-rules.ts';
 import { after, type Candidates, choice, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
-import { asScore, idReference, keyword, matching, mistake, ownId } from './terminals.ts';
+import { asScore, idReference, keyword, matching, mistake, ownId } from './grammar-terminals.ts';
 
 /** `NAME=VALUE`, `$[ID:]NAME=VALUE` or `@ID[:NAME]`. */
 export const pair = (candidates: Candidates = () => []): Syntax<Pair> =>

@@ -15,7 +15,7 @@ import {
   usualScores,
   withColon,
   withoutScoreName,
-} from './terminals.ts';
+} from './grammar-terminals.ts';
 
 type Comparison = Extract<Expression, { type: 'attribute' }>;
 
@@ -140,7 +140,9 @@ const ruleBody = map(
 export const ruleClause = after(
   keyword('rule'),
   choice<Rule>(
-    map(idReference(), (idRef) => ({ idRef, expressions: [] })),
+    map(sequence(idReference(), optional(roleSetting)), ([idRef, role]) =>
+      compact<Rule>({ idRef, role, expressions: [] }),
+    ),
     ruleBody,
   ),
 );

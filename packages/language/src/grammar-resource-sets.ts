@@ -1,6 +1,6 @@
 /** The syntax of the resources in a constraint: a plain list, or resource sets with brackets and options. */
 import type { ResourceSet } from '@systole/cib';
-import type { Word } from '../words.ts';
+import type { Word } from './words.ts';
 import { idsOf, resourceKinds } from './candidates.ts';
 import { compact } from './compact.ts';
 import {
@@ -15,7 +15,16 @@ import {
   type Syntax,
   terminal,
 } from './syntax.ts';
-import { asBoolean, asOneOf, asRole, type Convert, keyword, matching, mistake, settingOf } from './terminals.ts';
+import {
+  asBoolean,
+  asOneOf,
+  asRole,
+  type Convert,
+  keyword,
+  matching,
+  mistake,
+  settingOf,
+} from './grammar-terminals.ts';
 
 /** What may follow a resource and a colon. */
 interface Qualifier {

@@ -13,7 +13,7 @@ export function compact<T extends object>(fields: Fields<T>): T {
 
 /** Combines repeated clauses. If several have the same field, the last one wins. */
 export function merged<T extends object>(first: T, others: readonly Partial<T>[]): T {
-  const result = { ...first };
-  for (const other of others) Object.assign(result, other);
+  let result = first;
+  for (const other of others) result = { ...result, ...other };
   return result;
 }

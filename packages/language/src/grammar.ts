@@ -1,13 +1,25 @@
 /** The top of the grammar: every statement by its keyword. */
-import type { Item } from '../items.ts';
-import { aclRole, aclSubject, obsoleteUser } from './access.ts';
-import { alert } from './alerts.ts';
-import { fencingTopology, node, operationDefaults, properties, resourceDefaults, tag } from './cluster.ts';
-import { colocation, location, order, ticketDependency } from './constraints.ts';
-import { commit, type Edit, erase, filter, load, modgroup, monitor, refresh, remove, rename, set } from './edits.ts';
-import { bundle, clone, group, primitive, promotableClone, resourceTemplate } from './resources.ts';
+import type { Item } from './items.ts';
+import { aclRole, aclSubject, obsoleteUser } from './grammar-access.ts';
+import { alert } from './grammar-alerts.ts';
+import { fencingTopology, node, operationDefaults, properties, resourceDefaults, tag } from './grammar-cluster.ts';
+import { colocation, location, order, ticketDependency } from './grammar-constraints.ts';
+import {
+  commit,
+  type Edit,
+  erase,
+  filter,
+  load,
+  modgroup,
+  monitor,
+  refresh,
+  remove,
+  rename,
+  set,
+} from './grammar-edits.ts';
+import { bundle, clone, group, primitive, promotableClone, resourceTemplate } from './grammar-resources.ts';
 import type { Syntax } from './syntax.ts';
-import { xmlElement } from './xml.ts';
+import { xmlElement } from './grammar-xml.ts';
 
 interface Production<T> {
   readonly syntax: Syntax<T>;

@@ -9,8 +9,8 @@ import {
   type OptionDefinition,
   type Pair,
 } from '@systole/cib';
-import { defaultSetIds, FENCING, type Item, type OptionsKind } from '../items.ts';
-import { attributeSet, bareName, optionalRule, pair, section, withLeading } from './attributes.ts';
+import { defaultSetIds, FENCING, type Item, type OptionsKind } from './items.ts';
+import { attributeSet, bareName, optionalRule, pair, section, withLeading } from './grammar-attributes.ts';
 import { clusterOptionNames, commonMeta, idsOf, optionsOf } from './candidates.ts';
 import { compact } from './compact.ts';
 import {
@@ -34,7 +34,7 @@ import {
   optionalDescription,
   optionalId,
   ownId,
-} from './terminals.ts';
+} from './grammar-terminals.ts';
 
 const asNodeType = asOneOf('the node type', ['member', 'remote']);
 

@@ -1,12 +1,12 @@
 /** The statements that edit the draft instead of defining an item. The session executes them. */
 import type { Operation } from '@systole/cib';
-import type { ChangePlaces, GroupChange } from '../group-members.ts';
-import type { Place } from '../problem.ts';
+import type { ChangePlaces, GroupChange } from './group-members.ts';
+import type { Place } from './problem.ts';
 import { fileNames, idsOf } from './candidates.ts';
 import { compact } from './compact.ts';
-import { asDuration } from './operations.ts';
+import { asDuration } from './grammar-operations.ts';
 import { after, type Candidates, choice, map, optional, repeated, sequence, type Syntax } from './syntax.ts';
-import { anyWord, asRole, compound, keyword, keywords, mistake } from './terminals.ts';
+import { anyWord, asRole, compound, keyword, keywords, mistake } from './grammar-terminals.ts';
 
 interface Argument {
   readonly text: string;

@@ -1,7 +1,7 @@
 /** The syntax of a resource's operations. */
 import { type Operation, operationAttributes, type Operations, type Pair } from '@systole/cib';
-import { addUnit } from '../units.ts';
-import { bareResourceAttribute, pair, section, withLeading } from './attributes.ts';
+import { addUnit } from './units.ts';
+import { bareResourceAttribute, pair, section, withLeading } from './grammar-attributes.ts';
 import { optionsOf } from './candidates.ts';
 import { compact } from './compact.ts';
 import { after, choice, clauses, type Input, type Located, located, map, repeated, sequence } from './syntax.ts';
@@ -15,7 +15,7 @@ import {
   keyword,
   matching,
   ownId,
-} from './terminals.ts';
+} from './grammar-terminals.ts';
 
 /** Catches only words that cannot be a duration. Units are validated with the rest of the configuration. */
 export const asDuration: Convert<string> = (text, input, position) => {
@@ -39,7 +39,7 @@ const settingPair = pair(optionsOf(operationAttributes));
 
 const setting = choice<Pair>(
   settingPair,
-  map(ownId(), (value) => ({ name: 'id', value })),
+  map(ownId(), (value) => ({ name: '$id', value })),
   map(idReference(), (value) => ({ name: '$id-ref', value })),
   bareResourceAttribute,
 );
@@ -81,9 +81,10 @@ function buildOperation(
     remaining = remaining.filter((each) => !isField(each));
     return convert(last.value.value ?? '', input, last.position);
   };
+  const plainId = take('id', asText);
   const idRef = take('$id-ref', asText);
   return compact<Operation>({
-    id: take('id', asText),
+    id: take('$id', asText) ?? plainId,
     idRef,
     name,
     // The draft chooses the default interval of a monitor.

@@ -1,13 +1,13 @@
 /** The `alert` statement. */
 import { type Alert, alertMeta, type AlertRecipient } from '@systole/cib';
-import type { Item } from '../items.ts';
-import { bareName, pair, section } from './attributes.ts';
+import type { Item } from './items.ts';
+import { bareName, pair, section } from './grammar-attributes.ts';
 import { fileNames, optionsOf } from './candidates.ts';
 import { compact, merged } from './compact.ts';
 import { after, choice, clauses, map, repeated, sequence, terminal } from './syntax.ts';
-import { anyWord, keyword, keywords, newId, optionalDescription } from './terminals.ts';
+import { anyWord, keyword, keywords, newId, optionalDescription } from './grammar-terminals.ts';
 
-const bareAttribute = bareName(['meta', 'select', 'to', 'rule']);
+const bareAttribute = bareName(['meta', 'select', 'to']);
 
 const sections = {
   parameters: section('attributes', pair(), bareAttribute),

@@ -8,7 +8,7 @@ import {
   type OptionTable,
   resourceMeta,
 } from '@systole/cib';
-import type { ItemKind } from '../items.ts';
+import type { ItemKind } from './items.ts';
 import type { Candidates } from './syntax.ts';
 
 export const resourceKinds: readonly ItemKind[] = ['primitive', 'group', 'clone', 'bundle'];

@@ -5,10 +5,10 @@
  * the terminals that declined the current word are exactly those that the grammar allows there. An error message lists
  * them, and completion asks them for candidates.
  */
-import type { Item } from '../items.ts';
-import { LanguageProblem, type Place } from '../problem.ts';
-import { didYouMean } from '../suggest.ts';
-import { placeOf, type Statement, type Word } from '../words.ts';
+import type { Item } from './items.ts';
+import { LanguageProblem, type Place } from './problem.ts';
+import { didYouMean } from './suggest.ts';
+import { placeOf, type Statement, type Word } from './words.ts';
 
 export interface ParseOptions {
   /** Typed statements are checked and normalized. Loaded ones may have been stored long ago, and are kept as written. */
