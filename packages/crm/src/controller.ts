@@ -12,6 +12,7 @@ import { byCodeUnit, type Instant, type QueueUsage, StepContext, type Subsystem,
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
+  checksFenceDevices,
   checksStandbys,
   knowsBundles,
   changesQuorumOnline,
@@ -181,6 +182,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#executor.refusalOf(operation, resource);
   }
 
+  /** The dampened updates of a node's attributes that this member has accepted, and that are not in the CIB yet. */
+  pendingAttributes(node: string): ReadonlyMap<string, string | null> {
+    return this.#requests.dampening.valuesOf(node);
+  }
+
   get cib(): Cib {
     return this.#replica.cib;
   }
@@ -247,6 +253,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get tracksLinks(): boolean {
     return this.#agreement.commonFeatureSet >= tracksLinks;
+  }
+
+  get checksFenceDevices(): boolean {
+    return this.#agreement.commonFeatureSet >= checksFenceDevices;
   }
 
   get checksStandbys(): boolean {
@@ -538,7 +548,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   // ---- helpers ----------------------------------------------------------------------------------------------------
 
   #timerExpired(id: string): void {
-    if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id)) return;
+    if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id) || this.#requests.dampening.timerExpired(id))
+      return;
     const expired = this.#tickets.expired(id);
     if (expired !== undefined) {
       if (expired.length > 0) this.#loop.statusChanged(`not renewed in time: ticket ${expired.join(' ')}`);

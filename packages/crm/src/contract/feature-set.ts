@@ -4,7 +4,7 @@
  * Each constant below is the first feature set with a given behaviour. All members must apply a message identically, so
  * a behaviour takes effect only when every member supports it.
  */
-export const featureSet = 11;
+export const featureSet = 12;
 
 /** Losing a migration's record also clears the resource's history on its target (`status/open-migrations.ts`). */
 export const keepsMigrationsOpen = 2;
@@ -58,6 +58,9 @@ export const sharesOptionReader = 10;
 
 /** Fencers complete each other's reboots, and record whether each device really fences its nodes. */
 export const sharesFencingRecords = 11;
+
+/** Members publish the results of querying each fence device about each of its nodes. */
+export const checksFenceDevices = 12;
 
 /** Members record the failures that get nodes fenced (`status/fencing-failures.ts`). */
 export const recordsFencingFailures = 10;
