@@ -1,5 +1,13 @@
 /** Prints attribute sets, pairs and rules. */
-import { type AttributeSet, type Expression, formatScore, INFINITY, type Pair, type Rule } from '@systole/cib';
+import {
+  type AttributeSet,
+  type DateExpression,
+  type Expression,
+  formatScore,
+  INFINITY,
+  type Pair,
+  type Rule,
+} from '@systole/cib';
 import { pairText, quote } from './quote.ts';
 
 /** IDs that are referred to elsewhere and must therefore be printed. */
@@ -27,50 +35,46 @@ function setText(set: AttributeSet, referenced: Referenced): string {
   );
 }
 
-export function onePair(pair: Pair, referenced: Referenced): string {
-  if (pair.idRef !== undefined) return pair.name === undefined ? `@${pair.idRef}` : `@${pair.idRef}:${pair.name}`;
-  const name = pair.name ?? '';
-  if (pair.value === undefined) return name;
-  const text = pairText(name, pair.value);
-  return pair.id !== undefined && referenced.has(pair.id) ? `$${pair.id}:${text}` : text;
+export function onePair({ id, idRef, name, value }: Pair, referenced: Referenced): string {
+  if (idRef !== undefined) return `@${joinedByColon(idRef, name)}`;
+  if (value === undefined) return name ?? '';
+  return joinedByColon(id !== undefined && referenced.has(id) ? `$${id}` : undefined, pairText(name ?? '', value));
 }
 
+const joinedByColon = (...parts: readonly (string | undefined)[]): string =>
+  parts.filter((part) => part !== undefined).join(':');
+
 export function ruleText(rule: Rule, referenced: Referenced): string {
-  if (rule.idRef !== undefined) return `rule $id-ref=${rule.idRef}`;
-  const score =
-    rule.scoreAttribute ?? (rule.score === undefined || rule.score >= INFINITY ? undefined : infinity(rule.score));
+  const { id, idRef, role, score = INFINITY, booleanOp = 'and' } = rule;
+  if (idRef !== undefined) return `rule $id-ref=${idRef}`;
+  const weight = rule.scoreAttribute ?? (score < INFINITY ? infinity(score) : undefined);
   return words(
     'rule',
-    rule.id !== undefined && referenced.has(rule.id) ? `$id=${rule.id}` : undefined,
-    rule.role === undefined ? undefined : `$role=${rule.role}`,
-    score === undefined ? undefined : `${score}:`,
-    rule.expressions.map(expressionText).join(` ${rule.booleanOp ?? 'and'} `),
+    id !== undefined && referenced.has(id) ? `$id=${id}` : undefined,
+    role === undefined ? undefined : `$role=${role}`,
+    weight === undefined ? undefined : `${weight}:`,
+    rule.expressions.map(conditionText).join(` ${booleanOp} `),
   );
 }
 
-function expressionText(expression: Expression): string {
-  switch (expression.type) {
-    case 'attribute': {
-      const { attribute, operation, value, valueType, valueSource } = expression;
-      if (operation === 'defined' || operation === 'not_defined') return `${operation} ${attribute}`;
-      const comparison = valueType === undefined ? operation : `${valueType}:${operation}`;
-      const isPlain = valueSource === undefined || valueSource === 'literal';
-      return `${attribute} ${comparison} ${quote(isPlain ? (value ?? '') : `${valueSource}{${value ?? ''}}`)}`;
-    }
-    case 'date': {
-      const { operation, start, end, duration, dateSpec } = expression;
-      if (operation === 'lt') return `date lt ${quote(end ?? '')}`;
-      if (operation === 'gt') return `date gt ${quote(start ?? '')}`;
-      const amounts = Object.entries({ ...duration, ...dateSpec }).filter(([name]) => name !== 'id');
-      return words(
-        operation === 'in_range' ? 'date in' : 'date spec',
-        start === undefined ? undefined : pairText('start', start),
-        end === undefined ? undefined : pairText('end', end),
-        ...amounts.map(([name, value]) => pairText(name, value)),
-      );
-    }
-    default:
-      // The language has no syntax for these. The statement fails the round-trip check and is printed as XML instead.
-      return `<${expression.type}>`;
-  }
+/** A condition that has no syntax becomes a placeholder, which fails the round-trip check. */
+function conditionText(expression: Expression): string {
+  if (expression.type === 'date') return `date ${dateForms[expression.operation](expression)}`;
+  if (expression.type !== 'attribute') return `<${expression.type}>`;
+  const { attribute, operation, value = '', valueType, valueSource = 'literal' } = expression;
+  if (operation === 'defined' || operation === 'not_defined') return `${operation} ${attribute}`;
+  const operand = valueSource === 'literal' ? value : `${valueSource}{${value}}`;
+  return words(attribute, joinedByColon(valueType, operation), quote(operand));
 }
+
+const dateForms: Readonly<Record<DateExpression['operation'], (date: DateExpression) => string>> = {
+  lt: ({ end = '' }) => `lt ${quote(end)}`,
+  gt: ({ start = '' }) => `gt ${quote(start)}`,
+  in_range: ({ start, end, duration }) => words('in', ...dateFields({ start, end, ...duration })),
+  date_spec: ({ dateSpec = {} }) => words('spec', ...dateFields(dateSpec)),
+};
+
+const dateFields = (fields: Readonly<Record<string, string | undefined>>): readonly string[] =>
+  Object.entries(fields).flatMap(([name, value]) =>
+    name === 'id' || value === undefined ? [] : pairText(name, value),
+  );

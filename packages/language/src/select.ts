@@ -4,85 +4,79 @@
  */
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { Draft } from './draft.ts';
-import { type Item, membersOf, wordOf } from './items.ts';
+import { type Item, keyOf, membersOf, wordOf } from './items.ts';
 import { LanguageProblem } from './problem.ts';
 import { namedResources } from '@systole/cib';
 import { didYouMean } from './suggest.ts';
 
-/** `before` is the configuration that `changed` compares with. */
+type Predicate = (item: Item) => boolean;
+
+/** Applies the selectors from left to right. Without any, selects everything. @throws LanguageProblem */
 export function selectItems(draft: Draft, words: readonly string[], before: readonly Item[]): readonly Item[] {
-  if (words.length === 0) return draft.items;
   const { items } = draft;
-  let chosen = new Set<Item>();
-  let both: Set<Item> | undefined;
+  if (words.length === 0) return items;
+  let selected = new Set<Item>();
+  // After `and`, the next selector chooses among the items selected so far.
+  let eligible = items;
   for (const word of words) {
-    if (word === 'or') continue;
     if (word === 'and') {
-      both = chosen;
-      chosen = new Set();
-      continue;
+      eligible = [...selected];
+      selected = new Set();
+    } else if (word !== 'or') {
+      for (const item of eligible.filter(predicateOf(word, draft, before))) selected.add(item);
+      eligible = items;
     }
-    for (const item of selectOne(items, word, before)) chosen.add(item);
-    if (both === undefined) continue;
-    const earlier: ReadonlySet<Item> = both;
-    chosen = new Set([...chosen].filter((item) => earlier.has(item)));
-    both = undefined;
   }
-  return items.filter((item) => chosen.has(item));
+  return items.filter((item) => selected.has(item));
 }
 
-function selectOne(items: readonly Item[], word: string, before: readonly Item[]): readonly Item[] {
-  const separator = word.indexOf(':');
-  const [kind, name] = separator === -1 ? ['', word] : [word.slice(0, separator), word.slice(separator + 1)];
-  if (word === 'changed') return changedItems(items, before);
-  if (kind === 'type') return items.filter((item) => wordOf(item) === name);
-  if (kind === 'tag') {
-    const tag = items.find((item) => item.kind === 'tag' && item.id === name);
-    if (tag?.kind !== 'tag') throw unknown(name, items);
-    return items.filter((item) => tag.value.members.includes(item.id));
+function predicateOf(word: string, draft: Draft, before: readonly Item[]): Predicate {
+  if (word === 'changed') return differsFrom(before);
+  const colon = word.indexOf(':');
+  const name = word.slice(colon + 1);
+  switch (word.slice(0, colon + 1)) {
+    case 'type:':
+      return (item) => wordOf(item) === name;
+    case 'tag:': {
+      const tag = draft.need(name);
+      if (tag.kind !== 'tag') throw new LanguageProblem(`"${name}" is not a tag`, { code: 'notFound' });
+      return ({ id }) => tag.value.members.includes(id);
+    }
+    case 'related:':
+      draft.need(name);
+      return (item) => item.id === name || referencesOf(item).includes(name);
+    default:
+      return matchesId(name, draft.items);
   }
-  if (kind === 'related') return related(items, name);
-  const isMatch = globMatcher(name);
-  const found = items.filter((item) => item.id === name || isMatch(item.id));
-  if (found.length === 0) throw unknown(name, items);
-  return found;
 }
 
-const unknown = (name: string, items: readonly Item[]): LanguageProblem =>
-  new LanguageProblem(
-    `"${name}" does not exist${didYouMean(
-      name,
-      items.map((item) => item.id),
-    )}`,
-    { code: 'notFound' },
-  );
-
-export function changedItems(items: readonly Item[], before: readonly Item[]): readonly Item[] {
-  const old = new Map(before.map((item) => [`${item.kind} ${item.id}`, JSON.stringify(item.value)]));
-  return items.filter((item) => old.get(`${item.kind} ${item.id}`) !== JSON.stringify(item.value));
+function referencesOf(item: Item): readonly (string | undefined)[] {
+  if (item.kind === 'constraint') return namedResources(item.value);
+  if (item.kind === 'primitive') return [item.value.template];
+  return item.kind === 'tag' ? item.value.members : membersOf(item);
 }
 
-/** Returns an item, its container and the items that refer to it. */
-function related(items: readonly Item[], name: string): readonly Item[] {
-  const found = items.filter(
-    (item) =>
-      item.id === name ||
-      membersOf(item).includes(name) ||
-      (item.kind === 'constraint' && namedResources(item.value).includes(name)) ||
-      (item.kind === 'tag' && item.value.members.includes(name)) ||
-      (item.kind === 'primitive' && item.value.template === name),
-  );
-  if (found.length === 0) throw unknown(name, items);
-  return found;
+/** @throws LanguageProblem if no item has the ID or matches the glob pattern. */
+function matchesId(glob: string, items: readonly Item[]): Predicate {
+  const source = glob
+    .replace(/[\\^$.|+()[\]{}]/g, '\\$&')
+    .replaceAll('?', '.')
+    .replaceAll('*', '.*');
+  const pattern = /[*?]/.test(glob) ? compilePosixRegex(`^${source}$`) : undefined;
+  const matches: Predicate = ({ id }) => id === glob || (pattern?.ok === true && pattern.value.match(id) !== undefined);
+  if (items.some(matches)) return matches;
+  const ids = items.map(({ id }) => id);
+  throw new LanguageProblem(`"${glob}" does not exist${didYouMean(glob, ids)}`, { code: 'notFound' });
 }
 
-/** `*` matches any text and `?` matches one character. */
-function globMatcher(glob: string): (id: string) => boolean {
-  if (!/[*?]/.test(glob)) return () => false;
-  const pattern = glob
-    .replace(/[.+^${}()|[\]\\]/g, String.raw`\$&`)
-    .replaceAll('*', '.*')
-    .replaceAll('?', '.');
-  const regex = compilePosixRegex(`^${pattern}$`);
-  return (id) => regex.ok && regex.value.match(id) !== undefined;
+function differsFrom(before: readonly Item[]): Predicate {
+  const previous = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
+  return ({ kind, id, value }) => {
+    const old = previous.get(keyOf(kind, id));
+    return old?.kind !== kind || (old.value !== value && JSON.stringify(old.value) !== JSON.stringify(value));
+  };
 }
+
+/** Returns the items that are new or modified. */
+export const changedItems = (items: readonly Item[], before: readonly Item[]): readonly Item[] =>
+  items.filter(differsFrom(before));
