@@ -6,7 +6,8 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } fro
 import { dirname, join } from 'node:path';
 import { type BuildOptions, defineConfig, type Plugin } from 'rolldown';
 import { shellBuilds } from './packages/cli/start/build.ts';
-import { pageBuild } from './packages/console/page/build.ts';
+import { pageBuild, pagePackages } from './packages/console/page/build.ts';
+import { bundledLicenses } from './packaging/licenses.ts';
 import { buildVersion } from './packaging/version.ts';
 
 const dist = join(import.meta.dirname, 'dist');
@@ -81,6 +82,7 @@ const copied = [
   'packages/linux/package.json',
   'packaging',
   'LICENSE',
+  'NOTICE',
 ];
 
 /**
@@ -181,5 +183,13 @@ const builds: readonly BuildOptions[] = [
   pageBuild(join(dist, 'packages/console/page')),
 ];
 
+const licenses = bundledLicenses(join(dist, 'LICENSES'), [
+  import.meta.dirname,
+  join(import.meta.dirname, 'node_modules/rolldown'), // adds its runtime helpers to the bundles
+  ...pagePackages,
+]);
+
 // Compiling the shell's code cache takes most of the build time by design, so Rolldown need not warn about it.
-export default defineConfig(builds.map((build) => ({ ...build, checks: { bundlerTimings: false } })));
+export default defineConfig(
+  builds.map((build) => ({ ...build, plugins: [build.plugins, licenses], checks: { bundlerTimings: false } })),
+);

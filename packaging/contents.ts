@@ -19,15 +19,17 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { gzipSync } from 'node:zlib';
+import { notice, packageNotice } from './licenses.ts';
 import { manPages } from './man-pages.ts';
 import { type Architecture, type Runtime, runtimeFor } from './runtime.ts';
 import { manifestVersion } from './version.ts';
 
 const root = join(import.meta.dirname, '..');
 const dist = join(root, 'dist');
+const koffi = join(root, 'node_modules', 'koffi');
 const home = '/usr/lib/systole';
 const linked = ['systole', 'systoled', 'systole-arbiter', 'systole-console', 'systole-remote'];
 const commands = [...linked, 'crm'];
@@ -127,7 +129,6 @@ function programs(tree: string, { units }: InstallDirectories): void {
 function nativePrograms(tree: string, { node: name }: Architecture, runtime: Runtime): void {
   copy(tree, join(runtime.node, 'bin', 'node'), `${home}/bin/node`);
   // koffi is a native module and cannot be bundled. Real-time scheduling and fast agent start depend on it.
-  const koffi = join(root, 'node_modules', 'koffi');
   for (const file of globSync(['package.json', '{,src/**/}*.{js,cjs}'], { cwd: koffi, exclude: ['cnoke.cjs'] }))
     copy(tree, join(koffi, file), `${home}/node_modules/koffi/${file}`);
   for (const file of ['package.json', 'index.js', `linux_${name}/koffi.node`])
@@ -153,7 +154,7 @@ function documents(tree: string, runtime: Runtime): void {
     `${directory}/copyright`,
     `${copyright}\nLICENSES in this directory has the licenses of all included software.\n`,
   );
-  write(`${directory}/LICENSES`, licences(runtime));
+  write(`${directory}/LICENSES`, licenses(runtime));
   for (const [path, roff] of manPages(release)) write(`/usr/share/man/${path}.gz`, gzipSync(roff, { level: 9 }));
 }
 
@@ -163,23 +164,15 @@ Licensed under the Apache License, Version 2.0. Debian has its text in
 /usr/share/common-licenses/Apache-2.0.
 `;
 
-/** The licence texts of Systole, Node.js and every bundled dependency. */
-function licences(runtime: Runtime): string {
-  const listed = execFileSync('npm', ['ls', '--omit=dev', '--all', '--parseable'], { cwd: root, encoding: 'utf8' });
-  const directories = listed
-    .trim()
-    .split('\n')
-    .map((directory) => relative(root, directory))
-    .filter((directory) => directory.includes('node_modules') && !directory.includes('@systole'));
-  const texts = [...new Set(directories)].toSorted().flatMap((directory) => {
-    const file = ['LICENSE', 'LICENSE.md', 'LICENSE.txt', 'license']
-      .map((name) => join(root, directory, name))
-      .find(existsSync);
-    return file === undefined
-      ? []
-      : [`---- ${directory.replace(/^.*node_modules\//u, '')}\n\n${readFileSync(file, 'utf8')}`];
-  });
-  const node = join(runtime.node, 'LICENSE');
-  if (existsSync(node)) texts.push(`---- Node.js\n\n${readFileSync(node, 'utf8')}`);
-  return [readFileSync(join(root, 'LICENSE'), 'utf8'), 'This package also contains:\n', ...texts].join('\n');
-}
+/** The main licenses of Node.js and the libraries in its executable. Its LICENSE file has the complete list. */
+const nodeLicense = 'MIT AND Apache-2.0 AND BSD-2-Clause AND BSD-3-Clause AND ISC AND Unicode-3.0 AND Zlib';
+
+/** The notices of the build, and those of the native programs that a package adds to it. */
+const licenses = (runtime: Runtime): string =>
+  [
+    readFileSync(join(dist, 'LICENSES'), 'utf8'),
+    packageNotice(koffi),
+    // These are compiled into koffi's native module.
+    ...['node-addon-api', 'node-api-headers'].map((name) => notice(name, 'MIT', join(koffi, 'vendor', name))),
+    notice('Node.js', nodeLicense, runtime.node),
+  ].join('');

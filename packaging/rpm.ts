@@ -7,25 +7,31 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { description, needrestartFile, version, withContents } from './contents.ts';
+import { licenseExpression } from './licenses.ts';
 import { readOptions } from './options.ts';
 import { buildRpm } from './rpmbuild.ts';
 
 const { architecture, out, isQuick } = readOptions();
 
+const licenseDirectory = '/usr/share/licenses/systole';
 const directories = { units: '/usr/lib/systemd/system', zsh: '/usr/share/zsh/site-functions' };
 const file = withContents(architecture, directories, (tree) => {
   cpSync(join(import.meta.dirname, 'selinux'), join(tree, 'usr/lib/systole/selinux'), { recursive: true });
-  return buildRpm(tree, { name: 'systole', architecture: architecture.rpm, spec: specification() }, out);
+  // Minimal installations omit the documentation, but keep files that are marked as licenses.
+  for (const name of ['LICENSES', 'NOTICE'])
+    cpSync(join(tree, 'usr/share/doc/systole', name), join(tree, licenseDirectory, name));
+  const license = licenseExpression(readFileSync(join(tree, licenseDirectory, 'LICENSES'), 'utf8'));
+  return buildRpm(tree, { name: 'systole', architecture: architecture.rpm, spec: specification(license) }, out);
 });
 process.stdout.write(`${file}\n`);
 
-function specification(): string {
+function specification(license: string): string {
   const script = (name: string): string => readFileSync(join(import.meta.dirname, 'rpm', name), 'utf8');
   return `Name: systole
 Version: ${version}
 Release: 1
 Summary: ${description.summary}
-License: Apache-2.0
+License: ${license}
 URL: ${description.homepage}
 # Node.js and its modules are bundled: do not derive dependencies from them, and do not strip them.
 AutoReqProv: no
@@ -52,6 +58,7 @@ cp -a "$SYSTOLE_TREE"/. %{buildroot}/
 /usr/share/bash-completion/completions/systole
 /usr/share/zsh/site-functions/_systole
 /usr/share/fish/vendor_completions.d/systole.fish
+%license ${licenseDirectory}
 %doc /usr/share/doc/systole
 %doc /usr/share/man/man*/systole*
 

@@ -13,8 +13,12 @@ const bundledPackages = ['preact', 'lucide', '@dagrejs/dagre', '@dagrejs/graphli
 
 const source = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8');
 
-const packageFile = (name: string, file: string): Buffer =>
-  readFileSync(join(dirname(findPackageJSON(name, import.meta.url) ?? name), file));
+const packageDirectory = (name: string): string => dirname(findPackageJSON(name, import.meta.url) ?? name);
+
+/** The directories of the third-party packages in the page. */
+export const pagePackages = bundledPackages.map((name) => packageDirectory(name));
+
+const packageFile = (name: string, file: string): Buffer => readFileSync(join(packageDirectory(name), file));
 
 /** File names contain a content hash, so browsers may cache the files indefinitely. */
 const hashOf = (content: string | Buffer): string =>

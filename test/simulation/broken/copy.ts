@@ -18,7 +18,15 @@ export function brokenCopy({ name, file, find, replace }: Defect): string {
   const parts = readFileSync(join(root, 'packages', file), 'utf8').split(find);
   if (parts.length !== 2) throw new Error(`"${name}": the search text occurs ${parts.length - 1} times in ${file}`);
   const copy = mkdtempSync(join(tmpdir(), 'systole-variant-'));
-  for (const part of ['packages', 'packaging', 'package.json', 'tsconfig.json', 'rolldown.config.ts', 'LICENSE'])
+  for (const part of [
+    'packages',
+    'packaging',
+    'package.json',
+    'tsconfig.json',
+    'rolldown.config.ts',
+    'LICENSE',
+    'NOTICE',
+  ])
     cpSync(join(root, part), join(copy, part), { recursive: true, filter: (path) => !path.endsWith('/test') });
   mkdirSync(join(copy, 'node_modules/@systole'), { recursive: true });
   for (const each of readdirSync(join(root, 'node_modules')))
