@@ -100,6 +100,7 @@ async function fence(
 ): Promise<CommandOutput> {
   const tolerance = durationArgument(args.value('tolerance') ?? '0');
   if (!tolerance.ok) return failure(exitCodes.usage, `--tolerance: ${tolerance.error}`);
+  const timeout = durationArgument(args.value('timeout') ?? '0');
   // DRBD's handlers ask for a node that the cluster has just fenced.
   const since = context.wall - tolerance.value;
   const isDone = context
@@ -107,7 +108,13 @@ async function fence(
     .fencing.some(
       (row) => row.target === target && row.action === action && row.state === 'ok' && (row.endedAt ?? 0) > since,
     );
-  return isDone ? success() : outputOf(await context.request({ type: 'fence', target, action, user: unnamedCaller }));
+  if (isDone) return success();
+  const limit = timeout.ok && timeout.value > 0 ? { timeoutMs: timeout.value } : {};
+  const output = outputOf(await context.request({ type: 'fence', target, action, user: unnamedCaller, ...limit }));
+  // A mistyped timeout must not prevent the fencing.
+  return timeout.ok
+    ? output
+    : { ...output, errors: [`warning: ignoring --timeout: ${timeout.error}`, ...output.errors] };
 }
 
 /** A list with Pacemaker's closing count, such as "2 fence devices found". */
@@ -229,7 +236,6 @@ export const stonithAdmin = defineProgram({
   ignored: {
     broadcast: 'all members have the same history',
     tag: 'the history records the real user',
-    timeout: "fencing is bounded by fencing-timeout and the devices' own timeouts",
   },
   unsupported: {
     delay: 'set pcmk_delay_base on the fence device',

@@ -110,6 +110,15 @@ test('stonith_admin --tolerance skips a node that was just fenced', async () => 
   expect(context.requests).toHaveLength(2);
 });
 
+test.for([
+  ['--timeout 300', { timeoutMs: 300_000 }],
+  ['-t 0', {}],
+  ['-t soon', {}],
+] as const)('stonith_admin fences with %s', async ([option, limit]) => {
+  await run(`stonith_admin --fence beta ${option}`);
+  expect(context.requests).toEqual([{ type: 'fence', target: 'beta', action: 'off', user: 'unknown', ...limit }]);
+});
+
 test('stonith_admin confirms, cleans its history and lists devices', async () => {
   await run('stonith_admin -C beta');
   await run('stonith_admin --cleanup --history *');

@@ -816,11 +816,13 @@ function finish(
   bus.run();
 }
 
-test('manual fencing uses fencing-timeout', () => {
+test('manual fencing uses fencing-timeout, unless the request has a timeout', () => {
   const bus = cluster();
   bus.setOption('alpha', 'r1', 'stonith-timeout', '900s');
   bus.run();
   const request = { type: 'fence', target: 'gamma', action: 'reboot', user: 'root' } as const;
   bus.give('beta', { type: 'request', requestId: 'r2', request });
   expect(bus.effects('beta', 'fence')).toMatchObject([{ timeoutMs: 900_000 }]);
+  bus.give('beta', { type: 'request', requestId: 'r3', request: { ...request, timeoutMs: 5000 } });
+  expect(bus.effects('beta', 'fence').at(-1)).toMatchObject({ timeoutMs: 5000 });
 });

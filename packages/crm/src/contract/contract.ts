@@ -155,7 +155,14 @@ export type ClientRequest =
    * Marks a resource as failed on a node, regardless of what its agent reports. `resource` is its name in the history.
    */
   | { readonly type: 'markFailed'; readonly resource: string; readonly node: string }
-  | { readonly type: 'fence'; readonly target: string; readonly action: 'off' | 'reboot' | 'on'; readonly user: string }
+  | {
+      readonly type: 'fence';
+      readonly target: string;
+      readonly action: 'off' | 'reboot' | 'on';
+      readonly user: string;
+      /** Replaces `fencing-timeout` for this request. */
+      readonly timeoutMs?: number;
+    }
   /** Makes all members readmit a flap-damped node immediately, or admit another machine under its name. */
   | { readonly type: 'readmit'; readonly node: string }
   /** An operator confirms that the node is down. */

@@ -103,7 +103,7 @@ export class ClientRequests {
           requestId,
           target,
           action,
-          timeoutMs: clusterOption(this.#context.cib().configuration, 'fencing-timeout'),
+          timeoutMs: request.timeoutMs ?? clusterOption(this.#context.cib().configuration, 'fencing-timeout'),
           client: user,
           isManual: true,
           incarnation: targetIncarnation(this.#context.cib(), target),
