@@ -20,6 +20,7 @@ const status = (number: number, members: readonly number[]): EngineStatus =>
   ({
     view: { tag: { number, hash: number }, members: members.map((node) => ({ node })) },
     active: true,
+    storedOn: [],
     isDeviceNeeded: true,
     quorum: { state: 'uncertain', reason: 'the vote is asked for' },
     memory: { base: { generation: 0, revision: 0, voters, deviceVotes: 1 }, lineage: 1 },
@@ -190,12 +191,22 @@ describe('an HTTP witness', () => {
   let object: { readonly etag: string; readonly body: string } | undefined;
   let hasEtags = true;
   let writes = 0;
+  /** The request that gets no response, counted from 1. */
+  let hung: { readonly number: number; readonly isExecuted: boolean } | undefined;
   const tokens: (string | undefined)[] = [];
 
   beforeEach(async () => {
     object = undefined;
     hasEtags = true;
+    hung = undefined;
+    tokens.length = 0;
+    let requests = 0;
     server = createServer((request, response) => {
+      requests += 1;
+      if (requests === hung?.number) {
+        if (!hung.isExecuted) return;
+        vi.spyOn(response, 'end').mockReturnValue(response);
+      }
       tokens.push(request.headers.authorization);
       if (request.method === 'GET') {
         if (object === undefined) return void response.writeHead(404).end();
@@ -229,6 +240,19 @@ describe('an HTTP witness', () => {
     open.push(new HttpWitnessTransport(options, 1, heard.events));
     return heard;
   };
+
+  test.for([
+    ['read', 1, false],
+    ['write', 2, false],
+    ['response to the write', 2, true],
+    ['repeated write', 3, false],
+  ] as const)('grants its vote without a timeout if the %s hangs', async ([, number, isExecuted]) => {
+    hung = { number, isExecuted };
+    const heard = link(2);
+    open[0]?.update(status(7, [2]));
+    await vi.waitFor(() => expect(heard.votes).toContain('grant'), 20_000);
+    expect(heard.reasons.join()).not.toContain('timeout');
+  });
 
   test('grants its vote to one of two partitions, and requires the token', async () => {
     const tokenFile = join(directory, 'token');
