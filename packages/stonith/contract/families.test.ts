@@ -52,10 +52,13 @@ const instances = 'pcmk_host_map=n1:i-1;n2:i-2';
 
 const layouts: Readonly<Record<string, Layout>> = {
   'BMC: IPMI': { devices: perNode(bmc), ...split },
+  'BMC: a TCP port in port': { devices: perNode(`${bmc} port=623`), ...split },
   'BMC: addresses in the host map': {
     devices: ['ipmilan port-as-ip=1 pcmk_host_map=n1:127.0.0.1;n2:127.0.0.2'],
     ...split,
   },
+  'BMC: obsolete action=off': { devices: perNode(`${bmc} action=off`), actions: 'off', events: ['power off'] },
+  'BMC: obsolete action=reboot': { devices: perNode(`${bmc} action=reboot`), ...split },
   'BMC: cycle': { devices: perNode(`${bmc} method=cycle`), actions: 'reboot', events: ['power cycle'] },
   'BMC: cycle of a machine that is off': {
     devices: perNode(`${bmc} method=cycle`),
@@ -88,6 +91,11 @@ const layouts: Readonly<Record<string, Layout>> = {
   },
   'hypervisor: guest names with spaces': { devices: [`vmware_rest ${guests} pcmk_host_check=dynamic-list`], ...split },
   'hypervisor: a TCP port beside the host map': { devices: [`vmware_rest ${guests} port=443`], ...split },
+  'hypervisor: a TCP port beside one mapped guest': {
+    devices: perNode('virsh port=22 pcmk_host_map=n#:vm-n#'),
+    ...split,
+  },
+  'PDU: a TCP port for several nodes': { devices: ['apc_snmp ip=127.0.0.11 port=161 pcmk_host_list=n1,n2'], ...split },
   'cloud: AWS': { devices: [`aws ${instances}`], ...split },
   'cloud: AWS, left off': {
     devices: [`aws ${instances} pcmk_reboot_action=off`],

@@ -61,6 +61,8 @@ describe('a reboot', () => {
   test.for<[string, FenceDevice, string]>([
     ['pcmk_reboot_action=off', power('fence_quick', { pcmk_reboot_action: 'off' }), 'off'],
     ['pcmk_reboot_action=reboot', power('fence_quick', { pcmk_reboot_action: 'reboot' }), 'reboot'],
+    ['action=off', power('fence_quick', { action: 'off' }), 'off'],
+    ['action=off overridden', power('fence_quick', { action: 'off', pcmk_reboot_action: 'reboot' }), 'reboot'],
     ['pcmk_off_action=reboot', power('fence_quick', { pcmk_off_action: 'reboot' }), 'reboot'],
     ['method=cycle', power('fence_quick', { method: 'cycle' }), 'reboot'],
     ['an unknown agent', device('power', 'fence_quick', { pcmk_host_list: 'gamma' }), 'reboot'],

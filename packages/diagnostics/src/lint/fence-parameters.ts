@@ -28,8 +28,10 @@ export function unconfirmedCycles(configuration: Configuration): readonly Violat
 export const conflictingPlugs = (configuration: Configuration): readonly Violation[] =>
   configuredDevices(configuration).flatMap((device) => {
     const { pcmk_host_map: map, ...parameters } = device.parameters;
-    const [name, value] = fixedTarget({ ...device, parameters }) ?? [];
-    if (name === undefined || familyOf(device.agent) === undefined || isSingleMachine(device)) return [];
+    const [name, value] = fixedTarget(device) ?? ['port', parameters['port']];
+    if (name === 'port' && !['plug', 'port', undefined].includes(parameters['pcmk_host_argument'])) return [];
+    if (value === undefined || ['', 'dynamic'].includes(value)) return [];
+    if (familyOf(device.agent) === undefined || isSingleMachine(device)) return [];
     if (readHostMap(map).every(([, plug]) => plug === value)) return [];
     const used = fixedTarget(device) === undefined ? 'pcmk_host_map' : name;
     const text = `${device.id}: ${name} and pcmk_host_map name different plugs, and only ${used} is used`;

@@ -2,11 +2,11 @@
  * What an agent receives for a target. The fencer builds its commands from this, and the configuration checks judge by
  * it, so the two cannot disagree.
  */
-import { readHostMap } from '@systole/cib';
+import { fenceParameters, optionValue, readHostList, readHostMap } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { AgentDescription, FenceCall } from '@systole/ra';
 import { type DeviceDefinition, portOf } from './device.ts';
-import { isGluePlugin, isVirtClient } from './known-agents.ts';
+import { familyOf, hasNamedPlugs, isGluePlugin, isVirtClient } from './known-agents.ts';
 
 /** The fence-agents library accepts these deprecated names too. If it receives both names, the last one wins. */
 const renamed = new Map([
@@ -56,18 +56,32 @@ function settingsOf(
   return Object.entries(parameters).filter(([name]) => meaning(name) === meaning(argument));
 }
 
+/** The usual ports of SSH, Telnet, HTTP, SNMP, HTTPS, IPMI and Proxmox VE. */
+const servicePorts = new Set(['22', '23', '80', '161', '443', '623', '2222', '8006', '8080', '8443']);
+
 /**
- * The configured parameter that the agent receives instead of the target, as name and value. A `port` beside a host map
- * with several plugs is not one: it is usually meant as a TCP port, and the map has always taken precedence over it.
+ * Whether `port` cannot be meant as the plug. Operators mistake it for `ipport`, which was harmless up to 0.4.0. The
+ * value alone does not decide it, because a PDU can have an outlet 22.
  */
+function isMistakenPort({ agent, parameters }: DeviceDefinition, value: string): boolean {
+  const mappedPlugs = new Set(readHostMap(parameters['pcmk_host_map']).map(([, plug]) => plug));
+  if (mappedPlugs.size > 1) return true;
+  if (!servicePorts.has(value) || familyOf(agent) === undefined) return false;
+  if (isVirtClient(agent) || (parameters['pcmk_host_argument'] ?? 'plug') !== 'plug') return false;
+  const needsSeveralPlugs =
+    readHostList(parameters['pcmk_host_list']).length > 1 &&
+    !optionValue(fenceParameters.pcmk_shared_plug, parameters['pcmk_shared_plug']);
+  return hasNamedPlugs(agent) || (mappedPlugs.size > 0 ? !mappedPlugs.has(value) : needsSeveralPlugs);
+}
+
+/** The configured parameter that the agent receives instead of the target, as name and value. */
 export function fixedTarget(
   device: DeviceDefinition,
   description?: AgentDescription,
   argument = targetArgument(device, description),
 ): readonly [name: string, value: string] | undefined {
-  const mappedPlugs = new Set(readHostMap(device.parameters['pcmk_host_map']).map(([, plug]) => plug));
   return settingsOf(device, description, argument).findLast(
-    ([name, value]) => value !== 'dynamic' && value !== '' && !(name === 'port' && mappedPlugs.size > 1),
+    ([name, value]) => value !== 'dynamic' && value !== '' && !(name === 'port' && isMistakenPort(device, value)),
   );
 }
 

@@ -49,5 +49,4 @@ export const canSplitReboot = (device: FenceDevice, description: AgentDescriptio
   !mustRunOnTarget(description) &&
   !isVirtClient(device.agent) &&
   device.parameters['pcmk_reboot_action'] === undefined &&
-  agentAction(device, 'off') === 'off' &&
-  agentAction(device, 'on') === 'on';
+  (['reboot', 'off', 'on'] as const).every((action) => agentAction(device, action) === action);

@@ -21,7 +21,7 @@ import {
 } from '../contract/records.ts';
 import type { Catalog } from './catalog.ts';
 import { mustEndBoot } from './device-effect.ts';
-import { agentAction } from './device.ts';
+import { remappedAction } from './device.ts';
 import { outletsOf, sharedOutlets } from './outlets.ts';
 import { levelsFor } from './topology.ts';
 
@@ -132,7 +132,7 @@ export class DeviceTrust {
       return isWatchdog ? { cutsPower: false, digest: '', outletDigest: '' } : undefined;
     }
     const { config, located } = device;
-    const actions = [agentAction(config, 'reboot'), agentAction(config, 'off'), config.parameters['method']];
+    const actions = [remappedAction(config, 'reboot'), remappedAction(config, 'off'), config.parameters['method']];
     return {
       cutsPower: located !== undefined && mustEndBoot(config, this.#catalog.description(device)),
       digest: md5(JSON.stringify([config.agent.type, sortedEntries(new Map(Object.entries(config.parameters)))])),

@@ -88,9 +88,19 @@ export function actionLimit(device: FenceDevice): number {
   return limit === -1 ? Number.POSITIVE_INFINITY : Math.max(1, limit);
 }
 
-/** The action passed to the agent, after remapping by `pcmk_<action>_action`. */
-export const agentAction = (device: FenceDevice, action: DeviceAction): string =>
+/** The value of `pcmk_<action>_action`. */
+export const remappedAction = (device: FenceDevice, action: DeviceAction): string =>
   parametersOf(device).get(`pcmk_${action}_action`);
+
+/**
+ * The action passed to the agent. The obsolete parameter `action=off` is a default for `pcmk_reboot_action`. Its other
+ * values are ignored, because an action such as `status` would succeed without fencing.
+ */
+export function agentAction(device: FenceDevice, action: DeviceAction): string {
+  const { action: obsolete, pcmk_reboot_action: explicit } = device.parameters;
+  const staysOff = action === 'reboot' && explicit === undefined && obsolete?.toLowerCase() === 'off';
+  return staysOff ? 'off' : remappedAction(device, action);
+}
 
 /** The minimum and maximum delay before `off` or `reboot` of a node. */
 export const delayBounds = ({ parameters }: FenceDevice, target: string): ReturnType<typeof readFenceDelays> =>

@@ -34,6 +34,10 @@ const familyByAgent = new Map(
 
 export const familyOf = ({ type }: AgentName): AgentFamily | undefined => familyByAgent.get(type);
 
+/** Whether the agent identifies machines by name or address. Outlets and the guests of Proxmox VE have numbers. */
+export const hasNamedPlugs = (agent: AgentName): boolean =>
+  ['bmc', 'hypervisor', 'cloud'].includes(familyOf(agent) ?? '') && agent.type !== 'fence_pve';
+
 /** The plugins of cluster-glue receive the target as an argument, and share no parameters with other agents. */
 export const isGluePlugin = ({ type }: AgentName): boolean => type.includes('/');
 
