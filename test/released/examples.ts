@@ -140,12 +140,13 @@ const controller = {
   hello: {
     type: 'hello',
     incarnation: 1,
+    term: 1,
     lineage: 2,
     version,
     digest: 'd',
     featureSet: 3,
     hasLost: true,
-    previous: { lineage: 1, version },
+    previous: { term: 1, lineage: 1, version },
     isForced: true,
   },
   state: { type: 'state', replica },
@@ -314,7 +315,7 @@ const keys = {
   ring: { type: 'ring', ring: { keys: [{ id: 2, print: '0a1b2c3d' }], primary: 2, rotation, arbiterBehind: true } },
 } satisfies OneOfEach<KeyMessage, 'type'>;
 
-const revision = { view: 7, count: 1 };
+const revision = { term: 6, view: 7, count: 1 };
 const files = {
   propose: {
     type: 'propose',
@@ -444,9 +445,10 @@ interface Records {
 export const records: Records = {
   cib: {
     format: 'systole-cib/1',
+    term: 6,
     lineage: 7,
     replica,
-    entries: [{ view: 7, sequence: 8, message: controller.readmit }],
+    entries: [{ term: 6, view: 7, sequence: 8, message: controller.readmit }],
     lastCommit: { epoch: 3, members: ['n1', 'n2'] },
   },
   membership: {

@@ -308,7 +308,7 @@ export class Agreement {
     return dcOf(ranked) ?? this.#parts.options.self;
   }
 
-  /** Confirms the CIB if the view is agreed and holds quorum. `event` is news of who else may act. */
+  /** Confirms the CIB if the view is agreed and holds quorum. `event` changes who else may act. */
   confirm(event?: Extract<RankingEvent, { type: 'voters' | 'fenced' | 'proceed' }>): void {
     if (event !== undefined) this.#updateRanking(event);
     const view = this.#view;
