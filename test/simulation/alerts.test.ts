@@ -26,6 +26,14 @@ describe('alerts', () => {
     expect(new Set(senders(transcript.lines(0, 60_000))).size).toBeGreaterThan(1);
   });
 
+  test('include the fencing of a node by the only survivor', () => {
+    const pair = plan([[4, { kind: 'power', node: 2, forMs: 20_000 }]], { alerts: true, nodes: 2, quorum: 'twoNode' });
+    const { violation, transcript } = run({ ...pair, faultsMs: 20_000 }, shipped);
+
+    expect(violation).toBeUndefined();
+    expect(senders(transcript.lines().filter((line) => line.includes('.ok')))).toEqual(['n1']);
+  });
+
   /**
    * The plans cover two partitions of equal rank, a returning node with a pending alert, and two nodes that had lost
    * each other.

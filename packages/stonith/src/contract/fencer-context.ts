@@ -172,7 +172,8 @@ export class FencerContext extends StepContext<StonithEffect> {
   announce(event: FencingEvent): void {
     this.note(event);
     this.ended(event);
-    this.send(undefined, { kind: 'announcement', event });
+    // Alerts are sent when this is delivered, so even the only member broadcasts it.
+    this.emit({ type: 'sendPeer', message: { kind: 'announcement', event } });
   }
 
   historyChanged(): void {
