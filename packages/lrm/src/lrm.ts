@@ -35,7 +35,14 @@ import {
   recurringKey,
   type ResourceState,
 } from './resource.ts';
-import { adoptionProbe, expectedStateOf, matchesExpectedState, Recovery, revived } from './recovery.ts';
+import {
+  adoptionProbe,
+  isMerelyStopped,
+  expectedStateOf,
+  matchesExpectedState,
+  Recovery,
+  revived,
+} from './recovery.ts';
 import { Hints } from './hints.ts';
 import { Runner } from './runner.ts';
 import {
@@ -545,7 +552,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     for (const id of input.survivors) this.#context.emit({ type: 'killProcess', id, signal: 'SIGKILL' });
     for (const saved of input.saved) {
       this.#context.continueAfter(saved.callId);
-      if (input.hasRebooted) {
+      if (input.hasRebooted || isMerelyStopped(saved)) {
         this.#context.emit({ type: 'saveHistory', resource: saved.resource });
       } else {
         const state = revived(saved);

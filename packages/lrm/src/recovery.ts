@@ -66,6 +66,18 @@ export function matchesExpectedState(expected: ExpectedState, seen: AgentResult)
   }
 }
 
+/**
+ * Whether the history says only that the resource is stopped. Such a history is discarded, so that the resource is probed
+ * again: an operator or a package upgrade may have started it while the daemon was down.
+ */
+export const isMerelyStopped = (saved: SavedResource): boolean =>
+  adoptionProbe(saved) === undefined &&
+  saved.arriving === undefined &&
+  saved.recurring.length === 0 &&
+  saved.records.length === 1 &&
+  saved.records.every(({ operation }) => operation === 'stop' || operation === 'monitor') &&
+  expectedStateOf(saved) === 'stopped';
+
 /** The recovery probe for a saved resource, or undefined if it cannot be active. */
 export function adoptionProbe(saved: SavedResource): Execute | undefined {
   if (isRemoteAgent(saved.agent)) return undefined;
