@@ -106,7 +106,11 @@ function factsOf(event: NotifiableEvent): Readonly<Record<string, string | numbe
         exec_time: 0,
       };
     case 'attribute':
-      return { attribute_name: event.name, attribute_value: maskValue(event.name, event.value ?? '') };
+      return {
+        nodeid: nodeIdOf(event.node),
+        attribute_name: event.name,
+        attribute_value: maskValue(event.name, event.value ?? ''),
+      };
   }
 }
 

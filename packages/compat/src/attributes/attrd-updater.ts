@@ -4,12 +4,11 @@
  * Pacemaker keeps private attributes (`--private`) out of its CIB. We store them with the others, because other nodes read them, but a
  * change does not abort the current transition: agents write them during a promotion, which would otherwise never finish.
  */
-import { transientAttributes } from '@systole/crm';
 import { durationArgument } from '../call/arguments.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from '../call/command-context.ts';
 import { type Call, defineProgram } from '../call/program.ts';
 import { element } from '../call/result-xml.ts';
-import { resolveNode, writeTransient } from './store.ts';
+import { latestValue, resolveNode, writeTransient } from './store.ts';
 
 const options = {
   name: ['value', '-n', '--name'],
@@ -32,8 +31,7 @@ const options = {
 async function run(call: Call<keyof typeof options>, context: CommandContext): Promise<CommandOutput> {
   const { args } = call;
   const action = args.last(['update', 'updateBoth', 'updateDelay', 'delete', 'query', 'refresh']) ?? 'query';
-  // The CIB has every value whose delay has expired, so there is nothing to write again.
-  if (action === 'refresh') return success();
+  if (action === 'refresh') return publishPending(context);
   const name = args.value('name');
   if (name === undefined) return failure(exitCodes.usage, 'specify the attribute with --name');
   if (action === 'updateDelay')
@@ -56,9 +54,20 @@ async function run(call: Call<keyof typeof options>, context: CommandContext): P
   return delay.ok ? output : { ...output, errors: [...output.errors, `warning: --delay is ignored: ${delay.error}`] };
 }
 
-function query({ cib }: CommandContext, name: string, node: string | undefined, isNamed: boolean): CommandOutput {
-  const all = cib.status.nodes.flatMap((state) => {
-    const value = transientAttributes(state).get(name);
+/** Ends the delay of this member's dampened updates. */
+async function publishPending(context: CommandContext): Promise<CommandOutput> {
+  for (const { id, name: node = id } of context.cib.status.nodes) {
+    for (const [name, value] of context.pendingAttributes?.(node) ?? []) {
+      const output = await writeTransient(context, node, [name], value ?? undefined);
+      if (output.errors.length > 0) return output;
+    }
+  }
+  return success();
+}
+
+function query(context: CommandContext, name: string, node: string | undefined, isNamed: boolean): CommandOutput {
+  const all = context.cib.status.nodes.flatMap((state) => {
+    const value = latestValue(context, state.name ?? state.id, name);
     return value === undefined ? [] : [{ host: state.name ?? state.id, value }];
   });
   const found = all.filter(({ host }) => node === undefined || host === node);

@@ -142,6 +142,13 @@ function withSets(
   return { ...cib, configuration: { ...configuration, nodes } };
 }
 
+/** A transient attribute's value, including a dampened update that this member has not published yet. */
+export function latestValue(context: CommandContext, node: string, name: string): string | undefined {
+  const pending = context.pendingAttributes?.(node);
+  const values = pending?.has(name) === true ? pending : transientAttributes(nodeState(context.cib, node));
+  return values.get(name) ?? undefined;
+}
+
 /** Sets or deletes transient attributes on the running cluster. */
 export async function writeTransient(
   context: CommandContext,
@@ -152,9 +159,11 @@ export async function writeTransient(
 ): Promise<CommandOutput> {
   const current = transientAttributes(nodeState(context.cib, node));
   const pending = context.pendingAttributes?.(node) ?? new Map<string, string | null>();
-  const latest = (name: string): string | undefined => (pending.has(name) ? pending : current).get(name) ?? undefined;
   const changes = names
-    .map((name) => [name, value === undefined ? null : expandIncrement('value', value, latest(name))] as const)
+    .map(
+      (name) =>
+        [name, value === undefined ? null : expandIncrement('value', value, latestValue(context, node, name))] as const,
+    )
     // Agents write the same promotion score at every monitor, which needs no replication.
     .filter(([name, next]) => !context.isCurrent || pending.has(name) || (current.get(name) ?? null) !== next);
   if (changes.length === 0) return success();
