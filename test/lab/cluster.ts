@@ -127,6 +127,12 @@ export class Lab {
     return path;
   }
 
+  /** Whether either of two nodes has quorum alone. */
+  get isTwoNode(): boolean {
+    const { quorum = {} } = this.#options;
+    return 'two_node' in quorum && quorum.two_node === true;
+  }
+
   machine(node: string): Machine {
     const machine = this.machines.get(node);
     if (machine === undefined) throw new Error(`no machine ${node}`);

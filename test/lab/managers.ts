@@ -1,10 +1,11 @@
-/** A common interface to Systole and Pacemaker, so that a benchmark treats both alike. */
+/** A common interface to Systole and Pacemaker, so that tests and benchmarks treat both alike. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
 import type { Lab } from './cluster.ts';
-import { run } from './command.ts';
-import { firstCib, missingPacemaker, PacemakerCluster, preparePacemaker } from './pacemaker.ts';
+import { run, until } from './command.ts';
+import { missingPacemaker, PacemakerCluster, preparePacemaker, programs } from './pacemaker.ts';
+import { childrenOf, sendSignal } from './processes.ts';
 
 interface Parameter {
   readonly resource: string;
@@ -18,8 +19,14 @@ export interface Manager {
   readonly addressAgent: string;
   /** Matches the command lines of the manager's own processes. */
   readonly processes: RegExp;
+  /** The directory of `crm_resource` and the other command-line tools. */
+  readonly tools: string;
   /** Starts the manager on all machines, and resolves when they have formed a cluster. */
   start(lab: Lab): Promise<void>;
+  /** Shuts the manager down gracefully on these nodes, and resolves when it has exited. */
+  stopNodes(lab: Lab, nodes: readonly string[]): Promise<void>;
+  /** Starts the manager again on a node where it was shut down, and resolves when it has rejoined. */
+  startNode(lab: Lab, node: string): Promise<void>;
   /** Loads `crm configure` text, and resolves when the cluster has applied it. */
   load(lab: Lab, text: string): Promise<void>;
   /** The name of the DC. */
@@ -39,8 +46,17 @@ export const systole: Manager = {
   name: 'Systole',
   addressAgent: 'ocf:systole:vip',
   processes: /systoled|answers-process/u,
+  tools: join(root, 'packages', 'ra', 'helpers'),
   start: async (lab) => {
     await Promise.all(nodesOf(lab).map((node) => lab.startDaemon(node)));
+    await lab.settled(nodesOf(lab));
+  },
+  stopNodes: async (lab, nodes) => {
+    for (const pid of nodes.flatMap((node) => childrenOf(lab.daemon(node).process.pid))) sendSignal(pid, 'SIGTERM');
+    await Promise.all(nodes.map((node) => lab.daemon(node).ended));
+  },
+  startNode: async (lab, node) => {
+    await lab.startDaemon(node);
     await lab.settled(nodesOf(lab));
   },
   load: async (lab, text) => {
@@ -60,17 +76,28 @@ export const systole: Manager = {
   },
 };
 
-const pacemaker: Manager = {
+export const pacemaker: Manager = {
   name: 'Pacemaker',
   addressAgent: 'ocf:heartbeat:IPaddr2',
   processes: /corosync|pacemaker/u,
-  start: (lab) => new PacemakerCluster(lab).start(),
+  tools: '/usr/sbin',
+  start: (lab) => new PacemakerCluster(lab).start('lab', lab.isTwoNode),
+  stopNodes: (lab, nodes) => new PacemakerCluster(lab).stop(nodes),
+  startNode: async (lab, node) => {
+    const cluster = new PacemakerCluster(lab);
+    await cluster.startNode(node);
+    const isMember = async (): Promise<boolean> =>
+      /S_NOT_DC|S_IDLE/u.test((await lab.machine(node).tryRun(['crmadmin', '--status', node])).stdout);
+    await until(`${node} is a member`, isMember, 60_000, 500);
+    await cluster.idle();
+  },
   load: async (lab, text) => {
-    const cib = await lab.file('cluster.xml', firstCib);
-    const shell = join(root, 'node_modules', '.bin', 'systole');
+    const cluster = new PacemakerCluster(lab);
+    const cib = await lab.file('cluster.xml', await cluster.run(nodesOf(lab)[0] ?? '', 'cibadmin', '--query'));
+    const shell = join(programs, 'systole');
     await run(['env', `CIB_file=${cib}`, shell, 'configure', 'load', 'update', await lab.file('cluster.crm', text)]);
-    const sections = (await readFile(cib, 'utf8')).matchAll(/<(crm_config|resources|constraints)>.*<\/\1>/gsu);
-    await new PacemakerCluster(lab).configure(Object.fromEntries(sections.map(([xml, name = '']) => [name, xml])));
+    const [configuration = ''] = /<configuration>.*<\/configuration>/su.exec(await readFile(cib, 'utf8')) ?? [];
+    await cluster.configure({ configuration });
   },
   dc: async (lab) => (await lab.machine(nodesOf(lab)[0] ?? '').run('crmadmin', '--dc_lookup', '--quiet')).trim(),
   setParameter: async (lab, node, { resource, name, value }) => {
@@ -80,7 +107,7 @@ const pacemaker: Manager = {
   bringBack: async (lab, node) => {
     await lab.switchOn(node);
     const cluster = new PacemakerCluster(lab);
-    await cluster.start();
+    await pacemaker.start(lab);
     await cluster.idle();
   },
 };

@@ -67,7 +67,7 @@ export const installPacemaker = (): string =>
     'systemctl enable corosync pacemaker',
   ].join(' && ');
 
-export const corosyncConf = (lab: Lab, cluster = 'shop'): string => {
+export const corosyncConf = (lab: Lab, cluster = 'shop', isTwoNode = false): string => {
   const nodes = [...lab.machines.keys()].map(
     (name, index) => `  node {\n    name: ${name}\n    nodeid: ${index + 1}\n    ring0_addr: ${lab.address(name)}\n  }`,
   );
@@ -82,7 +82,7 @@ nodelist {
 ${nodes.join('\n')}
 }
 quorum {
-  provider: corosync_votequorum
+  provider: corosync_votequorum${isTwoNode ? '\n  two_node: 1' : ''}
 }
 logging {
   to_stderr: no
@@ -116,8 +116,8 @@ export class PacemakerCluster {
   }
 
   /** Starts Pacemaker on all machines, and resolves when all are online. */
-  async start(cluster?: string): Promise<void> {
-    const text = corosyncConf(this.#lab, cluster);
+  async start(cluster?: string, isTwoNode = false): Promise<void> {
+    const text = corosyncConf(this.#lab, cluster, isTwoNode);
     await Promise.all(this.#nodes.map((node) => this.#startOn(node, text)));
     const [first = ''] = this.#nodes;
     await until(
@@ -138,6 +138,12 @@ export class PacemakerCluster {
     const cib = '/var/lib/pacemaker/cib/cib.xml';
     await machine.tryRun(['tee', cib], { input: firstCib });
     await machine.run('chown', 'hacluster:haclient', cib);
+    await this.startNode(node);
+  }
+
+  /** Starts Corosync and Pacemaker on one machine, with its existing files. */
+  async startNode(node: string): Promise<void> {
+    const machine = this.#lab.machine(node);
     await machine.run('systemctl', 'start', 'corosync');
     const isUp = async (): Promise<boolean> =>
       (await machine.tryRun(['corosync-cmapctl', '-g', 'totem.version'])).code === 0;
@@ -145,11 +151,11 @@ export class PacemakerCluster {
     await machine.run('systemctl', 'start', 'pacemaker');
   }
 
-  /** Stops both on all machines, Pacemaker first so that it keeps quorum until it has finished. */
-  async stop(): Promise<void> {
+  /** Stops both on the given machines, Pacemaker first so that it keeps quorum until it has finished. */
+  async stop(nodes = this.#nodes): Promise<void> {
     for (const name of ['pacemaker', 'corosync']) {
       await Promise.all(
-        this.#nodes.map(async (node) => {
+        nodes.map(async (node) => {
           const machine = this.#lab.machine(node);
           await machine.run('systemctl', 'stop', name);
           const hasEnded = async (): Promise<boolean> =>

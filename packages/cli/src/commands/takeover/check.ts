@@ -10,6 +10,7 @@ import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
 import { checkCib } from '@systole/takeover/check-cib';
+import { runtimeDifferences } from '@systole/takeover/runtime-differences';
 import { type Answers, compareEngines, restless } from '@systole/takeover/compare-engines';
 import type { Head, TakeoverFinding } from '@systole/takeover/finding';
 import { planOf, questionsFor } from '@systole/takeover/questions';
@@ -42,7 +43,12 @@ const ownName = 'the local Pacemaker CIB';
 /** Checks a CIB in Pacemaker XML. */
 export async function findingsOf(context: Context, xml: string, name = ownName): Promise<readonly TakeoverFinding[]> {
   const { cib, notes } = readCibXml(xml, name);
-  return [...notes.map(noteFinding), ...checkCib(cib, Date.now()), ...(await engineFindings(context, xml, cib))];
+  return [
+    ...notes.map(noteFinding),
+    ...checkCib(cib, Date.now()),
+    ...runtimeDifferences(cib.configuration),
+    ...(await engineFindings(context, xml, cib)),
+  ];
 }
 
 const stopped: TakeoverFinding = {
