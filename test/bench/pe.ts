@@ -1,10 +1,11 @@
 /**
  * Measures the policy engine: `npm run bench -- pe [--quick] [--rows] [--cases web:16x1000:node-failed,…] [--alone]
- * [--runs N]`.
+ * [--runs N] [--versus] [--release COMMIT]`.
  *
  * Times are CPU milliseconds including garbage collection, because the host may be shared. The engine runs in a thread
  * with the same heap limits as in the daemon. The benchmark prints:
  *   - the rows of the manual, as minimum, median and maximum, compared with the peer (`pe/rows.ts`);
+ *   - time and memory as ratios to an earlier release and the peer (`pe/release.ts`); `--versus` prints only this;
  *   - each performance target with its measured time;
  *   - for every generator profile, the time from parsed input to transition and of a whole process,
  *     as ratios to the installed `crm_simulate` on the same file;
@@ -12,8 +13,8 @@
  *   - the whole scheduler suite in one process;
  *   - the startup time, from source and built.
  *
- * A full run takes about five minutes. `--quick` takes about forty seconds and omits the rows; `--rows` prints only the
- * rows, in about two minutes. `--alone` omits Pacemaker. Whole processes use the output of `npm run build`.
+ * A full run takes about eight minutes. `--quick` takes about forty seconds and omits the first two items;
+ * `--rows` prints only the rows, in about two minutes. `--alone` omits Pacemaker. Whole processes use the output of `npm run build`.
  */
 import { schedule } from '@systole/pe';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -24,6 +25,7 @@ import { parseArgs } from 'node:util';
 import { isMainThread, Worker, workerData } from 'node:worker_threads';
 import { policyHeap } from '../../packages/daemon/src/host/policy/policy.ts';
 import { median } from '../lab/figures.ts';
+import { releasedEngine } from '../support/released-engine.ts';
 import { shared } from '../support/repository.ts';
 import { type Case, fileFor, hasGenerator, nameOf, readCase } from './pe/cases.ts';
 import {
@@ -40,6 +42,7 @@ import {
   readCib,
   timed,
 } from './pe/measure.ts';
+import { measureRelease } from './pe/release.ts';
 import { measureRows } from './pe/rows.ts';
 import { figure, print, ratio } from './pe/table.ts';
 
@@ -48,6 +51,7 @@ interface Plan {
   readonly runs: number;
   readonly isQuick: boolean;
   readonly withPeer: boolean;
+  readonly release: string;
 }
 
 /** The performance targets: CPU time from parsed input to transition, after warm-up. */
@@ -64,6 +68,8 @@ const PEER_MAX_S = 10;
 
 const profiles = ['plain', 'groups', 'clones', 'promotable', 'web', 'chain', 'sap-like'];
 const states = ['fresh', 'node-failed'];
+
+const releaseCases = [...aims.map(({ name }) => name), ...profiles.map((profile) => `${profile}:16x200:node-failed`)];
 
 /** The maximum growth exponents in the number of resources and of nodes. */
 const EXPONENT_MAX = { resources: 1.1, nodes: 1.2 };
@@ -82,6 +88,8 @@ function measure(args: readonly string[]): void {
     options: {
       quick: { type: 'boolean', default: false },
       rows: { type: 'boolean', default: false },
+      versus: { type: 'boolean', default: false },
+      release: { type: 'string', default: releasedEngine },
       cases: { type: 'string' },
       runs: { type: 'string', default: '5' },
       alone: { type: 'boolean', default: false },
@@ -91,12 +99,14 @@ function measure(args: readonly string[]): void {
   const plan: Plan = {
     folder,
     runs: Number(values.runs),
+    release: values.release,
     isQuick: values.quick,
     withPeer: hasPeer && !values.alone,
   };
   try {
     describeConditions(plan);
     if (values.rows) measureRows(plan);
+    else if (values.versus) measureRelease(plan, values.cases?.split(',') ?? releaseCases);
     else if (values.cases === undefined) everything(plan);
     else compare(plan, 'the requested cases', values.cases.split(',').map(readCase));
   } finally {
@@ -107,6 +117,7 @@ function measure(args: readonly string[]): void {
 function everything(plan: Plan): void {
   const resources = plan.isQuick ? 100 : 200;
   if (!plan.isQuick) measureRows(plan);
+  if (!plan.isQuick) measureRelease(plan, releaseCases);
   measureAims(plan);
   compare(
     plan,

@@ -90,7 +90,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   status: ['.', 'resilience', 'standby'],
   simulator: [
     '.',
-    'laws',
+    'laws plan-check',
     'world',
     'operators',
     'world/daemons',

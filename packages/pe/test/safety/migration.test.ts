@@ -1,0 +1,59 @@
+/** A live migration never leaves a copy unaccounted for, and is not attempted when it is likely to fail. */
+import { copiedMachineAttribute, digestOf } from '@systole/cib';
+import { expect, test } from 'vitest';
+import { basics, execute, next, running } from '../support/running.ts';
+
+const vm = 'primitive vm ocf:test:vm params size=1 meta allow-migrate=true failure-timeout=1h';
+const toN2 = 'location moved vm inf: n2';
+const coldMove = ['start vm n2', 'stop vm n1'];
+
+test('after a failed migration, a resource is stopped and started until the failure expires', () => {
+  const cluster = running(vm).configure(toN2).setAttribute('n3', 'fail-count-vm#migrate_to_0', '1');
+  cluster.setAttribute('n3', 'last-failure-vm#migrate_to_0', String(cluster.now / 1000));
+  expect(next(cluster).changes).toEqual(coldMove);
+  cluster.now += 7_200_000;
+  expect(next(cluster).changes).toContain('migrate_to vm n1');
+});
+
+test('nothing migrates to a node that may be a copy of another machine', () => {
+  expect(next(running(vm).configure(toN2).setAttribute('n2', copiedMachineAttribute, 'true')).changes).toEqual(
+    coldMove,
+  );
+});
+
+test('changed parameters are reloaded before the migration', () => {
+  const cluster = running(vm).editRecords('n1', 'vm', () => ({ forceRestart: ' disk ', restartDigest: digestOf({}) }));
+  cluster.replace(basics + vm.replace('size=1', 'size=2')).configure(toN2);
+  expect(next(cluster).isBefore('reload-agent vm n1', 'migrate_to vm n1')).toBe(true);
+});
+
+test('a node is probed for resources that may have migrated to it before it shuts down', () => {
+  const cluster = running(vm).erase('n2').setAttribute('n2', 'shutdown', '1');
+  expect(next(cluster).isBefore('monitor vm n2', 'shutdown n2')).toBe(true);
+});
+
+test('after a failed migration, the stop on the source does not replace the stop on the target', () => {
+  const cluster = running(vm).configure(toN2);
+  cluster.complete(next(cluster).find('migrate_to vm n1'), 1);
+  execute(cluster, 'stop vm n1').setAttribute('n2', 'standby', 'on');
+  expect(next(cluster).isBefore('stop vm n2', 'start vm n1')).toBe(true);
+});
+
+test('a pending stop on the source does not complete a migration', () => {
+  const cluster = execute(running(vm).configure(toN2), 'migrate_to vm n1', 'migrate_from vm n2');
+  expect(next(cluster.begin(next(cluster).find('stop vm n1'))).changes).toEqual(['stop vm n1']);
+});
+
+test('without quorum, a resource that may have reached a lost node is not restarted', () => {
+  const cluster = running(`${vm}\nproperty no-quorum-policy=freeze`).configure(toN2);
+  execute(cluster, 'migrate_to vm n1').inject({ nodesFailed: ['n2', 'n3'], hasQuorum: false });
+  expect(next(cluster).changes).toEqual(['stop vm n1']);
+});
+
+test('a remote node that may have received a resource stops it before it starts again', () => {
+  const cluster = running(`${vm}\nlocation home vm 1: n1\nprimitive r1 ocf:pacemaker:remote`).configure(
+    'location moved vm inf: r1',
+  );
+  cluster.complete(next(cluster).find('migrate_to vm n1'), 1).configure('delete moved');
+  expect(next(cluster).isBefore('stop vm r1', 'start vm n1')).toBe(true);
+});

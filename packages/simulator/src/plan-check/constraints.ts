@@ -1,0 +1,126 @@
+/**
+ * Checks groups, and the mandatory constraints that name their resources directly. Sets, tags, rules, tickets and the
+ * constraints of bundles and unique clones are not checked.
+ */
+import { allPrimitives, type Colocation, type Group, INFINITY, type Location, type Order } from '@systole/cib';
+import type { TransitionAction } from '@systole/pe';
+import { describeAction } from './action-graph.ts';
+import { type CheckedPlan, hostsOf, isInFlight } from './copies.ts';
+import { isSet } from './recorded-cluster.ts';
+
+export function* checkConstraints(plan: CheckedPlan, checksOrder: boolean): Iterable<string> {
+  const groups = [...plan.resources.values()].filter((resource) => resource.kind === 'group');
+  for (const constraint of [...plan.configuration.constraints, ...groups.flatMap((group) => impliedBy(plan, group))]) {
+    if (constraint.lifetime !== undefined) continue;
+    const violations = [
+      ...(constraint.kind === 'location' ? againstLocation(plan, constraint) : []),
+      ...(constraint.kind === 'colocation' ? againstColocation(plan, constraint) : []),
+      ...(constraint.kind === 'order' && checksOrder ? againstOrder(plan, constraint) : []),
+    ];
+    for (const action of violations) yield `${describeAction(action)} violates ${constraint.kind} ${constraint.id}`;
+  }
+}
+
+const impliedBy = ({ services }: CheckedPlan, { id, members }: Group): readonly (Order | Colocation)[] =>
+  members.flatMap(({ id: then }, index) => {
+    const first = members[index - 1]?.id;
+    const has = (name: string): boolean => isSet(services.get(then)?.meta.get(name) ?? 'true');
+    if (first === undefined || !has('ordered') || !has('collocated')) return [];
+    return [
+      { kind: 'order', id, first, then },
+      { kind: 'colocation', id, score: INFINITY, primary: first, dependent: then },
+    ] as const;
+  });
+
+function primitivesOf({ resources, services }: CheckedPlan, id = ''): readonly string[] {
+  const resource = resources.get(id);
+  return resource === undefined || resource.kind === 'bundle'
+    ? []
+    : allPrimitives([resource])
+        .map((one) => one.id)
+        .filter((one) => services.get(one)?.isNumbered === false);
+}
+
+const actionsOf = (
+  plan: CheckedPlan,
+  id: string | undefined,
+  ...operations: readonly string[]
+): readonly TransitionAction[] =>
+  primitivesOf(plan, id)
+    .flatMap((one) => operations.flatMap((operation) => plan.graph.find(one, operation)))
+    .filter((action) => !isInFlight(plan, action) || plan.graph.find(action.resource ?? '', 'stop').length > 0);
+
+const arrivalsOf = (plan: CheckedPlan, id: string | undefined, role?: string): readonly TransitionAction[] =>
+  role === 'Promoted' ? actionsOf(plan, id, 'promote') : actionsOf(plan, id, 'start', 'migrate_from');
+
+/** The nodes on which a primitive, or any instance of it, may be active after the transition. */
+function finalNodes(plan: CheckedPlan, id: string): readonly (string | undefined)[] {
+  const { graph } = plan;
+  const staying = hostsOf(plan, id).filter(
+    ({ name }) => graph.find(id, 'stop', name).length + graph.fencingOf(name).length === 0,
+  );
+  return [...staying.map(({ name }) => name), ...arrivalsOf(plan, id).map(({ node }) => node)];
+}
+
+/** With `on-fail=ignore` or `block`, a resource counts as running although its monitor has found it stopped. */
+const requiredOf = (plan: CheckedPlan, id: string | undefined): readonly string[] =>
+  primitivesOf(plan, id).filter((one) =>
+    plan.services.get(one)?.primitive.operations.list.every(({ onFail }) => onFail !== 'ignore' && onFail !== 'block'),
+  );
+
+const againstLocation = (
+  plan: CheckedPlan,
+  { resource, node, role, score = 0 }: Location,
+): readonly TransitionAction[] =>
+  score > -INFINITY ? [] : arrivalsOf(plan, resource, role).filter((action) => action.node === node);
+
+function againstColocation(plan: CheckedPlan, colocation: Colocation): readonly TransitionAction[] {
+  const {
+    score = 0,
+    dependent,
+    dependentRole = 'Started',
+    primary,
+    primaryRole = 'Started',
+    nodeAttribute,
+  } = colocation;
+  if (Math.abs(score) < INFINITY || nodeAttribute !== undefined || dependentRole === 'Unpromoted') return [];
+  const arrivals = arrivalsOf(plan, dependent, dependentRole);
+  const primaryId = requiredOf(plan, primary).at(score > 0 ? -1 : 0);
+  if (arrivals.length === 0 || primaryId === undefined || (score < 0 && primaryRole !== 'Started')) return [];
+  const nodes = finalNodes(plan, primaryId);
+  return arrivals.filter(({ node }) => nodes.includes(node) !== score > 0);
+}
+
+const inverse = { start: 'stop', stop: 'start', promote: 'demote', demote: 'promote' } as const;
+
+function againstOrder(plan: CheckedPlan, order: Order): readonly TransitionAction[] {
+  const {
+    first,
+    then,
+    firstAction = 'start',
+    thenAction = firstAction,
+    orderKind = 'Mandatory',
+    score,
+    symmetrical,
+  } = order;
+  if (orderKind !== 'Mandatory' || score === 0) return [];
+  // Between clones, only the instances on the same node must wait for each other.
+  const isPerNode = [first, then].every(
+    (id) => plan.services.get(primitivesOf(plan, id)[0] ?? '')?.top.kind === 'clone',
+  );
+  const premature = (earlier: readonly TransitionAction[], later: readonly TransitionAction[]) =>
+    later.filter((action) =>
+      earlier.some((one) => (!isPerNode || one.node === action.node) && !plan.graph.waitsForAny(action, [one])),
+    );
+  const dependents = actionsOf(plan, then, thenAction);
+  const isMissing =
+    firstAction === 'start' &&
+    thenAction === 'start' &&
+    requiredOf(plan, first).some((id) => finalNodes(plan, id).length === 0);
+  return [
+    ...(isMissing ? dependents : premature(actionsOf(plan, first, firstAction), dependents)),
+    ...(symmetrical === false
+      ? []
+      : premature(actionsOf(plan, then, inverse[thenAction]), actionsOf(plan, first, inverse[firstAction]))),
+  ];
+}

@@ -1,0 +1,42 @@
+/** Loads the policy engine of an earlier release, for comparisons with the current one. */
+import type * as pe from '@systole/pe';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import process from 'node:process';
+import { pathToFileURL } from 'node:url';
+import { root } from './repository.ts';
+
+export type Engine = Pick<typeof pe, 'schedule' | 'applyTransition' | 'inject'>;
+
+/** The commit of release 0.4.0. */
+export const releasedEngine = 'e982bc9e';
+
+/** The engine gets its own versions of the packages that it imports, and this checkout's third-party modules. */
+const extract = `
+git -C "$1" archive --output "$3/source.tar" "$2" packages/pe packages/cib packages/kernel
+cd "$3"
+tar -xf source.tar
+ln -s "$1/node_modules" node_modules
+ln -s "$1/packages/cib/node_modules" packages/cib/node_modules
+mkdir -p packages/node_modules/@systole
+ln -s ../../cib ../../kernel packages/node_modules/@systole
+`;
+
+/** The path of an engine's module. A commit is extracted from the Git history into a directory that is removed on exit. */
+export function engineModule(commitOrPath: string): string {
+  if (/\.m?[jt]s$/u.test(commitOrPath)) return commitOrPath;
+  const directory = mkdtempSync(join(tmpdir(), 'systole-engine-'));
+  process.once('exit', () => rmSync(directory, { recursive: true }));
+  try {
+    execFileSync('sh', ['-ec', extract, 'sh', root, commitOrPath, directory]);
+  } catch (error) {
+    throw new Error(`Cannot extract commit ${commitOrPath}. In a shallow clone, run: git fetch --unshallow`, {
+      cause: error,
+    });
+  }
+  return join(directory, 'packages/pe/src/index.ts');
+}
+
+export const loadEngine = async (path: string): Promise<Engine> => (await import(pathToFileURL(path).href)) as Engine;
