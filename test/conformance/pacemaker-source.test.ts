@@ -13,8 +13,8 @@ import { expect, test } from 'vitest';
 
 const source = process.env['PACEMAKER_SOURCE'];
 
-/** The share of the 854 cases in Pacemaker's commit 0a519a6e that must agree. This is a target, not a measurement. */
-const agreeingShareMin = 0.95;
+/** How many of the 854 cases in Pacemaker's commit 0a519a6e must agree. It may only be raised. */
+const agreeingMin = 833;
 
 /** The cases without an `execution-date` run at this time, except for those for which Pacemaker's runner sets one. */
 const defaultTime = '2026-07-01T00:00:00Z';
@@ -62,5 +62,5 @@ test("the policy engine plans the same actions as in Pacemaker's regression suit
   });
   const agreeing = names.length - differing.length;
   process.stdout.write(`${agreeing} of ${names.length} cases agree. These differ: ${differing.join(' ')}\n`);
-  expect(agreeing / names.length).toBeGreaterThanOrEqual(agreeingShareMin);
+  expect(agreeing).toBeGreaterThanOrEqual(agreeingMin);
 });

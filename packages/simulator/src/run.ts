@@ -100,7 +100,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     schedule: (cib, at) => {
       const outcome = subject.schedule(cib, at);
       const [unsafe] = outcome.type === 'transition' ? checkPlan(cib, outcome) : [];
-      if (unsafe !== undefined) broken('S60', `the policy engine made an unsafe plan: ${unsafe}`);
+      if (unsafe !== undefined) broken('S70', `the policy engine made an unsafe plan: ${unsafe}`);
       return outcome;
     },
     see,
