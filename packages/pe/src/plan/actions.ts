@@ -1,0 +1,124 @@
+/** Turns steps into the actions that the transition engine executes. */
+import { INFINITY } from '@systole/cib';
+import { defined } from '@systole/kernel';
+import type { TransitionAction } from '../graph/transition.ts';
+import { cloneOf, type ClusterState, type Node } from '../observe/cluster-state.ts';
+import { agentAction, cancelAction, clusterAction } from '../operations/agent-action.ts';
+import { fenceAction } from '../operations/fencing.ts';
+import { participles } from './cause.ts';
+import type { Decisions } from './decide/outcomes.ts';
+import { usesOldConnection } from './sequence/remote-nodes.ts';
+import type { Steps } from './steps/list-steps.ts';
+import { fenceOperation } from './steps/node-steps.ts';
+import type { NodeStep, ResourceStep, Step } from './steps/step.ts';
+import { verbs } from './verbs.ts';
+
+const empty = {};
+
+/** Its priority lets it complete after an abort, so that it never withholds the notifications about finished operations. */
+const pseudoAction = (operation: string, key: string): TransitionAction => ({
+  kind: 'pseudo',
+  operation,
+  key,
+  priority: INFINITY,
+  parameters: empty,
+  meta: empty,
+});
+
+export function actionOf(decisions: Decisions, steps: Steps, step: Step): TransitionAction {
+  if (step.task === 'barrier') return pseudoAction('barrier', step.name);
+  if (step.instance === undefined) return nodeAction(decisions, step);
+  if (step.isImplied !== true) return resourceAction(decisions, steps, step);
+  return pseudoAction(step.task, `${step.instance.historyId}_${step.task}_0`);
+}
+
+function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
+  const { task, node, reason } = step;
+  if (task === 'shutdown') {
+    const common = { node: node.name, nodeId: node.id, downed: [node.id], parameters: empty, reason };
+    return {
+      kind: 'cluster',
+      operation: 'do_shutdown',
+      key: `do_shutdown-${node.name}`,
+      meta: { op_no_wait: 'true' },
+      ...common,
+    };
+  }
+  const action = { ...fenceAction(decisions.state, node, fenceOperation(decisions, step)), reason };
+  if (task === 'unfence') return action;
+  const guests = node.running.flatMap(({ launched }) => launched.flatMap(({ connectedNode }) => connectedNode ?? []));
+  return {
+    ...action,
+    downed: [node, ...guests].map(({ id }) => id),
+    ...(node.kind === 'guest' && { isImplied: true }),
+  };
+}
+
+function plainAction(
+  { state, targetOf }: Decisions,
+  { task, instance, node, recurring }: ResourceStep,
+): TransitionAction {
+  if (task === 'clear_failcount' || task === 'lrm_delete') return clusterAction(state, targetOf, instance, task, node);
+  if (recurring === undefined) return agentAction(state, targetOf, instance, task === 'probe' ? 'monitor' : task, node);
+  return task === 'cancel'
+    ? cancelAction(state, targetOf, instance, node, recurring)
+    : agentAction(state, targetOf, instance, recurring.name, node, recurring.intervalMs);
+}
+
+function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep): TransitionAction {
+  const { task, instance, node, reason, notice } = step;
+  const { migratesFrom, target } = decisions.outcomeOf(instance);
+  const { connectedNode, lock } = instance;
+  const action: { -readonly [Key in keyof TransitionAction]: TransitionAction[Key] } = plainAction(decisions, step);
+  action.reason = reason;
+  const relay = relayOf(decisions, step);
+  if (relay !== undefined) action.via = relay.name;
+  if (instance.priority > 0) action.priority = instance.priority;
+  if (lock?.node === node && (task === 'stop' || !node.isShutdown)) action.shutdownLock = lock.since;
+  if (task === 'stop' && connectedNode !== undefined && migratesFrom === undefined) action.downed = [connectedNode.id];
+  if (task === 'migrate_to' || task === 'migrate_from')
+    return { ...action, ...defined({ source: migratesFrom?.name, target: target?.name }) };
+  const variables = steps.notificationVariables.get(cloneOf(instance));
+  if (notice !== undefined) return notification(action, notice, variables);
+  if (variables !== undefined && verbs.some((verb) => verb === task)) action.meta = { ...action.meta, ...variables };
+  return action;
+}
+
+function notification(
+  action: TransitionAction,
+  { timing, verb }: NonNullable<ResourceStep['notice']>,
+  variables: TransitionAction['meta'] | undefined,
+): TransitionAction {
+  const keyOf = (key: string): string => key.replace(/notify_0$/, `${timing}_notify_${verb}_0`);
+  const completion = verb === 'start' ? 'running' : participles[verb];
+  return {
+    ...action,
+    key: keyOf(action.key),
+    ...(action.instanceKey !== undefined && { instanceKey: keyOf(action.instanceKey) }),
+    ...(timing === 'post' && { priority: INFINITY }),
+    meta: {
+      ...action.meta,
+      ...variables,
+      notify_type: timing,
+      notify_operation: verb,
+      notify_key_type: timing,
+      notify_key_operation: timing === 'pre' ? verb : completion,
+    },
+  };
+}
+
+/** The member that holds the connection to the step's node when the step runs. */
+function relayOf(decisions: Decisions, step: ResourceStep): Node | undefined {
+  const { connection } = step.node;
+  if (connection === undefined) return undefined;
+  const [before, after] = [connection.activeNodes[0], decisions.targetOf(connection)];
+  return usesOldConnection(decisions, step) ? (before ?? after) : (after ?? before);
+}
+
+/** Remote nodes have no copy of the CIB, so they must be sent their maintenance state when it changes. */
+export function maintenanceActions({ nodes }: ClusterState): readonly TransitionAction[] {
+  const changed = nodes.filter((node) => node.kind !== 'member' && node.isMaintenance !== node.wasInMaintenance);
+  if (changed.length === 0) return [];
+  const maintenance = Object.fromEntries(changed.map(({ id, isMaintenance }) => [id, isMaintenance]));
+  return [{ ...pseudoAction('maintenance_nodes', 'maintenance_nodes'), maintenance }];
+}

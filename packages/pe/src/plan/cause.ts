@@ -1,0 +1,51 @@
+/** Why an operation is needed or impossible, as data, and the wording that operators see. */
+import type { Action } from '@systole/cib';
+import type { Instance, Node } from '../observe/cluster-state.ts';
+
+const texts = {
+  placement: 'it was placed there',
+  unplaced: 'no node is eligible to run it',
+  disabled: 'it is disabled',
+  removed: 'it is no longer configured',
+  unpromoted: 'it was not chosen for the promoted role',
+  failure: 'it failed there',
+  duplicate: 'it is active on several nodes',
+  interruptedMigration: 'its live migration was interrupted',
+  definition: 'its definition has changed',
+  quorum: 'this partition has no quorum',
+  unmanaged: 'it is not managed',
+  blocked: 'it is blocked',
+} as const;
+
+export type Cause =
+  | { readonly type: keyof typeof texts }
+  | { readonly type: 'unreachable' | 'unprobed' | 'unfencing' | 'fencing'; readonly node: Node }
+  /** Another resource performs an operation (`follows`), or cannot perform it (`lacks`). */
+  | { readonly type: 'follows' | 'lacks'; readonly other: Instance; readonly verb: Action };
+
+export const participles: Readonly<Record<Action, string>> = {
+  start: 'started',
+  stop: 'stopped',
+  promote: 'promoted',
+  demote: 'demoted',
+};
+
+/** A clause that can follow "because". */
+export function describeCause(cause: Cause): string {
+  switch (cause.type) {
+    case 'unreachable':
+      return `${cause.node.name} is ${cause.node.isUnclean ? 'unclean and cannot be fenced' : 'not available'}`;
+    case 'unprobed':
+      return `its state on ${cause.node.name} is unknown`;
+    case 'unfencing':
+      return `${cause.node.name} must be unfenced`;
+    case 'fencing':
+      return `${cause.node.name} must be fenced`;
+    case 'follows':
+      return `it depends on ${cause.other.id}, which is being ${participles[cause.verb]}`;
+    case 'lacks':
+      return `${cause.other.id} cannot be ${participles[cause.verb]}`;
+    default:
+      return texts[cause.type];
+  }
+}

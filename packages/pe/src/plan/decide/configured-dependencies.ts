@@ -1,0 +1,91 @@
+/** The dependencies that order and colocation constraints create. */
+import { type Action, INFINITY } from '@systole/cib';
+import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
+import { type Instance, type Node, primitivesOf } from '../../observe/cluster-state.ts';
+import type { Situation } from '../situation.ts';
+import { isActivation } from '../verbs.ts';
+import { type Dependency, dependency, type Strength } from './dependency.ts';
+
+export function configuredDependencies(situation: Situation): readonly Dependency[] {
+  const { orders, colocations } = situation.constraints;
+  return [
+    ...orders.filter((order) => !isInsideOut(situation, order)).flatMap((order) => fromOrder(situation, order)),
+    ...colocations.filter(({ score }) => score >= INFINITY).map(fromColocation),
+  ];
+}
+
+/** A resource in a guest cannot start before the guest's own machine, or stop after it. */
+function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAction }: OrderRelation): boolean {
+  if (first.length !== 1 || then.length !== 1 || firstAction !== thenAction) return false;
+  const [inner, outer] = isActivation(firstAction) ? [first[0], then[0]] : [then[0], first[0]];
+  if (inner?.kind !== 'primitive') return false;
+  const node = isActivation(firstAction) ? targetOf(inner) : inner.activeNodes[0];
+  return node?.connection?.launcher === outer;
+}
+
+function strengthOf({ kind, isSymmetric, isInverse, quorum }: OrderRelation): Strength {
+  if (kind !== 'mandatory') return 'none';
+  if (!isSymmetric || isInverse) return 'precondition';
+  return quorum === undefined ? 'lifetime' : 'presence';
+}
+
+export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
+
+const isInterleaved = (instance: Instance): boolean =>
+  instance.kind === 'clone'
+    ? instance.isInterleaved
+    : instance.kind === 'bundle' && instance.meta.get('interleave') === 'true';
+
+function fromOrder(situation: Situation, order: OrderRelation): readonly Dependency[] {
+  const { first, firstAction, then, thenAction, quorum, isInverse } = order;
+  const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
+  if (whole.strength === 'none' || quorum !== undefined || !(isInverse ? first : then).some(isInterleaved))
+    return [whole];
+  // Interleaving narrows what an instance requires to its own node. The clones are still ordered as a whole.
+  const requirements = first.flatMap((one) =>
+    then.flatMap((other) => {
+      const pair = dependency([one, firstAction], [other, thenAction], whole.strength);
+      const isPerNode = isReplicated(one) && isReplicated(other) && isInterleaved(isInverse ? one : other);
+      return isPerNode ? perNode(situation, pair, one, other) : [pair];
+    }),
+  );
+  return [{ ...whole, strength: 'none' }, ...requirements];
+}
+
+function perNode(situation: Situation, pair: Dependency, first: Instance, then: Instance): readonly Dependency[] {
+  const { firstVerb, thenVerb } = pair;
+  const partners = Map.groupBy(unitsOf(first, firstVerb), (unit) => hostOf(situation, unit, firstVerb));
+  return unitsOf(then, thenVerb).flatMap((unit): readonly Dependency[] => {
+    const host = hostOf(situation, unit, thenVerb);
+    if (host === undefined) return [];
+    const local = partners.get(host);
+    if (local !== undefined) return [{ ...pair, first: local, then: [unit], quorum: 1 }];
+    // No partner runs on that node, which is expressed as a quorum that cannot be reached.
+    return isActivation(firstVerb) ? [{ ...pair, first: [first], then: [unit], quorum: Infinity }] : [];
+  });
+}
+
+/** The parts of a clone or bundle that perform an operation independently of each other. */
+export function unitsOf(parent: Instance, verb: Action): readonly Instance[] {
+  if (parent.kind !== 'bundle') return parent.children;
+  const changesRole = verb === 'promote' || verb === 'demote';
+  return parent.replicas.map(({ container, child }) => (changesRole ? (child ?? container) : container));
+}
+
+/** The node on which a unit would perform an operation. A bundled primitive counts as being on its container's node. */
+export function hostOf({ targetOf }: Situation, unit: Instance, verb: Action): Node | undefined {
+  for (const primitive of primitivesOf(unit)) {
+    const outer = primitive.replica?.container ?? primitive;
+    const host = isActivation(verb) ? targetOf(outer) : outer.activeNodes[0];
+    if (host !== undefined) return host;
+  }
+  return undefined;
+}
+
+const verbFor = (role: RoleFilter): Action => (role === 'Promoted' ? 'promote' : 'start');
+
+/** Placement has put the two together. That is worthless if no part of the primary can actually start. */
+function fromColocation({ primary, primaryRole, dependent, dependentRole }: ColocationRelation): Dependency {
+  const parts = primary.kind === 'group' ? primary.children : primary;
+  return { ...dependency([parts, verbFor(primaryRole)], [dependent, verbFor(dependentRole)], 'presence'), quorum: 1 };
+}

@@ -1,0 +1,167 @@
+/**
+ * Follows the intents and obstacles through the dependencies, to find everything that must stop or restart and
+ * everything that cannot happen.
+ *
+ * Two facts can be derived about an operation: that it is *needed*, and that it is *prevented*. An operation with both
+ * is *unmet*. Facts are only ever added, each with its cause, so the work is linear and cycles are harmless.
+ */
+import type { Action } from '@systole/cib';
+import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import type { Cause } from '../cause.ts';
+import { lineage } from '../lists.ts';
+import type { Situation } from '../situation.ts';
+import { isActivation, opposite, type VerbTable, verbTable } from '../verbs.ts';
+import { hostOf, isReplicated, unitsOf } from './configured-dependencies.ts';
+import type { Dependencies, Dependency } from './dependency.ts';
+import type { Intent } from './intents.ts';
+import type { Obstacle } from './obstacles.ts';
+
+export interface Consequences {
+  readonly needed: VerbTable<Cause>;
+  readonly prevented: VerbTable<Cause>;
+}
+
+interface Premises {
+  readonly situation: Situation;
+  readonly intents: ReadonlyMap<Instance, Intent>;
+  readonly obstacles: readonly Obstacle[];
+  readonly dependencies: Dependencies;
+}
+
+export const deriveConsequences = (premises: Premises): Consequences => new Derivation(premises).run();
+
+/** The operation of the same instance that cannot follow if this one is unmet. */
+const successor: Readonly<Partial<Record<Action, Action>>> = { demote: 'stop', stop: 'start', start: 'promote' };
+
+class Derivation {
+  readonly #premises: Premises;
+  readonly #needed = verbTable<Cause>();
+  readonly #prevented = verbTable<Cause>();
+  readonly #newlyNeeded: (readonly [PrimitiveInstance, Action])[] = [];
+  readonly #newlyUnmet: (readonly [Instance, Action])[] = [];
+  /** How many parts of a group, clone or bundle, and how many first operations of a dependency, are unmet. */
+  readonly #unmetParts = verbTable<number>();
+  readonly #unmetFirsts = new Map<Dependency, number>();
+  /** The nodes on which a resource is known to perform an operation. */
+  readonly #performedOn = verbTable<Set<Node | undefined>>();
+
+  constructor(premises: Premises) {
+    this.#premises = premises;
+  }
+
+  run(): Consequences {
+    const { intents, obstacles, dependencies } = this.#premises;
+    for (const { instance, need } of intents.values())
+      if (need !== undefined) this.#need(instance, need.verb, need.cause);
+    for (const obstacle of obstacles) this.#prevent(obstacle);
+    for (const one of dependencies.all)
+      if (one.first[0] !== undefined && (one.quorum ?? 0) > one.first.length) this.#breach(one, one.first[0]);
+    // Unmet operations go first, so that nothing is restarted for a start that is already known to be impossible.
+    this.#spreadUnmet();
+    for (const [instance, verb] of this.#newlyNeeded) {
+      if (!this.#prevented[verb].has(instance)) this.#restartDependents(instance, verb);
+      this.#spreadUnmet();
+    }
+    return { needed: this.#needed, prevented: this.#prevented };
+  }
+
+  #need(instance: PrimitiveInstance, verb: Action, cause: Cause): void {
+    if (this.#needed[verb].has(instance) || !isApplicable(instance, verb)) return;
+    this.#needed[verb].set(instance, cause);
+    this.#newlyNeeded.push([instance, verb]);
+    if (this.#prevented[verb].has(instance)) this.#newlyUnmet.push([instance, verb]);
+    // An instance leaves a role before it enters it again, and returns to it if it can.
+    this.#need(instance, opposite[verb], cause);
+    if (verb === 'start') this.#need(instance, 'promote', cause);
+  }
+
+  #prevent({ instance, verb, cause, evicts }: Obstacle): void {
+    if (!this.#prevented[verb].has(instance)) {
+      this.#prevented[verb].set(instance, cause);
+      if (this.#needed[verb].has(instance)) this.#newlyUnmet.push([instance, verb]);
+    }
+    // A live migration has the preconditions of both a stop and a start.
+    if (evicts || this.#mayMigrate(instance)) this.#need(instance, verb, cause);
+  }
+
+  #mayMigrate(instance: Instance): boolean {
+    return this.#premises.intents.get(instance)?.migratesFrom !== undefined;
+  }
+
+  #spreadUnmet(): void {
+    for (let next = this.#newlyUnmet.pop(); next !== undefined; next = this.#newlyUnmet.pop()) {
+      const [instance, verb] = next;
+      const cause = this.#prevented[verb].get(instance);
+      const later = successor[verb];
+      if (instance.kind === 'primitive' && cause !== undefined && later !== undefined)
+        this.#prevent({ instance, verb: later, cause, evicts: false });
+      this.#countUnmetPart(instance, verb);
+      for (const one of this.#premises.dependencies.after[verb].get(instance) ?? []) {
+        const tolerated = one.first.length - (one.quorum ?? one.first.length);
+        if (increment(this.#unmetFirsts, one) === tolerated + 1) this.#breach(one, instance);
+      }
+    }
+  }
+
+  /** One active instance is enough for a clone or bundle to be active. Everything else takes all parts. */
+  #countUnmetPart(part: Instance, verb: Action): void {
+    const { parent } = part;
+    if (parent === undefined) return;
+    const needsAll = !isReplicated(parent) || !isActivation(verb) || (part.kind === 'clone' && verb === 'promote');
+    if (!needsAll && parent.kind === 'bundle' && (part.kind !== 'primitive' || part.replica?.container !== part))
+      return;
+    const limit = needsAll ? 1 : unitsOf(parent, verb).length;
+    if (increment(this.#unmetParts[verb], parent) === limit) this.#newlyUnmet.push([parent, verb]);
+  }
+
+  #breach({ firstVerb, then, thenVerb, strength }: Dependency, other: Instance): void {
+    if (strength === 'none') return;
+    const cause: Cause = { type: 'lacks', other, verb: firstVerb };
+    const evicts = strength !== 'precondition' && isActivation(thenVerb);
+    for (const instance of then.flatMap(primitivesOf)) this.#prevent({ instance, verb: thenVerb, cause, evicts });
+  }
+
+  #restartDependents(primitive: PrimitiveInstance, verb: Action): void {
+    const host = hostOf(this.#premises.situation, primitive, verb);
+    for (const other of lineage(primitive)) {
+      const dependents = this.#premises.dependencies.after[verb].get(other);
+      if (dependents === undefined) continue;
+      const hosts = this.#performedOn[verb].get(other) ?? new Set();
+      if (hosts.has(host)) continue;
+      this.#performedOn[verb].set(other, hosts.add(host));
+      const cause: Cause = { type: 'follows', other, verb };
+      for (const { then, thenVerb, strength } of dependents) {
+        if (strength !== 'lifetime') continue;
+        for (const dependent of then)
+          for (const instance of this.#affected(other, verb, host, dependent)) this.#need(instance, thenVerb, cause);
+      }
+    }
+  }
+
+  /** The parts of `dependent` that are disrupted when `prerequisite` performs an operation on `host`. */
+  #affected(
+    prerequisite: Instance,
+    verb: Action,
+    host: Node | undefined,
+    dependent: Instance,
+  ): readonly PrimitiveInstance[] {
+    const usesLocalInstance = isReplicated(prerequisite) && !isReplicated(dependent);
+    return primitivesOf(dependent).filter((instance) => {
+      // A live migration needs its prerequisite on both nodes at once, but all stops of that precede all its starts.
+      if (this.#mayMigrate(instance))
+        return primitivesOf(prerequisite).some((one) => this.#needed[opposite[verb]].has(one));
+      return !usesLocalInstance || this.#premises.situation.targetOf(instance) === host;
+    });
+  }
+}
+
+function isApplicable({ copies, role, isPromotable }: PrimitiveInstance, verb: Action): boolean {
+  if (verb === 'stop') return copies.length > 0;
+  return verb === 'demote' ? role === 'Promoted' : verb === 'start' || isPromotable;
+}
+
+function increment<Key>(counts: Map<Key, number>, key: Key): number {
+  const count = (counts.get(key) ?? 0) + 1;
+  counts.set(key, count);
+  return count;
+}

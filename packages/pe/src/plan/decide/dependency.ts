@@ -1,0 +1,62 @@
+/** The one relation between resources that planning knows. Constraints, groups, bundles and guests all reduce to it. */
+import type { Action } from '@systole/cib';
+import type { Instance } from '../../observe/cluster-state.ts';
+import { append } from '../lists.ts';
+import { type VerbTable, verbTable } from '../verbs.ts';
+
+/** What the second operation of a dependency needs from the first. Each level includes the previous ones. */
+export type Strength =
+  /** Nothing. */
+  | 'none'
+  /** If the first is impossible, so is the second. A resource that is already running is left alone. */
+  | 'precondition'
+  /** If the first is impossible, the second is also undone. */
+  | 'presence'
+  /** If the first is performed, the second is repeated. */
+  | 'lifetime';
+
+/** How to treat an ordering that is part of a cycle. */
+export type Firmness =
+  /** Safety depends on it, so the actions are omitted rather than run out of order. */
+  | 'essential'
+  /** It is dropped, with an error for the operator. */
+  | 'configured'
+  /** It only avoids needless work or a temporary overlap, and is dropped silently. */
+  | 'advisory';
+
+export interface Dependency {
+  readonly first: readonly Instance[];
+  readonly firstVerb: Action;
+  readonly then: readonly Instance[];
+  readonly thenVerb: Action;
+  readonly strength: Strength;
+  /** Undefined if the dependency does not order the operations. */
+  readonly order: Firmness | undefined;
+  /** How many of `first` are enough; undefined if all are required. */
+  readonly quorum?: number | undefined;
+}
+
+type Side = readonly [Instance | readonly Instance[], Action];
+
+const listOf = ([subject]: Side): readonly Instance[] => ('kind' in subject ? [subject] : subject);
+
+export const dependency = (first: Side, then: Side, strength: Strength, order?: Firmness): Dependency => ({
+  first: listOf(first),
+  firstVerb: first[1],
+  then: listOf(then),
+  thenVerb: then[1],
+  strength,
+  order,
+});
+
+export interface Dependencies {
+  readonly all: readonly Dependency[];
+  /** By each of their first operations. */
+  readonly after: VerbTable<Dependency[]>;
+}
+
+export function indexDependencies(all: readonly Dependency[]): Dependencies {
+  const after = verbTable<Dependency[]>();
+  for (const one of all) for (const first of one.first) append(after[one.firstVerb], first, one);
+  return { all, after };
+}

@@ -1,0 +1,94 @@
+/** The dependencies that follow from the structure of groups, clones and bundles, and from remote and guest nodes. */
+import type { Action } from '@systole/cib';
+import type { GroupInstance, Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import { neighbors } from '../lists.ts';
+import { opposite } from '../verbs.ts';
+import { type Dependency, dependency, type Firmness } from './dependency.ts';
+import type { Survey } from './intents.ts';
+import { inactiveAmong } from './obstacles.ts';
+
+export function impliedDependencies(survey: Survey): readonly Dependency[] {
+  const { state, targetOf } = survey;
+  const residents = Map.groupBy(state.primitives, targetOf);
+  return [
+    ...state.instances.flatMap(ofStructure),
+    ...state.nodes.flatMap((node) => ofConnectedNode(survey, node, residents.get(node) ?? [])),
+  ];
+}
+
+/** `upper` runs on top of `lower`: it starts after it, stops before it, and restarts with it. */
+const stacked = (lower: Instance, upper: Instance, verb: Action, order: Firmness): readonly Dependency[] => [
+  dependency([lower, verb], [upper, verb], 'lifetime', order),
+  dependency([upper, opposite[verb]], [lower, opposite[verb]], 'precondition', order),
+];
+
+function ofStructure(instance: Instance): readonly Dependency[] {
+  switch (instance.kind) {
+    case 'primitive': {
+      const { launcher } = instance;
+      if (launcher === undefined) return [];
+      // Stopping a machine ends everything in it, so nothing inside can prevent that.
+      return [
+        dependency([launcher, 'start'], [instance, 'start'], 'lifetime', 'essential'),
+        dependency([instance, 'stop'], [launcher, 'stop'], 'none', 'essential'),
+      ];
+    }
+    case 'group':
+      return ofGroup(instance);
+    case 'clone':
+      // The promoted role is free only when its previous holder has given it up.
+      return instance.isPromotable ? [dependency([instance, 'demote'], [instance, 'promote'], 'precondition')] : [];
+    case 'bundle':
+      return instance.replicas.flatMap(({ ip, container }) =>
+        ip === undefined ? [] : stacked(ip, container, 'start', 'essential'),
+      );
+  }
+}
+
+function ofGroup({ children, isOrdered, isColocated, isPromotable }: GroupInstance): readonly Dependency[] {
+  const found: Dependency[] = [];
+  for (const [lower, upper] of neighbors(children)) {
+    if (!isOrdered) {
+      if (isColocated) found.push(dependency([lower, 'start'], [upper, 'start'], 'presence'));
+      continue;
+    }
+    found.push(...stacked(lower, upper, 'start', 'configured'));
+    if (isPromotable) found.push(...stacked(lower, upper, 'promote', 'configured'));
+    // A member that runs without its predecessor must stop, so that the two can start in order.
+    if (lower.copies.length === 0 && upper.copies.length > 0)
+      found.push(dependency([upper, 'stop'], [lower, 'start'], 'precondition', 'configured'));
+  }
+  return found;
+}
+
+/** `residents` are the instances that should run on the node. `sequence/remote-nodes.ts` orders their operations. */
+function ofConnectedNode(survey: Survey, node: Node, residents: readonly PrimitiveInstance[]): readonly Dependency[] {
+  const { connection, running } = node;
+  if (connection === undefined) return [];
+  const { launcher } = connection;
+  const found = [dependency([connection, 'start'], [residents, 'start'], 'presence')];
+  if (launcher !== undefined) found.push(dependency([launcher, 'start'], [residents, 'start'], 'lifetime'));
+  if (survey.accessOf(node).type === 'connecting')
+    for (const verb of ['stop', 'demote'] as const)
+      found.push(dependency([connection, 'start'], [running, verb], 'precondition'));
+  const proof = proofOfAbsence(survey, node, connection);
+  if (proof !== undefined)
+    found.push(dependency(proof, [inactiveAmong(survey.unknowns.get(node) ?? []), 'start'], 'precondition'));
+  return found;
+}
+
+/** The operation without which the cluster cannot rule out that a disconnected node runs an unprobed resource. */
+function proofOfAbsence(
+  survey: Survey,
+  node: Node,
+  connection: PrimitiveInstance,
+): readonly [Instance, Action] | undefined {
+  const { type } = survey.accessOf(node);
+  const { launcher } = connection;
+  if (type === 'ready' || type === 'fenced') return undefined;
+  if (launcher === undefined) return type === 'connecting' ? [connection, 'start'] : undefined;
+  if (launcher.copies.length === 0) return undefined;
+  return survey.manages(launcher) && survey.targetOf(launcher) === undefined
+    ? [launcher, 'stop']
+    : [connection, 'start'];
+}

@@ -1,0 +1,106 @@
+/** Compares each instance's observed state with its desired state, without regard to other resources. */
+import { type Action, copiedMachineAttribute } from '@systole/cib';
+import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import { definitionChange } from '../../operations/changes.ts';
+import type { Cause } from '../cause.ts';
+import type { Situation } from '../situation.ts';
+import type { AccessOf } from './node-access.ts';
+import { awaitsUnfencing } from './unfencing.ts';
+import type { Unknowns } from './unknowns.ts';
+
+/** The situation, with the decisions about nodes. */
+export interface Survey extends Situation {
+  readonly accessOf: AccessOf;
+  readonly unknowns: Unknowns;
+  readonly unfencing: ReadonlyMap<Node, string>;
+}
+
+export interface Intent {
+  readonly instance: PrimitiveInstance;
+  readonly target: Node | undefined;
+  readonly wantsPromotion: boolean;
+  /** The operation that the instance needs for its own sake. For an active instance, a start implies a stop. */
+  readonly need: { readonly verb: Action; readonly cause: Cause } | undefined;
+  /** The node from which the instance migrates live, unless a dependency forces it to stop. */
+  readonly migratesFrom: Node | undefined;
+  /** With `multiple-active=stop_unexpected`, the copy that keeps running while the others stop. */
+  readonly survivor: Copy | undefined;
+  readonly needsReload: boolean;
+}
+
+export function intentOf(survey: Survey, instance: PrimitiveInstance): Intent {
+  const target = survey.targetOf(instance);
+  const unchanged: Intent = {
+    instance,
+    target,
+    wantsPromotion: target !== undefined && survey.roleOf(instance) === 'Promoted',
+    need: undefined,
+    migratesFrom: undefined,
+    survivor: undefined,
+    needsReload: false,
+  };
+  if (!survey.manages(instance)) return unchanged;
+  if (target === undefined) return { ...unchanged, need: { verb: 'stop', cause: whyUnplaced(instance) } };
+  if (instance.copies.length === 0) return { ...unchanged, need: { verb: 'start', cause: { type: 'placement' } } };
+  return { ...unchanged, ...changeOfActive(survey, unchanged, target) };
+}
+
+export function whyUnplaced({ isRemoved, targetRole, isManaged }: PrimitiveInstance): Cause {
+  if (isRemoved) return { type: 'removed' };
+  if (targetRole === 'Stopped') return { type: 'disabled' };
+  return { type: isManaged ? 'unplaced' : 'unmanaged' };
+}
+
+function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<Intent> {
+  const { instance } = intent;
+  const { copies, migration } = instance;
+  const defects = copies.map((copy) => defectOf(survey, instance, copy));
+  const restart = (cause: Cause): Partial<Intent> => ({ need: { verb: 'start', cause } });
+  if (copies.length > 1 && migration === undefined) {
+    const healthy = copies.find(({ node }, index) => node === target && typeof defects[index] !== 'object');
+    const survivor = instance.multipleActive === 'stop_unexpected' ? healthy : undefined;
+    return { ...restart({ type: 'duplicate' }), survivor };
+  }
+  const defect = defects.find((one) => typeof one === 'object');
+  if (defect !== undefined) return restart(defect);
+  const needsReload = defects.includes('reload');
+  const source = migration?.source ?? copies[0]?.node ?? target;
+  if (migration !== undefined && migration.target !== target) return restart({ type: 'interruptedMigration' });
+  if (source === target) return { need: roleChange(intent), needsReload };
+  return canMigrate(survey, intent, source) ? { migratesFrom: source, needsReload } : restart({ type: 'placement' });
+}
+
+/** Why a copy cannot keep running as it is: the cause of a restart, or a change that a reload can apply. */
+function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Cause | 'reload' | undefined {
+  const { state, targetOf, mayBeMasked, accessOf, unfencing } = survey;
+  const { node, failure, pending } = copy;
+  if (failure !== undefined && failure.response !== 'demote') return { type: 'failure' };
+  if (accessOf(node).type === 'fenced') return { type: 'fencing', node };
+  if (unfencing.has(node) && awaitsUnfencing(instance)) return { type: 'unfencing', node };
+  const change = definitionChange(state, targetOf, instance, node, mayBeMasked);
+  if (change === undefined) return undefined;
+  return change === 'reload' && pending?.operation !== 'start' ? 'reload' : { type: 'definition' };
+}
+
+function roleChange({ instance, wantsPromotion }: Intent): Intent['need'] {
+  if (instance.role !== 'Promoted')
+    return wantsPromotion ? { verb: 'promote', cause: { type: 'placement' } } : undefined;
+  if (instance.copies.some(({ failure }) => failure !== undefined))
+    return { verb: 'demote', cause: { type: 'failure' } };
+  return wantsPromotion ? undefined : { verb: 'demote', cause: { type: 'unpromoted' } };
+}
+
+function canMigrate({ state, accessOf }: Survey, { instance, target, wantsPromotion }: Intent, source: Node): boolean {
+  if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
+  if (wantsPromotion || instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
+  // Another machine may answer to the name of a node whose disk was copied.
+  if (!instance.isConnection && target?.attributes.has(copiedMachineAttribute) === true) return false;
+  // A migration that has failed is likely to fail again, and each failure costs a restart anyway.
+  return !state.nodes.some(
+    (node) =>
+      instance.failCounts.has(node) &&
+      node.failures
+        .get(instance.isUnique ? instance.id : instance.configId)
+        ?.some(({ operation, count }) => operation.startsWith('migrate_') && count > 0),
+  );
+}

@@ -1,0 +1,51 @@
+/** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
+import type { Node } from '../../observe/cluster-state.ts';
+import type { Situation } from '../situation.ts';
+
+export type Access =
+  | { readonly type: 'ready' }
+  /** A remote or guest node that can run operations once its connection has started. */
+  | { readonly type: 'connecting' }
+  /** Fencing takes the place of the stops on the node. */
+  | { readonly type: 'fenced'; readonly reason: string }
+  | { readonly type: 'unreachable' };
+
+export type AccessOf = (node: Node) => Access;
+
+const ready: Access = { type: 'ready' };
+const connecting: Access = { type: 'connecting' };
+const unreachable: Access = { type: 'unreachable' };
+
+export function nodeAccess(situation: Situation): AccessOf {
+  const { state, manages } = situation;
+  // Fencing protects managed resources. Without any, it would only cause an outage.
+  const hasPurpose = state.primitives.some(manages);
+  const table = state.nodes.map((node): Access => {
+    const reason = whyFence(situation, node);
+    if (reason !== undefined) return hasPurpose && node.isFenceable ? { type: 'fenced', reason } : unreachable;
+    if (isConnected(node)) return ready;
+    return willConnect(situation, node) ? connecting : unreachable;
+  });
+  return ({ index }) => table[index] ?? unreachable;
+}
+
+function isConnected({ isOnline, isPending, connection }: Node): boolean {
+  if (!isOnline || isPending) return false;
+  if (connection === undefined) return true;
+  return connection.migration === undefined && connection.activeNodes.every((host) => host.isOnline && !host.isUnclean);
+}
+
+const willConnect = ({ targetOf }: Situation, { connection }: Node): boolean =>
+  connection !== undefined && targetOf(connection) !== undefined;
+
+function whyFence(situation: Situation, node: Node): string | undefined {
+  const ticketLoss = situation.placement.ticketFencing.get(node);
+  if (ticketLoss !== undefined) return ticketLoss;
+  const unclean = node.uncleanReason ?? 'its state is unknown';
+  if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
+  if (node.needsRecovery || (node.isUnclean && node.isOnline)) return unclean;
+  // Reconnecting reveals the node's state, and is less disruptive than fencing it.
+  if (isConnected(node) || willConnect(situation, node)) return undefined;
+  if (node.isUnclean) return unclean;
+  return node.running.length > 0 ? 'it runs resources, and its connection cannot be recovered' : undefined;
+}

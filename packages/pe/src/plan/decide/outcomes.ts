@@ -1,0 +1,90 @@
+/** Decides what happens to each instance in this transition. */
+import type { Action } from '@systole/cib';
+import { invariant } from '@systole/kernel';
+import type { Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import type { Cause } from '../cause.ts';
+import type { Situation } from '../situation.ts';
+import { configuredDependencies } from './configured-dependencies.ts';
+import { type Consequences, deriveConsequences } from './consequences.ts';
+import { type Dependencies, indexDependencies } from './dependency.ts';
+import { impliedDependencies } from './implied-dependencies.ts';
+import { type Intent, intentOf, type Survey } from './intents.ts';
+import { nodeAccess } from './node-access.ts';
+import { findObstacles } from './obstacles.ts';
+import { findRenames, type Rename, renameDependency } from './renames.ts';
+import { nodesToUnfence } from './unfencing.ts';
+import { findUnknowns } from './unknowns.ts';
+
+/** An operation that is needed. It runs unless it has an obstacle. */
+export interface Verdict {
+  readonly cause: Cause;
+  readonly obstacle: Cause | undefined;
+}
+
+export interface Outcome extends Readonly<Record<Action, Verdict | undefined>> {
+  readonly instance: PrimitiveInstance;
+  readonly target: Node | undefined;
+  /** The source of a live migration, which takes the place of the stop and the start. */
+  readonly migratesFrom: Node | undefined;
+  /** The node whose copy is exempt from the stop and the start. */
+  readonly survivesOn: Node | undefined;
+  readonly reloads: boolean;
+}
+
+export interface Decisions extends Survey {
+  readonly dependencies: Dependencies;
+  readonly renames: readonly Rename[];
+  readonly outcomeOf: (instance: PrimitiveInstance) => Outcome;
+}
+
+export const runs = (verdict: Verdict | undefined): boolean => verdict !== undefined && verdict.obstacle === undefined;
+
+export function decide(situation: Situation): Decisions {
+  const accessOf = nodeAccess(situation);
+  const unknowns = findUnknowns(situation);
+  const survey: Survey = { ...situation, accessOf, unknowns, unfencing: nodesToUnfence(situation, accessOf, unknowns) };
+  const intents = new Map<Instance, Intent>();
+  for (const instance of situation.state.primitives) intents.set(instance, intentOf(survey, instance));
+  const renames = findRenames(situation);
+  const dependencies = indexDependencies([
+    ...impliedDependencies(survey),
+    ...configuredDependencies(situation),
+    ...renames.map(renameDependency),
+  ]);
+  const obstacles = findObstacles(survey, intents.values());
+  const consequences = deriveConsequences({ situation, intents, obstacles, dependencies });
+  const outcomes = situation.state.instances.map((instance) => {
+    const intent = intents.get(instance);
+    return intent && conclude(situation, intent, consequences);
+  });
+  return { ...survey, dependencies, renames, outcomeOf: lookupIn(outcomes) };
+}
+
+const lookupIn =
+  (outcomes: readonly (Outcome | undefined)[]): Decisions['outcomeOf'] =>
+  ({ index }) => {
+    const outcome = outcomes[index];
+    invariant(outcome !== undefined, 'every primitive has an outcome');
+    return outcome;
+  };
+
+function conclude({ manages }: Situation, intent: Intent, { needed, prevented }: Consequences): Outcome {
+  const { instance, target, wantsPromotion, survivor } = intent;
+  const verdict = (verb: Action): Verdict | undefined => {
+    const cause = needed[verb].get(instance);
+    return cause === undefined || !manages(instance) ? undefined : { cause, obstacle: prevented[verb].get(instance) };
+  };
+  const [demote, stop] = [verdict('demote'), verdict('stop')];
+  const start = target === undefined ? undefined : verdict('start');
+  return {
+    instance,
+    target,
+    demote,
+    stop,
+    start,
+    promote: wantsPromotion ? verdict('promote') : undefined,
+    migratesFrom: stop === undefined ? intent.migratesFrom : undefined,
+    survivesOn: runs(start) || !runs(stop) ? survivor?.node : undefined,
+    reloads: intent.needsReload && stop === undefined && demote === undefined,
+  };
+}

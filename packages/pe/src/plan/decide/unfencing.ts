@@ -1,0 +1,29 @@
+/** Decides which nodes must have their access to shared storage restored. */
+import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import { whyUnfence } from '../../operations/fencing.ts';
+import type { Situation } from '../situation.ts';
+import type { AccessOf } from './node-access.ts';
+import type { Unknowns } from './unknowns.ts';
+
+export const awaitsUnfencing = ({ requires, isFenceDevice }: PrimitiveInstance): boolean =>
+  isFenceDevice || requires === 'unfencing';
+
+/** The nodes to unfence, with the reason. A node is unfenced only when a resource is about to need it. */
+export function nodesToUnfence(
+  situation: Situation,
+  accessOf: AccessOf,
+  unknowns: Unknowns,
+): ReadonlyMap<Node, string> {
+  const { state, targetOf } = situation;
+  const found = new Map<Node, string>();
+  if (!state.options.hasUnfencing || !state.options.isFencingEnabled) return found;
+  const targets = new Set(state.primitives.filter(awaitsUnfencing).map(targetOf));
+  for (const node of state.nodes) {
+    const { type } = accessOf(node);
+    if (node.kind === 'guest' || type === 'fenced' || type === 'unreachable') continue;
+    const isNeeded = targets.has(node) || unknowns.get(node)?.some(awaitsUnfencing) === true;
+    const reason = isNeeded ? whyUnfence(state, node) : undefined;
+    if (reason !== undefined) found.set(node, reason);
+  }
+  return found;
+}

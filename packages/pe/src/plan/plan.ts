@@ -1,0 +1,27 @@
+/** The planning stage: decides what happens to each instance and node, lists the steps, and orders them. */
+import type { Transition } from '../graph/transition.ts';
+import type { Message } from '../observe/cluster-state.ts';
+import { actionOf, maintenanceActions } from './actions.ts';
+import { decide, type Decisions } from './decide/outcomes.ts';
+import { pendingDependents } from './pending.ts';
+import { sequence } from './sequence/sequence.ts';
+import type { Situation } from './situation.ts';
+import { listSteps } from './steps/list-steps.ts';
+import type { Step } from './steps/step.ts';
+
+export interface Plan extends Decisions {
+  /** `steps[i]` is what `graph.actions[i]` performs. */
+  readonly steps: readonly Step[];
+  readonly graph: Omit<Transition, 'settings'>;
+  readonly messages: readonly Message[];
+}
+
+export function planTransition(situation: Situation): Plan {
+  const decisions = decide(situation);
+  const listed = listSteps(decisions);
+  const { steps, orderings, messages } = sequence(decisions, listed);
+  const actions = steps.map((step) => actionOf(decisions, listed, step));
+  actions.push(...maintenanceActions(situation.state));
+  const pending = situation.state.options.isLive ? pendingDependents(decisions, listed, steps) : [];
+  return { ...decisions, steps, messages, graph: { actions, orderings, ...(pending.length > 0 && { pending }) } };
+}

@@ -1,0 +1,109 @@
+/** The order of steps of different resources: dependencies, mutual exclusion and capacity. */
+import { type Action, INFINITY, startCallsName } from '@systole/cib';
+import { by, byNumber } from '@systole/kernel';
+import type { RoleFilter } from '../../constraints/relations.ts';
+import type { Instance } from '../../observe/cluster-state.ts';
+import type { Dependency } from '../decide/dependency.ts';
+import { removedServices } from '../decide/renames.ts';
+import type { Steps } from '../steps/list-steps.ts';
+import type { ResourceStep, Step, Task } from '../steps/step.ts';
+import { isActivation } from '../verbs.ts';
+import type { Rule, Sequencer } from './sequencer.ts';
+
+export const orderDependencies: Rule = (sequencer, steps, { dependencies }) => {
+  for (const dependency of dependencies.all) {
+    const { first, firstVerb, then, thenVerb, order, strength } = dependency;
+    if (order === undefined || !first.some((one) => steps.of(one, firstVerb).length > 0)) continue;
+    // The stop after a migration only cleans up, so an optional ordering does not wait for it.
+    const isCleanup = (one: Instance): boolean =>
+      firstVerb === 'stop' &&
+      strength === 'none' &&
+      order === 'configured' &&
+      one.kind === 'primitive' &&
+      steps.of(one, 'migrate_from').length > 0;
+    const ends = first.flatMap((one) => (isCleanup(one) ? [] : sequencer.end(one, firstVerb)));
+    sequencer.order(
+      ends,
+      then.flatMap((one) => sequencer.beginning(one, thenVerb)),
+      order,
+    );
+    orderMigrations(sequencer, steps, dependency);
+  }
+};
+
+/** A live migration is a stop and a start in one, so it waits for whatever either would wait for. */
+function orderMigrations(
+  sequencer: Sequencer,
+  steps: Steps,
+  { first, firstVerb, then, thenVerb, order }: Dependency,
+): void {
+  if (thenVerb !== 'start' && thenVerb !== 'stop') return;
+  const migrations = then.flatMap((one) => steps.of(one, 'migrate_to', 'migrate_from'));
+  if (migrations.length === 0) return;
+  const awaited = first.flatMap((one): readonly Step[] => {
+    const arrivals = steps.of(one, 'migrate_from');
+    if (arrivals.length === 0) return sequencer.end(one, firstVerb);
+    // If both migrate, the prerequisite goes first.
+    return isActivation(firstVerb) ? arrivals : [];
+  });
+  sequencer.order(awaited, migrations, order);
+}
+
+const leaving = (role: RoleFilter): readonly Action[] =>
+  role === 'Promoted' ? ['demote'] : role === 'Unpromoted' ? ['stop', 'promote'] : ['stop'];
+
+const entering = (role: RoleFilter): readonly Task[] =>
+  role === 'Promoted' ? ['promote'] : role === 'Unpromoted' ? ['start', 'demote'] : ['start'];
+
+/** Resources that must not share a node do not overlap there while they trade places. */
+export const orderExclusions: Rule = (sequencer, steps, { constraints }) => {
+  const makeRoom = (one: Instance, role: RoleFilter, other: Instance, otherRole: RoleFilter): void => {
+    const departures = Map.groupBy(steps.of(one, ...leaving(role)), ({ node }) => node);
+    for (const arrival of steps.of(other, ...entering(otherRole)))
+      sequencer.order(departures.get(arrival.node) ?? [], [arrival], 'advisory');
+  };
+  for (const { score, primary, primaryRole, dependent, dependentRole } of constraints.colocations) {
+    if (score > -INFINITY) continue;
+    makeRoom(primary, primaryRole, dependent, dependentRole);
+    makeRoom(dependent, dependentRole, primary, primaryRole);
+  }
+};
+
+const usesCapacity = ({ instance }: ResourceStep): boolean => instance.utilization.size > 0;
+
+/** Placement counts on the capacity that stops release. Migrations that swap nodes cannot both wait, hence advisory. */
+export const orderCapacity: Rule = (sequencer, steps, { state }) => {
+  if (state.options.placementStrategy === 'default') return;
+  for (const node of state.nodes) {
+    const starts = steps.on(node, 'start').filter(usesCapacity);
+    const arrivals = starts.flatMap((start) => [start, ...steps.of(start.instance, 'migrate_to')]);
+    sequencer.order(steps.on(node, 'stop').filter(usesCapacity), arrivals, 'advisory');
+  }
+};
+
+/** The constraints of removed resources are gone. If one began to start after another had finished, it may depend on it. */
+export const orderRemoved: Rule = (sequencer, steps, { state }) => {
+  const stops = removedServices(state).flatMap((instance) => steps.of(instance, 'stop'));
+  for (const local of Map.groupBy(stops, ({ node }) => node).values()) {
+    const latestFirst = local.flatMap(startEvents).toSorted(by(({ time }) => -time, byNumber));
+    let later: readonly Step[] = [];
+    for (const { stop, isEnd } of latestFirst) {
+      if (isEnd) sequencer.order(later, [stop]);
+      else later = sequencer.afterAll([...later, stop], `${stop.instance.id}_and_later_stop_end`);
+    }
+  }
+};
+
+/** When the stopped copy's start began and ended, in half steps of the node's call ids. */
+function startEvents(
+  stop: ResourceStep,
+): readonly { readonly stop: ResourceStep; readonly time: number; readonly isEnd: boolean }[] {
+  const records = stop.instance.histories.find(({ node }) => node === stop.node)?.source.operations ?? [];
+  const [, began, ended] =
+    /^(\d+)-(\d+)$/.exec(records.flatMap(({ other }) => other?.[startCallsName] ?? []).at(-1) ?? '') ?? [];
+  if (began === undefined || Number(ended) < Number(began)) return [];
+  return [
+    { stop, time: 2 * Number(began), isEnd: false },
+    { stop, time: 2 * Number(ended) + 1, isEnd: true },
+  ];
+}

@@ -1,0 +1,114 @@
+/** The order of fencing, unfencing and shutdown, among themselves and relative to resources. */
+import { type PrimitiveInstance, topOf } from '../../observe/cluster-state.ts';
+import { awaitsUnfencing } from '../decide/unfencing.ts';
+import type { Steps } from '../steps/list-steps.ts';
+import type { NodeStep } from '../steps/step.ts';
+import type { Rule } from './sequencer.ts';
+
+const stepsFor = ({ ofNodes }: Steps, wanted: NodeStep['task']): readonly NodeStep[] =>
+  ofNodes.filter(({ task }) => task === wanted);
+
+const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
+  requires === 'fencing' || requires === 'unfencing';
+
+/** The DC runs the transition, so it is the last node to be fenced or to shut down. */
+export const orderNodes: Rule = (sequencer, steps, { state }) => {
+  const fencing = stepsFor(steps, 'fence').filter(({ node }) => node.kind !== 'guest');
+  const shutdowns = stepsFor(steps, 'shutdown');
+  const others = fencing.filter(({ node }) => !node.isDc);
+  if (!state.options.hasConcurrentFencing) sequencer.chain(others.map((step) => [step]));
+  sequencer.order(
+    others,
+    [...fencing, ...shutdowns].filter(({ node }) => node.isDc),
+  );
+  sequencer.order(
+    shutdowns,
+    shutdowns.filter(({ node }) => node.isDc),
+  );
+};
+
+/** A resource on an unclean node counts as stopped only when the node has been fenced. */
+export const fenceInPlaceOfStop: Rule = (sequencer, steps) => {
+  for (const fence of stepsFor(steps, 'fence')) {
+    const { node } = fence;
+    for (const step of steps.on(node, 'demote', 'stop')) {
+      const { instance, task } = step;
+      const top = topOf(instance, false);
+      if (task === 'stop') sequencer.order([fence], sequencer.notices(top, 'post', 'stop'));
+      if (!requiresFencing(instance) && node.kind !== 'guest') continue;
+      sequencer.order([fence], [step]);
+      // The other parts may be unable to stop while they wait for the lost one, as with a cluster file system.
+      if (task === 'stop' && instance.replica === undefined)
+        sequencer.order([fence], sequencer.beginning(top, 'stop'), 'advisory');
+    }
+  }
+};
+
+/** An unclean node could be running anything. */
+export const fenceBeforeActivating: Rule = (sequencer, steps, { state, placement }) => {
+  const fencing = stepsFor(steps, 'fence');
+  if (fencing.length === 0) return;
+  const allFenced = sequencer.afterAll(fencing, 'fencing_end');
+  for (const step of steps.ofResources) {
+    const { task, instance } = step;
+    if (task !== 'start' && task !== 'promote' && task !== 'migrate_to' && task !== 'migrate_from') continue;
+    if (requiresFencing(instance)) sequencer.order(allFenced, [step]);
+    else if (task === 'start' && instance.requires === 'quorum') {
+      // Fencing a guest may need this very connection, to stop a machine on the remote node.
+      const ignoresGuests = state.options.isLive && instance.connectedNode?.kind === 'remote';
+      const suspects = fencing.filter(
+        ({ node }) =>
+          !instance.probedNodes.has(node) &&
+          placement.isAllowed(instance, node) &&
+          !(ignoresGuests && node.kind === 'guest'),
+      );
+      sequencer.order(suspects, [step], 'advisory');
+    }
+  }
+};
+
+/** A guest is fenced when its machine has stopped. A fenced remote node is connected again only afterwards. */
+export const fenceConnectedNodes: Rule = (sequencer, steps) => {
+  const fencing = stepsFor(steps, 'fence');
+  for (const fence of fencing) {
+    const { connection } = fence.node;
+    if (connection === undefined) continue;
+    const { launcher } = connection;
+    sequencer.order([fence], steps.of(connection, 'start'));
+    if (launcher === undefined) {
+      if (connection.definition.reconnectIntervalMs > 0)
+        sequencer.order([fence], steps.of(connection, 'clear_failcount'));
+      continue;
+    }
+    const stops = steps.of(launcher.copies.length > 0 ? launcher : connection, 'stop');
+    sequencer.order(
+      stops.map((stop) => fencing.find(({ node }) => node === stop.node) ?? stop),
+      [fence],
+    );
+  }
+};
+
+/** Resources that use the storage are stopped while the node's access to it changes. */
+export const orderUnfencing: Rule = (sequencer, steps) => {
+  for (const unfence of stepsFor(steps, 'unfence')) {
+    const stops = steps
+      .on(unfence.node, 'stop')
+      .filter(({ instance }) => awaitsUnfencing(instance) && !instance.isFenceDevice);
+    const users = steps.on(unfence.node, 'probe', 'start').filter(({ instance }) => awaitsUnfencing(instance));
+    const migrations = users.flatMap(({ task, instance }) =>
+      task === 'start' ? steps.of(instance, 'migrate_to') : [],
+    );
+    sequencer.order(stops, [unfence], 'advisory');
+    sequencer.order([unfence], [...users, ...migrations]);
+  }
+};
+
+/** A node leaves when it runs nothing, which includes anything that may have migrated to it unnoticed. */
+export const stopBeforeShutdown: Rule = (sequencer, steps, { state }) => {
+  for (const shutdown of stepsFor(steps, 'shutdown')) {
+    const probes = steps
+      .on(shutdown.node, 'probe')
+      .filter(({ instance }) => state.options.isLive && instance.allowsMigration);
+    sequencer.order([...steps.on(shutdown.node, 'stop'), ...probes], [shutdown]);
+  }
+};

@@ -1,0 +1,113 @@
+/** A probe may find a resource running, which invalidates the plan. These rules hold back the steps that would then be wrong. */
+import type { Action } from '@systole/cib';
+import { cloneOf, type Instance } from '../../observe/cluster-state.ts';
+import { neighbors } from '../lists.ts';
+import { isPoweredOff } from '../steps/probes.ts';
+import { barrier, type Step } from '../steps/step.ts';
+import { isActivation, verbTable } from '../verbs.ts';
+import type { Rule } from './sequencer.ts';
+
+/** A start or promotion could create a second copy. */
+export const probeBeforeActivating: Rule = (sequencer, steps, { state }) => {
+  for (const resource of state.instances) {
+    const probes = steps.of(resource, 'probe');
+    if (probes.length === 0) continue;
+    if (resource.kind === 'clone') sequencer.order(probes, steps.of(resource, 'start', 'promote'));
+    if (resource.kind === 'primitive')
+      sequencer.order(probes, steps.of(resource, 'start', 'migrate_to', 'reload-agent'));
+  }
+};
+
+/** A guest that is not probed is known to be empty only once its machine is known to be off. */
+export const powerOffBeforeActivating: Rule = (sequencer, steps, decisions) => {
+  for (const [node, unprobed] of decisions.unknowns) {
+    const launcher = node.connection?.launcher;
+    if (launcher === undefined || !isPoweredOff(decisions, node)) continue;
+    const starts = unprobed.flatMap((instance) => steps.of(cloneOf(instance) ?? instance, 'start'));
+    sequencer.order(steps.of(launcher, launcher.copies.length > 0 ? 'stop' : 'probe'), starts);
+  }
+};
+
+/** A host may already run another replica, and a connection can be probed only through a running container. */
+export const probeReplicas: Rule = (sequencer, steps, { state }) => {
+  for (const bundle of state.roots) {
+    if (bundle.kind !== 'bundle') continue;
+    const probesOn = Map.groupBy(
+      bundle.replicas.flatMap(({ container }) => steps.of(container, 'probe')),
+      ({ node }) => node,
+    );
+    for (const { container, remote } of bundle.replicas)
+      for (const start of steps.of(container, 'start')) {
+        if (bundle.nodeMax === 1) sequencer.order(probesOn.get(start.node) ?? [], [start]);
+        if (remote !== undefined) sequencer.order([start], steps.of(remote, 'probe'));
+      }
+  }
+};
+
+/** Under its new name, a probe would find the old resource's service just before that is stopped. */
+export const probeRenamed: Rule = (sequencer, steps, { renames }) => {
+  for (const { before, after } of renames) {
+    const stopsOn = Map.groupBy(
+      before.flatMap((one) => steps.of(one, 'stop')),
+      ({ node }) => node,
+    );
+    for (const probe of after.flatMap((one) => steps.of(one, 'probe')))
+      sequencer.order(stopsOn.get(probe.node) ?? [], [probe]);
+  }
+};
+
+/** A copy that a probe finds may have to stop, so whatever would wait for that stop waits for the probe. */
+export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies, state }) => {
+  for (const { first, firstVerb, then, thenVerb, order } of dependencies.all) {
+    if (firstVerb !== 'stop' || order === undefined) continue;
+    const waiting = then.flatMap((one) => steps.of(one, thenVerb, 'migrate_to'));
+    if (waiting.length === 0) continue;
+    const outside = first.filter((one) => one.kind !== 'primitive' || one.launcher !== then[0]);
+    sequencer.order(
+      outside.flatMap((one) => steps.of(one, 'probe')),
+      waiting,
+      'advisory',
+    );
+  }
+  for (const clone of state.instances) {
+    if (clone.kind !== 'clone' || !clone.isOrdered) continue;
+    for (const [lower, upper] of neighbors(clone.children))
+      sequencer.order(steps.of(upper, 'probe'), steps.of(lower, 'stop'), 'advisory');
+  }
+};
+
+/** If a probe finds a resource running, it need not start, and what depends on it need not be interrupted. */
+export const probeBeforeInterrupting: Rule = (sequencer, steps, { state, dependencies }) => {
+  if (!steps.ofResources.some(({ task }) => task === 'stop' || task === 'demote')) return;
+  // One barrier for each operation that a probe can influence carries the ordering along the dependencies.
+  const barriers = verbTable<readonly Step[]>();
+  const reached: (readonly [Instance, Action, readonly Step[]])[] = [];
+  const settled = (resource: Instance, verb: Action): readonly Step[] => {
+    const known = barriers[verb].get(resource);
+    if (known !== undefined) return known;
+    const created = [barrier(`${resource.id}_${verb}_probed`)];
+    barriers[verb].set(resource, created);
+    reached.push([resource, verb, created]);
+    return created;
+  };
+  for (const instance of state.primitives) {
+    const probes = steps.of(instance, 'probe');
+    if (probes.length > 0) sequencer.order(probes, settled(instance, 'start'));
+  }
+  for (const [resource, verb, known] of reached) {
+    if (resource.parent !== undefined) sequencer.order(known, settled(resource.parent, verb));
+    if (verb === 'start' && resource.isPromotable) sequencer.order(known, settled(resource, 'promote'));
+    for (const { then, thenVerb, order } of dependencies.after[verb].get(resource) ?? []) {
+      if (order === undefined || !isActivation(thenVerb)) continue;
+      for (const dependent of then) {
+        const interruptions =
+          thenVerb === 'start' ? steps.of(dependent, 'demote', 'stop') : steps.of(dependent, 'demote');
+        sequencer.order(
+          known,
+          [...interruptions.filter(({ isImplied }) => isImplied !== true), ...settled(dependent, thenVerb)],
+          'advisory',
+        );
+      }
+    }
+  }
+};

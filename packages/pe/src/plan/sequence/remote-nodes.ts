@@ -1,0 +1,40 @@
+/** A step on a remote or guest node runs while the node is connected: before the connection stops, or after it starts. */
+import { type Decisions, runs } from '../decide/outcomes.ts';
+import type { ResourceStep } from '../steps/step.ts';
+import { isActivation } from '../verbs.ts';
+import type { Rule } from './sequencer.ts';
+
+/** Whether the step uses the connection as it is now, rather than as the transition leaves it. */
+export function usesOldConnection(
+  { accessOf, outcomeOf, state }: Decisions,
+  { task, node, notice }: ResourceStep,
+): boolean {
+  if (node.connection === undefined || accessOf(node).type === 'connecting') return false;
+  const { start, stop } = outcomeOf(node.connection);
+  if (runs(stop) && !runs(start)) return true;
+  if (notice !== undefined) return !isActivation(notice.verb);
+  if (task === 'probe') return state.options.isLive && runs(stop);
+  return task === 'cancel' || task === 'demote' || task === 'stop' || task === 'migrate_to' || task === 'migrate_from';
+}
+
+export const orderConnections: Rule = (sequencer, steps, decisions) => {
+  for (const step of steps.ofResources) {
+    const { task, node, instance, isImplied } = step;
+    const { connection } = node;
+    if (connection === undefined) continue;
+    if (usesOldConnection(decisions, step)) {
+      // The implied stops in a guest follow the stop of its machine, and thus of its connection.
+      if (isImplied !== true || node.kind === 'remote')
+        sequencer.order([step], steps.of(connection, 'stop'), isImplied === true ? 'advisory' : 'essential');
+      continue;
+    }
+    const connected = steps.of(connection, 'start');
+    sequencer.order(connected, [step]);
+    if (task !== 'start') continue;
+    // A resource that moves to the node keeps running until the node is known to be reachable.
+    const stops = steps
+      .of(instance, 'stop', 'migrate_to')
+      .filter((stop) => stop.node !== node && stop.isImplied !== true);
+    sequencer.order(connected, stops, 'advisory');
+  }
+};

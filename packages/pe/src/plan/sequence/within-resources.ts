@@ -1,0 +1,76 @@
+/** The order of the steps within one primitive, group, clone or bundle. */
+import type { Action } from '@systole/cib';
+import type { Instance } from '../../observe/cluster-state.ts';
+import type { ResourceStep } from '../steps/step.ts';
+import { isActivation, verbs } from '../verbs.ts';
+import type { Rule } from './sequencer.ts';
+
+const onNodeOf = ({ node }: ResourceStep, steps: readonly ResourceStep[]): readonly ResourceStep[] =>
+  steps.filter((step) => step.node === node);
+
+const lifecycle = ['reload-agent', 'migrate_to', 'migrate_from', ...verbs] as const;
+
+/** An instance gives up all its old roles and locations before it takes the new one. */
+export const orderLifecycle: Rule = (sequencer, steps) => {
+  const changing = new Set<Instance>();
+  for (const { task, instance } of steps.ofResources)
+    if (task !== 'probe' && task !== 'monitor') changing.add(instance);
+  for (const instance of changing) sequencer.chain(lifecycle.map((task) => steps.of(instance, task)));
+};
+
+/** A monitor expects one role, so it must not run while the instance has another. */
+export const orderMonitors: Rule = (sequencer, steps, { targetOf }) => {
+  for (const step of steps.ofResources) {
+    const { task, instance, node } = step;
+    if (task === 'cancel') {
+      sequencer.order([step], onNodeOf(step, steps.of(instance, 'demote', 'start', 'promote')));
+    } else if (task === 'monitor' && node === targetOf(instance)) {
+      sequencer.order(steps.of(instance, 'reload-agent', 'demote', 'start', 'promote'), [step]);
+    } else if (task === 'monitor') {
+      sequencer.order(onNodeOf(step, steps.of(instance, 'probe', 'stop')), [step]);
+    }
+  }
+};
+
+/** A history is deleted between two runs. A fail count is cleared while the resource is still known by that name. */
+export const orderCleanups: Rule = (sequencer, steps, { state }) => {
+  for (const step of steps.ofResources) {
+    const { task, instance, node } = step;
+    if (task === 'delete') sequencer.chain([steps.of(instance, 'stop'), [step], steps.of(instance, 'start')]);
+    if (task !== 'clear_failcount') continue;
+    if (instance.isConnection) sequencer.order([step], steps.of(instance, 'start'));
+    if (instance.isRemoved && (node.kind === 'member' || !state.options.isLive))
+      sequencer.order([step], steps.of(instance, 'stop'), 'advisory');
+  }
+};
+
+/** The parts of a group, clone or bundle go through each operation together, between its two notifications. */
+export const orderPhases: Rule = (sequencer, steps, { state }) => {
+  for (const resource of state.instances) {
+    if (resource.kind === 'primitive') continue;
+    const phase = (verb: Action): readonly (readonly ResourceStep[])[] =>
+      resource.kind === 'clone'
+        ? [
+            sequencer.notices(resource, 'pre', verb),
+            steps.of(resource, verb),
+            sequencer.notices(resource, 'post', verb),
+          ]
+        : [[...steps.of(resource, verb), ...[]]];
+    sequencer.chain(verbs.flatMap(phase));
+    if (resource.kind !== 'clone' || !resource.notifies) continue;
+    const reports = verbs.flatMap((verb) => sequencer.notices(resource, 'post', verb));
+    sequencer.order(reports, steps.of(resource, 'monitor'));
+  }
+};
+
+/** The parts of an ordered group or clone take turns, even if one between them has nothing to do. */
+export const orderParts: Rule = (sequencer, steps, { state }) => {
+  for (const resource of state.instances) {
+    if ((resource.kind !== 'group' && resource.kind !== 'clone') || !resource.isOrdered) continue;
+    for (const verb of verbs) {
+      if (steps.of(resource, verb).length < 2) continue;
+      const turns = resource.children.map((part) => steps.of(part, verb));
+      sequencer.chain(isActivation(verb) ? turns : turns.toReversed(), 'configured');
+    }
+  }
+};

@@ -1,0 +1,29 @@
+/** What the planning stage starts from: the observed state, the constraints and the desired state. */
+import type { Constraints } from '../constraints/relations.ts';
+import type { ClusterState, InstanceRole, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { Placement } from '../placement/placement.ts';
+
+export interface Situation {
+  readonly state: ClusterState;
+  readonly constraints: Constraints;
+  readonly placement: Placement;
+  /** Secrets in the input may have been masked, so they must not count as changed. */
+  readonly mayBeMasked: boolean;
+  /** Where the instance should run; undefined if it should be stopped. */
+  readonly targetOf: (instance: PrimitiveInstance) => Node | undefined;
+  readonly roleOf: (instance: PrimitiveInstance) => InstanceRole;
+  /** Whether the cluster may change the instance's state. */
+  readonly manages: (instance: PrimitiveInstance) => boolean;
+}
+
+export function situationOf(inputs: Omit<Situation, 'targetOf' | 'roleOf' | 'manages'>): Situation {
+  const { places, frozen } = inputs.placement;
+  const { isFencingEnabled, hasFencing } = inputs.state.options;
+  const roleOf: Situation['roleOf'] = ({ index }) => places[index]?.nextRole ?? 'Stopped';
+  return {
+    ...inputs,
+    roleOf,
+    targetOf: (instance) => (roleOf(instance) === 'Stopped' ? undefined : places[instance.index]?.node),
+    manages: (instance) => instance.isManaged && !frozen.has(instance) && (hasFencing || !isFencingEnabled),
+  };
+}

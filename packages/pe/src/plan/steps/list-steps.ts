@@ -1,0 +1,73 @@
+/** Lists every step that will run, and indexes the list for the sequencing rules. */
+import { type CloneInstance, cloneOf, type Instance, type Node } from '../../observe/cluster-state.ts';
+import { cleanups } from '../../operations/cleanups.ts';
+import { type Decisions, runs } from '../decide/outcomes.ts';
+import { append } from '../lists.ts';
+import { isReachable, lifecycleSteps } from './lifecycle.ts';
+import { nodeSteps } from './node-steps.ts';
+import { notificationSteps, notificationVariables } from './notifications.ts';
+import { probeSteps } from './probes.ts';
+import type { NodeStep, ResourceStep, Task } from './step.ts';
+
+export interface Steps {
+  readonly ofNodes: readonly NodeStep[];
+  readonly ofResources: readonly ResourceStep[];
+  /** The steps of a resource and of everything in it. */
+  readonly of: (resource: Instance, ...tasks: readonly Task[]) => readonly ResourceStep[];
+  readonly on: (node: Node, ...tasks: readonly Task[]) => readonly ResourceStep[];
+  readonly notificationVariables: ReadonlyMap<CloneInstance | undefined, Readonly<Record<string, string>>>;
+}
+
+export function listSteps(decisions: Decisions): Steps {
+  const probes = probeSteps(decisions);
+  const lifecycle = decisions.state.primitives.flatMap((one) => lifecycleSteps(decisions, decisions.outcomeOf(one)));
+  const ofResources = [...probes, ...cleanupSteps(decisions, probes), ...lifecycle];
+  const variables = new Map<CloneInstance, Readonly<Record<string, string>>>();
+  for (const [clone, operations] of Map.groupBy(lifecycle, ({ instance }) => cloneOf(instance))) {
+    if (clone?.notifies !== true) continue;
+    for (const step of notificationSteps(decisions, clone, operations)) ofResources.push(step);
+    variables.set(clone, notificationVariables(decisions, clone, operations));
+  }
+  const find = lookupOf(ofResources);
+  return { ofNodes: nodeSteps(decisions), ofResources, of: find, on: find, notificationVariables: variables };
+}
+
+/** Deleting a history would erase the result of a probe in the same transition. */
+function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): readonly ResourceStep[] {
+  const due = cleanups(decisions.state);
+  if (due.length === 0) return [];
+  const probesOf = Map.groupBy(probes, ({ instance }) => instance);
+  return due
+    .map(({ operation, instance, node, reason }): ResourceStep => ({ task: operation, instance, node, reason }))
+    .filter(({ task, instance, node }) => {
+      if (task !== 'lrm_delete' && !isReachable(decisions, node)) return false;
+      if (task === 'clear_failcount') return true;
+      const isProbed = probesOf.get(instance)?.some((probe) => probe.node === node) === true;
+      return !isProbed && !(instance.activeNodes.includes(node) && !runs(decisions.outcomeOf(instance).stop));
+    });
+}
+
+const none: readonly ResourceStep[] = [];
+
+function lookupOf(
+  steps: readonly ResourceStep[],
+): (owner: Instance | Node, ...tasks: readonly Task[]) => readonly ResourceStep[] {
+  const byTask = new Map<Task, Map<Instance | Node, ResourceStep[]>>();
+  for (const [task, list] of Map.groupBy(steps, (step) => step.task)) {
+    const byOwner = new Map<Instance | Node, ResourceStep[]>();
+    for (const step of list) {
+      append(byOwner, step.node, step);
+      for (let owner: Instance | undefined = step.instance; owner !== undefined; owner = owner.parent)
+        append(byOwner, owner, step);
+    }
+    byTask.set(task, byOwner);
+  }
+  return (owner, ...tasks) => {
+    let found = none;
+    for (const task of tasks) {
+      const more = byTask.get(task)?.get(owner);
+      if (more !== undefined) found = found === none ? more : found.concat(more);
+    }
+    return found;
+  };
+}

@@ -1,0 +1,34 @@
+/** The steps that act on whole nodes: fencing, unfencing and graceful shutdown. */
+import type { Node } from '../../observe/cluster-state.ts';
+import type { Decisions } from '../decide/outcomes.ts';
+import { runsOn } from './lifecycle.ts';
+import type { NodeStep } from './step.ts';
+
+export function nodeSteps(decisions: Decisions): readonly NodeStep[] {
+  const steps: NodeStep[] = [];
+  for (const node of decisions.state.nodes) {
+    const access = decisions.accessOf(node);
+    const whyUnfence = decisions.unfencing.get(node);
+    if (access.type === 'fenced') steps.push({ task: 'fence', node, reason: access.reason });
+    if (whyUnfence !== undefined) steps.push({ task: 'unfence', node, reason: whyUnfence });
+    if (access.type === 'ready' && node.kind === 'member' && node.isShutdown && canBeVacated(decisions, node))
+      steps.push({ task: 'shutdown', node, reason: 'the node requested shutdown' });
+  }
+  return steps;
+}
+
+/** Unmanaged resources may be left behind, because the operator has taken responsibility for them. */
+const canBeVacated = (decisions: Decisions, node: Node): boolean =>
+  node.running.every((instance) => {
+    if (instance.isBlocked) return instance.isMaintenance;
+    const { stop } = decisions.outcomeOf(instance);
+    return stop === undefined || runsOn(decisions, stop, node);
+  });
+
+/** A guest is fenced by stopping its machine, so it comes back exactly if that is started again. */
+export function fenceOperation({ state, targetOf }: Decisions, { task, node }: NodeStep): 'on' | 'off' | 'reboot' {
+  if (task === 'unfence') return 'on';
+  const launcher = node.connection?.launcher;
+  if (launcher === undefined) return state.options.fencingAction;
+  return targetOf(launcher) === undefined ? 'off' : 'reboot';
+}

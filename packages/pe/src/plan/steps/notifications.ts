@@ -1,0 +1,82 @@
+/** Decides which instances of a clone are notified of which operations, and what the notifications contain. */
+import type { Action } from '@systole/cib';
+import { by, byCodeUnit } from '@systole/kernel';
+import { type CloneInstance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import { participles } from '../cause.ts';
+import type { Decisions } from '../decide/outcomes.ts';
+import { verbs } from '../verbs.ts';
+import { isReachable } from './lifecycle.ts';
+import type { ResourceStep } from './step.ts';
+
+interface Participant {
+  readonly instance: PrimitiveInstance;
+  readonly node: Node;
+}
+
+const copiesOf = (clone: CloneInstance): readonly Participant[] =>
+  primitivesOf(clone).flatMap((instance) => instance.activeNodes.map((node) => ({ instance, node })));
+
+/** `operations` are the steps of the clone's instances. Whoever is running at the time is notified. */
+export function notificationSteps(
+  decisions: Decisions,
+  clone: CloneInstance,
+  operations: readonly ResourceStep[],
+): readonly ResourceStep[] {
+  const steps: ResourceStep[] = [];
+  let running = copiesOf(clone).filter(({ node }) => isReachable(decisions, node));
+  const notify = (timing: 'pre' | 'post', verb: Action): void => {
+    const reason = `an instance of ${clone.id} ${timing === 'pre' ? 'will be' : 'has been'} ${participles[verb]}`;
+    const notice = { timing, verb };
+    for (const { instance, node } of running)
+      if (decisions.manages(instance)) steps.push({ task: 'notify', instance, node, reason, notice });
+  };
+  for (const verb of verbs) {
+    const performed = operations.filter(({ task }) => task === verb);
+    if (performed.length === 0) continue;
+    const nodesOf = Map.groupBy(performed, ({ instance }) => instance);
+    const others = running.filter((one) => nodesOf.get(one.instance)?.some(({ node }) => node === one.node) !== true);
+    if (verb === 'start') running = others;
+    notify('pre', verb);
+    if (verb === 'stop') running = others;
+    if (verb === 'start') running = [...others, ...performed];
+    notify('post', verb);
+  }
+  return steps;
+}
+
+/** Agents expect a single space for an empty list. */
+const listText = (words: readonly string[]): string => words.join(' ') || ' ';
+
+/** The `notify_*` meta attributes. They describe the state before the transition and all its operations. */
+export function notificationVariables(
+  decisions: Decisions,
+  clone: CloneInstance,
+  operations: readonly ResourceStep[],
+): Readonly<Record<string, string>> {
+  const { state, placement } = decisions;
+  const active = copiesOf(clone);
+  const promoted = active.filter(({ instance }) => instance.role === 'Promoted');
+  const unpromoted = active.filter(({ instance }) => instance.role === 'Unpromoted');
+  const lists: Record<string, readonly Participant[]> = {
+    active,
+    promoted,
+    unpromoted,
+    master: promoted,
+    slave: unpromoted,
+  };
+  for (const verb of verbs) lists[verb] = operations.filter(({ task }) => task === verb);
+  const inactive = primitivesOf(clone).filter(({ copies }) => copies.length === 0);
+  const variables: Record<string, string> = {
+    notify_inactive_resource: listText(inactive.map(({ id }) => id).toSorted(byCodeUnit)),
+    notify_available_uname: listText(
+      state.nodes.filter((node) => placement.isAllowed(clone, node)).map(({ name }) => name),
+    ),
+    notify_all_uname: listText(state.nodes.map(({ name }) => name)),
+  };
+  for (const [name, list] of Object.entries(lists)) {
+    const sorted = list.toSorted(by(({ instance }) => instance.id, byCodeUnit));
+    variables[`notify_${name}_resource`] = listText(sorted.map(({ instance }) => instance.id));
+    variables[`notify_${name}_uname`] = listText(sorted.map(({ node }) => node.name));
+  }
+  return variables;
+}

@@ -1,0 +1,32 @@
+/** The probes that can run in this transition. */
+import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import { type Decisions, runs } from '../decide/outcomes.ts';
+import { isReachable } from './lifecycle.ts';
+import type { ResourceStep } from './step.ts';
+
+export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
+  const steps: ResourceStep[] = [];
+  for (const [node, instances] of decisions.unknowns) {
+    if (!isReachable(decisions, node) || isPoweredOff(decisions, node)) continue;
+    for (const instance of instances)
+      if (hasAddress(decisions, instance))
+        steps.push({ task: 'probe', instance, node, reason: 'its state on that node is unknown' });
+  }
+  return steps;
+}
+
+/**
+ * Whether a guest is off at some point of the transition, which shows as well as a probe that nothing runs in it. A
+ * guest that migrates live is never off.
+ */
+export function isPoweredOff({ outcomeOf }: Decisions, { connection }: Node): boolean {
+  const launcher = connection?.launcher;
+  return launcher !== undefined && (launcher.copies.length === 0 || runs(outcomeOf(launcher).stop));
+}
+
+/** A replica's connection points at its container, so it can be probed only if that will be running. */
+function hasAddress({ outcomeOf }: Decisions, instance: PrimitiveInstance): boolean {
+  if (instance.replica?.remote !== instance) return true;
+  const { target, start } = outcomeOf(instance.replica.container);
+  return target !== undefined && start?.obstacle === undefined;
+}

@@ -1,0 +1,109 @@
+/** Summarizes a plan as the changes that an operator would name, such as a move or a recovery. */
+import { defined } from '@systole/kernel';
+import {
+  currentNode,
+  type InstanceRole,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
+import type { Decision } from '../schedule.ts';
+import { describeCause } from './cause.ts';
+import { type Outcome, runs, type Verdict } from './decide/outcomes.ts';
+import { runsOn } from './steps/lifecycle.ts';
+import { fenceOperation } from './steps/node-steps.ts';
+
+/** Field names follow the `systole-simulate/1` format. */
+export interface Change {
+  readonly change:
+    | 'start'
+    | 'stop'
+    | 'restart'
+    | 'recover'
+    | 'move'
+    | 'migrate'
+    | 'promote'
+    | 'demote'
+    | 're-promote'
+    | 'reload'
+    | 'fence';
+  readonly rsc?: string;
+  readonly from?: string;
+  readonly to?: string;
+  /** Only for promotable instances. */
+  readonly from_role?: string;
+  readonly to_role?: string;
+  /** The change is needed, but cannot be made. */
+  readonly blocked?: true;
+  /** A clause that can follow "because". For a blocked change, it names the obstacle. */
+  readonly reason?: string;
+  readonly node?: string;
+  readonly fence?: string;
+}
+
+export function summarize(decision: Decision): readonly Change[] {
+  const { plan, clusterState } = decision;
+  const fencing = plan.steps.flatMap((step): readonly Change[] =>
+    step.task === 'fence' || step.task === 'unfence'
+      ? [{ change: 'fence', node: step.node.name, fence: fenceOperation(plan, step), reason: step.reason }]
+      : [],
+  );
+  return [...fencing, ...clusterState.roots.flatMap(primitivesOf).flatMap((one) => changesOf(decision, one))];
+}
+
+/** One change, or none. Only the stop of an instance with several copies has one for each. */
+export function changesOf({ plan }: Decision, instance: PrimitiveInstance): readonly Change[] {
+  const outcome = plan.outcomeOf(instance);
+  const { stop, start, target } = outcome;
+  if (stop !== undefined && !runs(start)) {
+    const cause = stop.cause.type === 'placement' ? (start?.obstacle ?? stop.cause) : stop.cause;
+    return instance.activeNodes.map((node) =>
+      row(
+        instance,
+        'stop',
+        { cause, obstacle: runsOn(plan, stop, node) ? undefined : stop.obstacle },
+        { from: node, fromRole: instance.role },
+      ),
+    );
+  }
+  const from = outcome.survivesOn ?? currentNode(instance);
+  const [change, verdict] = classify(outcome, from) ?? [];
+  if (change === undefined) return [];
+  const roles =
+    change === 'start'
+      ? {}
+      : { fromRole: from === undefined ? 'Stopped' : instance.role, toRole: plan.roleOf(instance) };
+  return [row(instance, change, verdict, { from, to: target, ...roles })];
+}
+
+function classify(outcome: Outcome, from: Node | undefined): readonly [Change['change'], Verdict?] | undefined {
+  const { instance, target, start, stop, promote, demote } = outcome;
+  if (outcome.migratesFrom !== undefined) return ['migrate'];
+  if (stop !== undefined) return [instance.isFailed ? 'recover' : from === target ? 'restart' : 'move', stop];
+  if (demote !== undefined) return [runs(promote) ? 're-promote' : 'demote', demote];
+  if (promote !== undefined) return ['promote', promote];
+  if (start !== undefined) return ['start', start];
+  return outcome.reloads ? ['reload'] : undefined;
+}
+
+interface Ends {
+  readonly from?: Node | undefined;
+  readonly to?: Node | undefined;
+  readonly fromRole?: InstanceRole;
+  readonly toRole?: InstanceRole;
+}
+
+/** The name of the change already says this much. */
+const evidentCauses: ReadonlySet<string> = new Set(['placement', 'failure', 'fencing', 'unpromoted']);
+
+function row(instance: PrimitiveInstance, change: Change['change'], verdict: Verdict | undefined, ends: Ends): Change {
+  const cause = verdict?.obstacle ?? verdict?.cause;
+  return {
+    change,
+    rsc: instance.id,
+    ...defined({ from: ends.from?.name, to: ends.to?.name }),
+    ...(instance.isPromotable && defined({ from_role: ends.fromRole, to_role: ends.toRole })),
+    ...(verdict?.obstacle !== undefined && { blocked: true }),
+    ...(cause !== undefined && !evidentCauses.has(cause.type) && { reason: describeCause(cause) }),
+  };
+}

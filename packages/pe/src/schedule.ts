@@ -1,0 +1,70 @@
+/** Runs the stages of the policy engine: observe the cluster, choose the desired state, and plan the way there. */
+import { type Cib, INFINITY } from '@systole/cib';
+import { defined } from '@systole/kernel';
+import type { Options } from './configuration/options.ts';
+import { readConstraints } from './constraints/read-constraints.ts';
+import type { Constraints } from './constraints/relations.ts';
+import type { Transition, TransitionSettings } from './graph/transition.ts';
+import type { ClusterState, Message, Recheck } from './observe/cluster-state.ts';
+import { readClusterState } from './observe/read-cluster-state.ts';
+import { place } from './placement/place.ts';
+import type { Placement } from './placement/placement.ts';
+import { type Plan, planTransition } from './plan/plan.ts';
+import { situationOf } from './plan/situation.ts';
+
+export interface ScheduleOptions {
+  /** Milliseconds since the Unix epoch. */
+  readonly now: number;
+  readonly timeZone?: string;
+  /** Keep what `explain` needs. */
+  readonly explains?: boolean;
+  /** Secrets in the CIB may have been masked, so they must not count as changed. */
+  readonly mayBeMasked?: boolean;
+}
+
+/** The transition, and the result of each stage that led to it. */
+export interface Decision {
+  readonly transition: Transition;
+  readonly clusterState: ClusterState;
+  readonly constraints: Constraints;
+  readonly placement: Placement;
+  readonly plan: Plan;
+  readonly messages: readonly Message[];
+  /** The earliest time at which the same CIB may lead to another decision. */
+  readonly recheck: Recheck | undefined;
+}
+
+export function schedule(cib: Cib, options: ScheduleOptions): Decision {
+  const state = readClusterState(cib, options.now, defined({ timeZone: options.timeZone }));
+  const constraints = readConstraints(state);
+  const placement = place(state, constraints);
+  const plan = planTransition(
+    situationOf({ state, constraints, placement, mayBeMasked: options.mayBeMasked === true }),
+  );
+  const recheck = earliestRecheck(state, constraints);
+  return {
+    transition: { settings: settingsOf(state.options, recheck), ...plan.graph },
+    clusterState: state,
+    constraints,
+    placement,
+    plan,
+    messages: [state, constraints, placement, plan].flatMap(({ messages }) => messages),
+    recheck,
+  };
+}
+
+function earliestRecheck({ recheck, now }: ClusterState, { recheckBy }: Constraints): Recheck | undefined {
+  const isEarlier = recheckBy !== undefined && recheckBy > now && recheckBy < (recheck?.at ?? Infinity);
+  return isEarlier ? { at: recheckBy, reason: 'a rule changes its outcome' } : recheck;
+}
+
+const settingsOf = (options: Options, recheck: Recheck | undefined): TransitionSettings => ({
+  clusterDelayMs: options.clusterDelayMs,
+  fencingTimeoutMs: options.fencingTimeoutMs,
+  batchLimit: options.batchLimit,
+  ...(options.nodeActionLimit > 0 && { nodeActionLimit: options.nodeActionLimit }),
+  migrationLimit: options.migrationLimit,
+  failedStopOffset: INFINITY,
+  failedStartOffset: options.isStartFailureFatal ? INFINITY : 1,
+  ...defined({ recheckBy: recheck?.at }),
+});
