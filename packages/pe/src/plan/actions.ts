@@ -2,8 +2,8 @@
 import { INFINITY } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { TransitionAction } from '../graph/transition.ts';
-import { cloneOf, type ClusterState, type Node } from '../observe/cluster-state.ts';
-import { agentAction, cancelAction, clusterAction } from '../operations/agent-action.ts';
+import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { agentAction, type DraftAction } from '../operations/agent-action.ts';
 import { fenceAction } from '../operations/fencing.ts';
 import { participles } from './cause.ts';
 import type { Decisions } from './decide/outcomes.ts';
@@ -11,7 +11,7 @@ import { usesOldConnection } from './sequence/remote-nodes.ts';
 import type { Steps } from './steps/list-steps.ts';
 import { fenceOperation } from './steps/node-steps.ts';
 import type { NodeStep, ResourceStep, Step } from './steps/step.ts';
-import { verbs } from './verbs.ts';
+import { isActivation, verbs } from './verbs.ts';
 
 const empty = {};
 
@@ -54,22 +54,67 @@ function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
   };
 }
 
-function plainAction(
-  { state, targetOf }: Decisions,
-  { task, instance, node, recurring }: ResourceStep,
-): TransitionAction {
-  if (task === 'clear_failcount' || task === 'lrm_delete') return clusterAction(state, targetOf, instance, task, node);
-  if (recurring === undefined) return agentAction(state, targetOf, instance, task === 'probe' ? 'monitor' : task, node);
-  return task === 'cancel'
-    ? cancelAction(state, targetOf, instance, node, recurring)
-    : agentAction(state, targetOf, instance, recurring.name, node, recurring.intervalMs);
+const exitCodes = { running: 0, notRunning: 7, promoted: 8 };
+
+/** The action with the fields that are particular to its task. */
+function plainAction(decisions: Decisions, { task, instance, node, recurring }: ResourceStep): DraftAction {
+  const action = agentAction(
+    decisions,
+    instance,
+    recurring ?? { name: task === 'probe' ? 'monitor' : task, intervalMs: 0 },
+    node,
+  );
+  switch (task) {
+    case 'probe': {
+      const role = instance.copies.find((copy) => copy.node === node)?.role;
+      action.expectedExitCode =
+        exitCodes[role === undefined ? 'notRunning' : role === 'Promoted' ? 'promoted' : 'running'];
+      return action;
+    }
+    case 'monitor':
+      if (recurring?.role === 'Stopped') action.expectedExitCode = exitCodes.notRunning;
+      if (recurring?.role === 'Promoted') action.expectedExitCode = exitCodes.promoted;
+      return action;
+    case 'cancel':
+      return {
+        ...action,
+        operation: task,
+        meta: { ...action.meta, operation: action.operation, ...defined({ call_id: recurring?.callId?.toString() }) },
+      };
+    case 'migrate_to':
+      // Without a pending record, a new DC would not know that the resource may be on the target.
+      return instance.isConnection ? action : { ...action, meta: { ...action.meta, record_pending: 'true' } };
+    case 'clear_failcount':
+      return { ...action, kind: 'cluster', meta: { ...action.meta, op_no_wait: 'true' } };
+    case 'lrm_delete':
+      return { ...action, kind: 'cluster', mode: 'cib' };
+    default:
+      return action;
+  }
+}
+
+/** An agent in a guest may keep its node attributes on the host, which it cannot find out by itself. */
+function hostMeta(
+  { targetOf }: Decisions,
+  { task, instance, notice }: ResourceStep,
+  launcher: PrimitiveInstance,
+): TransitionAction['meta'] {
+  const verb = task === 'probe' || task === 'monitor' ? 'start' : (notice?.verb ?? verbs.find((one) => one === task));
+  const host = verb && (isActivation(verb) ? targetOf(launcher) : launcher.activeNodes[0]);
+  if (host === undefined) return empty;
+  return {
+    physical_host: host.name,
+    ...defined({ container_attribute_target: instance.meta.get('container-attribute-target') }),
+  };
 }
 
 function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep): TransitionAction {
   const { task, instance, node, reason, notice } = step;
   const { migratesFrom, target } = decisions.outcomeOf(instance);
   const { connectedNode, lock } = instance;
-  const action: { -readonly [Key in keyof TransitionAction]: TransitionAction[Key] } = plainAction(decisions, step);
+  const action = plainAction(decisions, step);
+  if (node.connection?.launcher !== undefined)
+    Object.assign(action.meta, hostMeta(decisions, step, node.connection.launcher));
   action.reason = reason;
   const relay = relayOf(decisions, step);
   if (relay !== undefined) action.via = relay.name;

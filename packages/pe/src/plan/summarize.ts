@@ -1,12 +1,6 @@
 /** Summarizes a plan as the changes that an operator would name, such as a move or a recovery. */
 import { defined } from '@systole/kernel';
-import {
-  currentNode,
-  type InstanceRole,
-  type Node,
-  type PrimitiveInstance,
-  primitivesOf,
-} from '../observe/cluster-state.ts';
+import { type InstanceRole, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
 import type { Decision } from '../schedule.ts';
 import { describeCause } from './cause.ts';
 import { type Outcome, runs, type Verdict } from './decide/outcomes.ts';
@@ -66,7 +60,7 @@ export function changesOf({ plan }: Decision, instance: PrimitiveInstance): read
       ),
     );
   }
-  const from = outcome.survivesOn ?? currentNode(instance);
+  const from = outcome.survivesOn ?? instance.migration?.source ?? instance.activeNodes[0];
   const [change, verdict] = classify(outcome, from) ?? [];
   if (change === undefined) return [];
   const roles =

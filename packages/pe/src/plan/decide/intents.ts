@@ -72,12 +72,12 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
 
 /** Why a copy cannot keep running as it is: the cause of a restart, or a change that a reload can apply. */
 function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Cause | 'reload' | undefined {
-  const { state, targetOf, mayBeMasked, accessOf, unfencing } = survey;
+  const { accessOf, unfencing } = survey;
   const { node, failure, pending } = copy;
   if (failure !== undefined && failure.response !== 'demote') return { type: 'failure' };
   if (accessOf(node).type === 'fenced') return { type: 'fencing', node };
   if (unfencing.has(node) && awaitsUnfencing(instance)) return { type: 'unfencing', node };
-  const change = definitionChange(state, targetOf, instance, node, mayBeMasked);
+  const change = definitionChange(survey, instance, node);
   if (change === undefined) return undefined;
   return change === 'reload' && pending?.operation !== 'start' ? 'reload' : { type: 'definition' };
 }

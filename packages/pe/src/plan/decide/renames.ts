@@ -1,7 +1,7 @@
 /** Recognizes a new resource that manages the same service as a removed one, so that the two never run together. */
 import { resourceIdOf } from '@systole/cib';
 import type { ClusterState, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import { startDigest } from '../../operations/digests.ts';
+import { startDigest } from '../../operations/changes.ts';
 import { append } from '../lists.ts';
 import type { Situation } from '../situation.ts';
 import { type Dependency, dependency } from './dependency.ts';
@@ -34,7 +34,8 @@ function identities(instance: PrimitiveInstance, digests: readonly (string | und
   return new Set([`name ${resourceIdOf(id)}`, ...services]);
 }
 
-export function findRenames({ state, targetOf }: Situation): readonly Rename[] {
+export function findRenames(situation: Situation): readonly Rename[] {
+  const { state } = situation;
   const removed = removedServices(state);
   if (removed.length === 0) return [];
   const before = new Map<string, PrimitiveInstance[]>();
@@ -43,7 +44,7 @@ export function findRenames({ state, targetOf }: Situation): readonly Rename[] {
   const after = new Map<string, PrimitiveInstance[]>();
   for (const one of state.primitives) {
     if (one.isRemoved || one.copies.length > 0) continue;
-    const digests = nodes.map((node) => startDigest(state, targetOf, one, node));
+    const digests = nodes.map((node) => startDigest(situation, one, node));
     for (const identity of identities(one, digests)) if (before.has(identity)) append(after, identity, one);
   }
   return [...after].map(([identity, instances]) => ({ before: before.get(identity) ?? [], after: instances }));

@@ -22,7 +22,7 @@ export function nodesToUnfence(
     const { type } = accessOf(node);
     if (node.kind === 'guest' || type === 'fenced' || type === 'unreachable') continue;
     const isNeeded = targets.has(node) || unknowns.get(node)?.some(awaitsUnfencing) === true;
-    const reason = isNeeded ? whyUnfence(state, node) : undefined;
+    const reason = isNeeded ? whyUnfence(situation, node) : undefined;
     if (reason !== undefined) found.set(node, reason);
   }
   return found;

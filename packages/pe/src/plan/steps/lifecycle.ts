@@ -87,23 +87,26 @@ function finalRole({ instance, target, start, promote, demote }: Outcome): Insta
 }
 
 function monitorSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
-  const { state, mayBeMasked, outcomeOf } = decisions;
+  const { outcomeOf } = decisions;
   const { instance, target, start, promote, demote } = outcome;
   const role = finalRole(outcome);
   const node = role === 'Stopped' ? undefined : target;
   // Monitors on a remote node end with its connection.
   const reconnects = node?.connection !== undefined && runs(outcomeOf(node.connection).start);
-  const isRestarted =
+  const isRenewed =
     runs(start) || runs(promote) || runs(demote) || outcome.reloads || outcome.migratesFrom !== undefined || reconnects;
-  const changes = monitorChanges(state, instance, { node, role, isRestarted, mayBeMasked });
-  const steps: ResourceStep[] = [];
-  for (const recurring of changes.cancel)
-    if (isReachable(decisions, recurring.node))
-      steps.push({ task: 'cancel', instance, node: recurring.node, reason: recurring.reason, recurring });
-  for (const recurring of changes.start)
-    if ((recurring.node === node && runs(start)) || isReachable(decisions, recurring.node))
-      steps.push({ task: 'monitor', instance, node: recurring.node, reason: recurring.reason, recurring });
-  return steps;
+  return monitorChanges(decisions, instance, { node, role, isRenewed })
+    .filter(
+      (change) =>
+        isReachable(decisions, change.node) || (change.task === 'monitor' && change.node === node && runs(start)),
+    )
+    .map((recurring) => ({
+      task: recurring.task,
+      instance,
+      node: recurring.node,
+      reason: recurring.reason,
+      recurring,
+    }));
 }
 
 /** Whether what runs on the node now can be reached in this transition. */

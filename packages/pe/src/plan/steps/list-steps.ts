@@ -34,11 +34,11 @@ export function listSteps(decisions: Decisions): Steps {
 
 /** Deleting a history would erase the result of a probe in the same transition. */
 function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): readonly ResourceStep[] {
-  const due = cleanups(decisions.state);
+  const due = cleanups(decisions);
   if (due.length === 0) return [];
   const probesOf = Map.groupBy(probes, ({ instance }) => instance);
   return due
-    .map(({ operation, instance, node, reason }): ResourceStep => ({ task: operation, instance, node, reason }))
+
     .filter(({ task, instance, node }) => {
       if (task !== 'lrm_delete' && !isReachable(decisions, node)) return false;
       if (task === 'clear_failcount') return true;

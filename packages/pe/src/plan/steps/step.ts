@@ -1,6 +1,7 @@
 /** The vertices of a plan. `actions.ts` turns each into the action that is executed. */
 import type { Action } from '@systole/cib';
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import type { MonitorChange } from '../../operations/monitors.ts';
 
 export type Task =
   | Action
@@ -23,7 +24,7 @@ export interface ResourceStep {
   /** Nothing runs, because fencing or a migration has the same effect. The step only keeps its place in the order. */
   readonly isImplied?: boolean;
   /** For `monitor` and `cancel`. */
-  readonly recurring?: { readonly name: string; readonly intervalMs: number };
+  readonly recurring?: MonitorChange;
   /** For `notify`. */
   readonly notice?: { readonly timing: 'pre' | 'post'; readonly verb: Action };
 }

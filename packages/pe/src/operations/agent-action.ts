@@ -1,0 +1,133 @@
+/** Builds the action for one operation of a resource, with everything that its agent receives. */
+import { type AgentName, parseDateTime, replicaMeta, stopTimeoutName } from '@systole/cib';
+import { containerHost } from '../configuration/bundles.ts';
+import { durationOf, wholeNumber } from '../configuration/values.ts';
+import type { TransitionAction } from '../graph/transition.ts';
+import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { findOperation, type OperationAttributes, type OperationName, resolveOperation } from './attributes.ts';
+import { type Parameters, passable } from './digests.ts';
+import { evaluate, parametersOn } from './parameters.ts';
+
+/** The observed state, and where each instance should run. */
+export interface Outlook {
+  readonly state: ClusterState;
+  readonly targetOf: (instance: PrimitiveInstance) => Node | undefined;
+}
+
+/** An action to which the plan still adds its own fields. */
+export type DraftAction = { -readonly [Key in keyof TransitionAction]: TransitionAction[Key] } & {
+  meta: Record<string, string>;
+};
+
+/** The configured parameters, and those that depend on where a bundle's replica runs. */
+export function resourceParameters({ state, targetOf }: Outlook, instance: PrimitiveInstance, node: Node): Parameters {
+  const parameters = passable(parametersOn(state, instance, node));
+  const { replica } = instance;
+  if (replica?.remote === instance && parameters['addr'] === containerHost)
+    parameters['addr'] = (targetOf(replica.container) ?? replica.container.activeNodes[0])?.name ?? containerHost;
+  if (replica?.child === instance && replica.ipAddress !== undefined)
+    parameters['pcmk_external_ip'] = replica.ipAddress;
+  return parameters;
+}
+
+const agentText = ({ class: standard, provider, type }: AgentName): string =>
+  provider === undefined ? `${standard}:${type}` : `${standard}:${provider}:${type}`;
+
+export function agentAction(
+  outlook: Outlook,
+  instance: PrimitiveInstance,
+  operation: OperationName,
+  node: Node,
+): DraftAction {
+  const { state } = outlook;
+  const { name, intervalMs } = operation;
+  const { id, historyId, isUnique } = instance;
+  const attributes = resolveOperation(state, instance.definition, operation, node);
+  const suffix = `_${name}_${intervalMs}`;
+  const action: DraftAction = {
+    kind: 'rsc',
+    operation: name,
+    key: historyId + suffix,
+    node: node.name,
+    nodeId: node.id,
+    resource: isUnique ? historyId : instance.configId,
+    agent: agentText(instance.agent),
+    timeoutMs: recordedTimeoutMs(instance, name) ?? attributes.timeoutMs,
+    parameters: resourceParameters(outlook, instance, node),
+    meta: operationMeta(state, attributes, intervalMs),
+  };
+  addResourceMeta(state, instance, action.meta);
+  if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
+  if (historyId !== id) action.instanceKey = id + suffix;
+  if (intervalMs > 0) action.intervalMs = intervalMs;
+  const role = attributes.values.get('role');
+  if (role !== undefined) action.role = role;
+  const ownSets = attributes.configured?.source.parameters ?? [];
+  if (ownSets.some(({ pairs, idRef }) => pairs.length > 0 || idRef !== undefined)) {
+    action.resourceParameters = action.parameters;
+    action.parameters = { ...action.parameters, ...passable(evaluate(state, [ownSets], node)) };
+  }
+  const mayActivate = intervalMs === 0 && (name === 'start' || name === 'monitor' || name === 'migrate_from');
+  if (mayActivate && findOperation(instance.definition, stop)?.source.timeout !== undefined)
+    action.stopTimeoutMs = resolveOperation(state, instance.definition, stop, node).timeoutMs;
+  return action;
+}
+
+const stop: OperationName = { name: 'stop', intervalMs: 0 };
+
+/** A removed resource has no definition, so it is stopped with the timeout that was recorded when it started. */
+function recordedTimeoutMs({ isRemoved, operations, histories }: PrimitiveInstance, name: string): number | undefined {
+  if (!isRemoved || operations.length > 0 || (name !== 'stop' && name !== 'demote')) return undefined;
+  const records = histories.flatMap(({ source }) => source.operations);
+  return records.map(({ other }) => wholeNumber(other?.[stopTimeoutName]) ?? 0).find((timeoutMs) => timeoutMs > 0);
+}
+
+/** These have their own fields in an action, or cannot be part of the name of an environment variable. */
+const notPassed = /^(?:timeout|interval|role|id)$|[#:]/;
+
+function operationMeta(
+  state: ClusterState,
+  { values }: OperationAttributes,
+  intervalMs: number,
+): Record<string, string> {
+  const meta: Record<string, string> = {};
+  for (const [name, value] of values) if (!notPassed.test(name)) meta[name.replaceAll('-', '_')] = value;
+  const delay = values.get('start-delay');
+  const delayMs =
+    delay === undefined ? delayFromOrigin(state, values.get('interval-origin'), intervalMs) : durationOf(delay);
+  if (delayMs !== undefined) meta['start_delay'] = String(delayMs);
+  return meta;
+}
+
+/** The time until a whole number of intervals has passed since the origin. */
+function delayFromOrigin(
+  { now, ruleContext }: ClusterState,
+  text: string | undefined,
+  intervalMs: number,
+): number | undefined {
+  const origin = text === undefined ? undefined : parseDateTime(text, ruleContext.timeZone ?? 'UTC');
+  if (origin === undefined || intervalMs === 0) return undefined;
+  return ((((origin - now) * 1000) % intervalMs) + intervalMs) % intervalMs;
+}
+
+/** Agents receive only these few of the resource's own meta attributes. */
+function addResourceMeta({ options }: ClusterState, instance: PrimitiveInstance, meta: Record<string, string>): void {
+  const { agent, launcher, replica } = instance;
+  const guest = instance.meta.get('remote-node');
+  if (guest !== undefined) meta['remote_node'] = guest;
+  if (launcher !== undefined) meta['container'] = launcher.id;
+  if (agent.provider === 'systole' && agent.type === 'notify')
+    meta['allow_duplicates'] = String(instance.allowsDuplicates);
+  if (options.isLive && replica?.node !== undefined && (instance === replica.container || instance === replica.remote))
+    meta[replicaMeta] = replica.node.name;
+  const clone = cloneOf(instance);
+  if (clone === undefined) return;
+  meta['clone'] = String(instance.number);
+  meta['clone_max'] = String(clone.max);
+  meta['clone_node_max'] = String(clone.nodeMax);
+  meta['globally_unique'] = String(clone.isUnique);
+  meta['notify'] = String(clone.notifies);
+  if (!clone.isPromotable) return;
+  meta['promoted_max'] = meta['master_max'] = String(clone.promotedMax);
+  meta['promoted_node_max'] = meta['master_node_max'] = String(clone.promotedNodeMax);
+}

@@ -1,0 +1,64 @@
+/** Detects that a running copy no longer matches the resource's definition. */
+import { operationDigest, type OperationRecord } from '@systole/cib';
+import type { History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { type Outlook, resourceParameters } from './agent-action.ts';
+import { changeSince } from './digests.ts';
+
+export interface ChangeContext extends Outlook {
+  readonly mayBeMasked: boolean;
+}
+
+/** Nothing is compared on other nodes, because their resources are about to stop or cannot be touched. */
+export const isInService = ({ isOnline, isUnclean, isStandby, isShutdown, isMaintenance }: Node): boolean =>
+  isOnline && !isUnclean && !isStandby && !isShutdown && !isMaintenance;
+
+export function hasOtherAgent({ agent, isRemoved }: PrimitiveInstance, { source }: History): boolean {
+  const recorded = source.agent;
+  return (
+    !isRemoved &&
+    (recorded.type !== agent.type || recorded.class !== agent.class || recorded.provider !== agent.provider)
+  );
+}
+
+export const changeOf = (
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  node: Node,
+  record: OperationRecord,
+): ReturnType<typeof changeSince> =>
+  changeSince(context.state, record, {
+    definition: instance.definition,
+    node,
+    parameters: resourceParameters(context, instance, node),
+    mayBeMasked: context.mayBeMasked,
+  });
+
+/** The operations whose records show the parameters that a copy runs with. */
+const configuring: ReadonlySet<string> = new Set(['start', 'monitor', 'promote', 'demote', 'migrate_from']);
+
+export const isFailureRecord = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
+
+export function definitionChange(
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  node: Node,
+): 'restart' | 'reload' | undefined {
+  const history = instance.histories.find((one) => one.node === node && one.current.length > 0);
+  if (history === undefined || instance.isRemoved || !node.isOnline || node.isUnclean) return undefined;
+  if (hasOtherAgent(instance, history)) return 'restart';
+  const { isLive } = context.state.options;
+  const records = history.current.filter(
+    ({ intervalMs, operation, callId }) => intervalMs === 0 && configuring.has(operation) && (callId >= 0 || !isLive),
+  );
+  // A failure record is kept after later successes, which supersede its digest.
+  const changes = records
+    .filter((record) => !isFailureRecord(record) || records.every(({ callId }) => callId <= record.callId))
+    .map((record) => changeOf(context, instance, node, record));
+  return changes.includes('restart') ? 'restart' : changes.find((change) => change !== undefined);
+}
+
+/** The digest that a start would record; undefined if there are no parameters by which to identify the service. */
+export function startDigest(outlook: Outlook, instance: PrimitiveInstance, node: Node): string | undefined {
+  const parameters = resourceParameters(outlook, instance, node);
+  return Object.keys(parameters).length === 0 ? undefined : operationDigest(parameters);
+}

@@ -1,0 +1,63 @@
+/** Finds the fail counts and histories that no longer describe the resource. */
+import { wholeNumber } from '../configuration/values.ts';
+import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
+
+export interface Cleanup {
+  /** `delete` makes the node forget the resource. `lrm_delete` only erases its history in the CIB. */
+  readonly task: 'clear_failcount' | 'delete' | 'lrm_delete';
+  readonly instance: PrimitiveInstance;
+  readonly node: Node;
+  readonly reason: string;
+}
+
+export function cleanups(context: ChangeContext): readonly Cleanup[] {
+  const { state } = context;
+  const found: Cleanup[] = [];
+  for (const instance of state.primitives) {
+    const add = (task: Cleanup['task'], node: Node, reason: string | undefined): void => {
+      if (reason !== undefined) found.push({ task, instance, node, reason });
+    };
+    const isGone = isUnconfigured(instance);
+    if (isGone)
+      for (const node of instance.failCounts.keys()) add('clear_failcount', node, 'it is no longer configured');
+    for (const history of instance.histories) {
+      const { node } = history;
+      if (!isGone || !instance.failCounts.has(node)) add('clear_failcount', node, whyClear(context, instance, history));
+      add('delete', node, whyDelete(instance, history));
+      if (hasExpiredLock(state, history)) add('lrm_delete', node, 'its shutdown lock has expired');
+    }
+  }
+  return found;
+}
+
+/** A surplus instance of an anonymous clone shares its history with the instances that remain. */
+const isUnconfigured = ({ isRemoved, isUnique }: PrimitiveInstance): boolean => isRemoved && isUnique;
+
+function whyClear(
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  { node, current, clearReason }: History,
+): string | undefined {
+  if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
+  const hasChanged =
+    definitionChange(context, instance, node) !== undefined ||
+    current.some(
+      (record) =>
+        record.intervalMs > 0 && record.digest !== undefined && changeOf(context, instance, node, record) !== undefined,
+    );
+  return hasChanged ? 'its definition has changed' : undefined;
+}
+
+function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
+  if (instance.isFailed || !isInService(history.node)) return undefined;
+  if (isUnconfigured(instance)) return 'it is no longer configured';
+  return hasOtherAgent(instance, history) ? 'its agent has changed' : undefined;
+}
+
+/** A running cluster ignores an expired lock, and replaces the history when the node returns. */
+function hasExpiredLock({ options, nowMs }: ClusterState, { source }: History): boolean {
+  if (!options.hasShutdownLock || options.shutdownLockLimitMs === 0 || options.isLive) return false;
+  const since = wholeNumber(source.shutdownLock) ?? 0;
+  return since > 0 && nowMs > since * 1000 + options.shutdownLockLimitMs;
+}
