@@ -85,7 +85,7 @@ export function readOptions(cib: Cib, context: RuleContext): Options {
   return {
     raw: options.raw,
     isFencingEnabled: options.get('fencing-enabled'),
-    hasFencing: options.get('have-watchdog') === true || hasFenceDevice(cib.configuration.resources),
+    hasFencing: options.get('have-watchdog') === true || hasFenceDevice(cib.configuration.resources) || hadFenceDevice(cib),
     hasUnfencing: usesUnfencing(cib),
     fencingAction: options.get('fencing-action'),
     fencingTimeout: asWritten('fencing-timeout'),
@@ -191,3 +191,7 @@ function usesUnfencing(cib: Cib): boolean {
     resources.some((one) => one.meta.some(asks) || primitivesOf(one).some((inner) => inner.meta.some(asks)))
   );
 }
+
+/** A device that has just been removed still counts, or nothing could stop it. */
+const hadFenceDevice = ({ status }: Cib): boolean =>
+  status.nodes.some(({ history }) => history.some(({ agent }) => agent.class === 'stonith'));

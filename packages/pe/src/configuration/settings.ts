@@ -1,0 +1,78 @@
+/** Interprets meta attributes, including the defaults that depend on the kind of resource and on cluster options. */
+import { metaAttribute, optionValue, resourceMeta } from '@systole/cib';
+import type { CloneSettings, Settings } from './definition.ts';
+import type { Options } from './options.ts';
+
+type Meta = ReadonlyMap<string, string>;
+
+/** What is known about a resource apart from its meta attributes. */
+export interface Traits {
+  readonly isUnique: boolean;
+  readonly isPromotable: boolean;
+  readonly allowsDuplicates: boolean;
+  readonly isFenceDevice?: boolean;
+  readonly isConnection?: boolean;
+  readonly isAddress?: boolean;
+  readonly migratesByDefault?: boolean;
+}
+
+export function readSettings(meta: Meta, traits: Traits, options: Options): Settings {
+  const get = <Name extends keyof typeof resourceMeta>(name: Name) => optionValue(resourceMeta[name], meta.get(name));
+  const { isUnique, isPromotable, allowsDuplicates } = traits;
+  const role = get('target-role');
+  const isMaintenance = options.isMaintenance || get('maintenance');
+  // Two copies that cannot have corrupted anything are no reason to interrupt the service.
+  const isHarmlessTwice = allowsDuplicates || traits.isAddress === true;
+  return {
+    meta,
+    targetRole: role === 'Stopped' || (role === 'Unpromoted' && isPromotable) ? role : undefined,
+    priority: get('priority'),
+    stickiness: get('resource-stickiness'),
+    migrationThreshold: get('migration-threshold'),
+    failureTimeoutMs: get('failure-timeout'),
+    requires: requirement(get('requires'), traits, options),
+    multipleActive: get('multiple-active') ?? (isHarmlessTwice ? 'stop_unexpected' : 'stop_start'),
+    allowsMigration: get('allow-migrate') ?? traits.migratesByDefault === true,
+    allowsDuplicates,
+    allowsUnhealthyNodes: get('allow-unhealthy-nodes'),
+    isCritical: get('critical'),
+    isManaged: get('is-managed') && !isMaintenance,
+    isMaintenance,
+    isUnique,
+    isPromotable,
+  };
+}
+
+type Requirement = Settings['requires'];
+
+function requirement(configured: Requirement | undefined, traits: Traits, options: Options): Requirement {
+  const wanted = configured ?? defaultRequirement(traits, options);
+  if (wanted === 'nothing') return wanted;
+  const waitsForItself = wanted === 'unfencing' && traits.isFenceDevice === true;
+  return options.isFencingEnabled && !waitsForItself ? wanted : 'quorum';
+}
+
+function defaultRequirement(traits: Traits, { hasUnfencing }: Options): Requirement {
+  if (traits.allowsDuplicates) return 'nothing';
+  // These hold no data, and recovery depends on them.
+  if (traits.isFenceDevice === true || traits.isConnection === true) return 'quorum';
+  return hasUnfencing ? 'unfencing' : 'fencing';
+}
+
+export const isGloballyUnique = (meta: Meta): boolean =>
+  metaAttribute(meta, 'globally-unique') ?? metaAttribute(meta, 'clone-node-max') > 1;
+
+export function readCloneSettings({ meta, isUnique, isPromotable }: Settings, max: number): CloneSettings {
+  const nodeMax = metaAttribute(meta, 'clone-node-max');
+  return {
+    max,
+    // An agent cannot tell two anonymous instances on one node apart.
+    nodeMax: isUnique ? nodeMax : Math.min(nodeMax, 1),
+    min: metaAttribute(meta, 'clone-min'),
+    promotedMax: isPromotable ? metaAttribute(meta, 'promoted-max') : 0,
+    promotedNodeMax: isPromotable ? metaAttribute(meta, 'promoted-node-max') : 0,
+    isOrdered: metaAttribute(meta, 'ordered') ?? false,
+    isInterleaved: metaAttribute(meta, 'interleave'),
+    notifies: metaAttribute(meta, 'notify'),
+  };
+}

@@ -1,0 +1,76 @@
+/** Derives the condition of a remote or guest node from the observations of its connection and its launcher. */
+import { type History, isActiveRole, type Node } from './cluster-state.ts';
+import { withMigrations } from './migrations.ts';
+import { mayFence, wasFenced } from './node-conditions.ts';
+import type { Observer } from './observer.ts';
+import type { Subject } from './subjects.ts';
+
+export interface Link {
+  readonly condition: Pick<Node, 'isOnline' | 'isFenceable' | 'isMaintenance' | 'isShutdown'>;
+  /**
+   * `connected`: commands reach the node. `detached`: there is no connection, but nothing suggests a fault.
+   * `broken`: the connection or the machine has failed. `down`: the machine is known to be off.
+   */
+  readonly state: 'connected' | 'detached' | 'broken' | 'down';
+  /** Why the node must be reset, whether or not it runs anything. */
+  readonly resetReason: string | undefined;
+}
+
+const copiesOf = (observer: Observer, subject: Subject | undefined): readonly History[] =>
+  subject === undefined ? [] : withMigrations(observer, subject).filter(({ observation }) => isActiveRole(observation.role));
+
+const hasFailed = ({ observation }: History): boolean => observation.failure !== undefined;
+
+export function linkOf(observer: Observer, node: Node): Link {
+  const connection = observer.subjects.named(node.name);
+  const launcher = observer.subjects.named(connection?.definition.launcherId);
+  const { state, resetReason, isFenceable } =
+    node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
+  const settings = connection?.definition.settings;
+  const isHandsOff = settings?.isManaged === false || copiesOf(observer, connection).some(({ node }) => node.isMaintenance);
+  const isRetired = connection?.isRemoved === true || settings?.targetRole === 'Stopped';
+  const condition = {
+    isOnline: state === 'connected',
+    isFenceable,
+    isMaintenance: node.isMaintenance || isHandsOff,
+    isShutdown: node.isShutdown || (isRetired && state === 'connected'),
+  };
+  return { state, resetReason, condition };
+}
+
+type Assessment = Omit<Link, 'condition'> & Pick<Node, 'isFenceable'>;
+
+function remoteLink(observer: Observer, node: Node, connection: Subject | undefined): Assessment {
+  const { options, nodes } = observer;
+  const members = nodes.filter(({ kind }) => kind === 'member');
+  const copies = copiesOf(observer, connection);
+  const isLost = connection?.histories.some(({ observation }) => observation.failure?.response === 'reconnect') === true;
+  const state = isLost || copies.some(hasFailed) ? 'broken' : copies.length > 0 ? 'connected' : 'detached';
+  // An absent member may be connected to the node from another partition.
+  const isOwn = options.fencesRemoteWithoutQuorum || members.every(({ isOnline }) => isOnline);
+  const canBeTried = state !== 'detached' || !options.isLive || members.some(canConnect);
+  const mustReset = isLost && options.isFencingEnabled && !wasFenced(node.status);
+  return {
+    state,
+    resetReason: mustReset ? 'its connection has failed' : undefined,
+    isFenceable: canBeTried && mayFence(observer, isOwn && state === 'connected'),
+  };
+}
+
+const canConnect = (node: Node): boolean =>
+  node.isOnline && !node.isUnclean && !node.isStandby && !node.isShutdown && !node.isMaintenance;
+
+/** A guest is fenced by stopping its machine, which needs no fence device. */
+function guestLink(observer: Observer, connection: Subject | undefined, launcher: Subject | undefined): Assessment {
+  const copies = copiesOf(observer, connection);
+  const machines = copiesOf(observer, launcher);
+  const isFenceable = machines.every(({ node }) => node.isOnline || node.isFenceable);
+  const isMigrating = machines.length === 2 && machines.some(({ observation }) => observation.migratesTo !== undefined);
+  const broken = (resetReason?: string): Assessment => ({ state: 'broken', resetReason, isFenceable });
+  if (machines.some(hasFailed)) return broken(`${launcher?.name} has failed`);
+  if (machines.length > 0 && machines.every(({ node }) => node.isUnclean && !node.isOnline)) return broken('its host was lost');
+  if (copies.some(hasFailed)) return broken();
+  if (copies.length > 0) return { state: 'connected', resetReason: undefined, isFenceable };
+  const isHealthy = (machines.length === 1 || isMigrating) && machines.every(({ node }) => node.isOnline && !node.isUnclean);
+  return { state: isHealthy ? 'detached' : machines.length > 0 ? 'broken' : 'down', resetReason: undefined, isFenceable };
+}

@@ -1,0 +1,69 @@
+/** Decides which failures no longer count, because `failure-timeout` has passed or the parameters have changed. */
+import type { OperationRecord } from '@systole/cib';
+import { containerHost } from '../configuration/bundles.ts';
+import { secondsOf } from '../configuration/values.ts';
+import { findOperation } from '../operations/attributes.ts';
+import { changeSince, passable } from '../operations/digests.ts';
+import { parametersOn } from '../operations/parameters.ts';
+import type { Node } from './cluster-state.ts';
+import { failCountsOf, totalOf } from './fail-counts.ts';
+import { wasFenced } from './node-conditions.ts';
+import type { Observer } from './observer.ts';
+import { execution, hasSucceeded, isFailureRecord, isPending } from './records.ts';
+import type { Subject } from './subjects.ts';
+
+export interface Expiry {
+  readonly hasExpired: (failure: OperationRecord) => boolean;
+  /** Why the fail count is due to be cleared. */
+  readonly clearReason: string | undefined;
+}
+
+const never: Expiry = { hasExpired: () => false, clearReason: undefined };
+
+export function expiryOf(observer: Observer, subject: Subject, node: Node, records: readonly OperationRecord[]): Expiry {
+  const expiry = expiryByTime(observer, subject, node, records);
+  return expiry.clearReason === undefined && records.some((record) => isOutdated(observer, subject, node, record))
+    ? { ...expiry, clearReason: 'its parameters have changed since it failed' }
+    : expiry;
+}
+
+function expiryByTime(observer: Observer, subject: Subject, node: Node, records: readonly OperationRecord[]): Expiry {
+  const { name, definition } = subject;
+  const timeout = secondsOf(definition.reconnectIntervalMs || definition.settings.failureTimeoutMs);
+  if (timeout === 0) return never;
+  const { count, lastFailure } = totalOf(failCountsOf(node, name, definition.settings.isUnique));
+  if (count > 0) {
+    if (lastFailure === 0 || records.some((record) => awaitsOperator(subject, record))) return never;
+    observer.recheckAt(lastFailure + timeout + 1, `the failures of ${name} expire`);
+    if (observer.now <= lastFailure + timeout) return never;
+  }
+  // After a clock correction, only the attribute is moved back.
+  const isOld = ({ lastChange = Infinity }: OperationRecord): boolean =>
+    observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
+  const hasExpired = (record: OperationRecord): boolean =>
+    isOld(record) && record.status !== execution.notInstalled && !awaitsFencing(observer, subject, record);
+  return { hasExpired, clearReason: count > 0 ? 'its failures have expired' : undefined };
+}
+
+function awaitsOperator({ definition }: Subject, record: OperationRecord): boolean {
+  const { operation: name, intervalMs } = record;
+  const onFail = findOperation(definition, { name, intervalMs })?.source.onFail;
+  return onFail?.toLowerCase() === 'block' && !isPending(record) && !hasSucceeded(record);
+}
+
+/** The failure of a connection is the only evidence that its node must be fenced. */
+function awaitsFencing({ options, nodeByName }: Observer, { name, definition }: Subject, record: OperationRecord): boolean {
+  const isLoss = definition.reconnectIntervalMs > 0 && record.intervalMs > 0;
+  return isLoss && options.isFencingEnabled && !wasFenced(nodeByName.get(name)?.status);
+}
+
+/** New parameters may well be the fix, so they get a new chance on the node. */
+function isOutdated(observer: Observer, subject: Subject, node: Node, record: OperationRecord): boolean {
+  if (subject.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
+  if (record.operation !== 'start' && record.operation !== 'monitor') return false;
+  const { definition } = subject;
+  const parameters = passable(parametersOn(observer, subject, node));
+  // This address is only known after placement.
+  if (definition.isConnection && parameters['addr'] === containerHost) return false;
+  return changeSince(observer, record, { definition, node, parameters, mayBeMasked: observer.mayBeMasked }) !== undefined;
+}

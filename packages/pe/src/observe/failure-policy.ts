@@ -1,0 +1,96 @@
+/** What a failure leads to: the response, how long it lasts, and where the resource may no longer run. */
+import { type OperationRecord, whyNotFenced } from '@systole/cib';
+import { resolveOperation } from '../operations/attributes.ts';
+import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
+import type { Observer } from './observer.ts';
+import { execution, exit, isProbe, isSameOperation, verdictOf } from './records.ts';
+import type { Subject } from './subjects.ts';
+
+/** From mildest to most severe. A lasting response stays in effect after recovery, until cleanup or expiry. */
+const responses: Readonly<Record<Response, { readonly severity: number; readonly isLasting: boolean }>> = {
+  ignore: { severity: 0, isLasting: false },
+  demote: { severity: 1, isLasting: false },
+  restart: { severity: 2, isLasting: false },
+  reconnect: { severity: 3, isLasting: false },
+  'restart-container': { severity: 4, isLasting: false },
+  migrate: { severity: 5, isLasting: true },
+  block: { severity: 6, isLasting: false },
+  stop: { severity: 7, isLasting: true },
+  standby: { severity: 8, isLasting: true },
+  fence: { severity: 9, isLasting: true },
+};
+
+export const moreSevere = <Kind extends Failure>(a: Kind | undefined, b: Kind): Kind =>
+  a !== undefined && responses[a.response].severity > responses[b.response].severity ? a : b;
+
+export function judgeFailure(observer: Observer, subject: Subject, node: Node, record: OperationRecord): RecordedFailure {
+  const reason = `the ${isProbe(record) ? 'probe' : record.operation} of ${subject.name} failed`;
+  const response = responseTo(observer, subject, node, record);
+  if (response !== 'fence' || node.isUnclean || node.kind === 'guest') return { response, record, reason };
+  const why = whyNotFenced(observer.fencingFailures, subject.name, node.name);
+  return why === undefined ? { response, record, reason } : { response: 'block', record, reason, whyNotFenced: why };
+}
+
+function responseTo(observer: Observer, { definition }: Subject, node: Node, record: OperationRecord): Response {
+  const { operation: name, intervalMs } = record;
+  const { isFencingEnabled } = observer.options;
+  const { onFail } = resolveOperation(observer, definition, { name, intervalMs }, node);
+  // Repeating such a stop would only fail again.
+  if (name === 'stop' && onFail !== 'ignore' && isHopelessHere(record) && !node.isFenceable) return 'block';
+  if (onFail === 'fence' && !isFencingEnabled) return 'stop';
+  if (onFail !== undefined && onFail !== 'restart-container') return onFail;
+  if (definition.launcherId !== undefined) return 'restart-container';
+  // A connection that was never established has left nothing running unobserved.
+  const wasEstablished = definition.isConnection && name !== 'start' && !isProbe(record);
+  if (wasEstablished && definition.settings.isManaged) return 'reconnect';
+  if (name !== 'stop') return 'restart';
+  return isFencingEnabled ? 'fence' : 'block';
+}
+
+/** Whether a later successful operation shows that the response has been executed, or is no longer needed. */
+export function isResolvedBy({ definition }: Subject, failure: RecordedFailure, success: OperationRecord): boolean {
+  const { response, record } = failure;
+  if (success.operation === 'monitor' && success.exitCode === exit.notRunning) return true;
+  if (responses[response].isLasting || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return false;
+  if (success.operation === 'monitor') return isSameOperation(record, success);
+  return success.operation !== 'demote' || response === 'demote';
+}
+
+const localExitCodes: ReadonlySet<number | undefined> = new Set([
+  exit.invalidParameter,
+  exit.noPermission,
+  exit.notInstalled,
+]);
+const localStatuses: ReadonlySet<number> = new Set([
+  execution.notOnThisNode,
+  execution.notInstalled,
+  execution.noFenceDevice,
+  execution.noSecrets,
+]);
+
+/** The error is caused by the node's setup, which a restart does not change. */
+const isHopelessHere = (record: OperationRecord): boolean =>
+  localStatuses.has(record.status) ||
+  localExitCodes.has(verdictOf(record)) ||
+  (verdictOf(record) === exit.unimplemented && record.intervalMs === 0);
+
+/** The ban that a failure causes for as long as its record exists. */
+export function banAfter({ response, record }: RecordedFailure, node: Node): Ban | undefined {
+  if (response === 'ignore') return undefined;
+  if (response === 'stop') return { node: undefined, reason: 'it failed, and on-fail keeps it stopped' };
+  if (verdictOf(record) === exit.notConfigured || record.status === execution.notAnywhere)
+    return { node: undefined, reason: 'it failed with a fatal error that a restart on any node cannot fix' };
+  if (record.status === execution.notInstalled) return { node, reason: 'its agent is not installed here' };
+  if (isHopelessHere(record))
+    return { node, reason: 'it failed here with an error that a restart on this node cannot fix' };
+  if (response === 'migrate') return { node, reason: 'it failed here, and on-fail bans it from this node' };
+  return record.operation === 'stop' && response !== 'restart-container'
+    ? { node, reason: 'its stop failed here' }
+    : undefined;
+}
+
+/** The highest role that the resource may have while the failure is outstanding. */
+export function roleLimitAfter({ definition }: Subject, { response, record }: Failure): 'Stopped' | 'Unpromoted' | undefined {
+  if (response === 'stop' || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return 'Stopped';
+  return record?.operation === 'promote' && response !== 'demote' ? 'Unpromoted' : undefined;
+}

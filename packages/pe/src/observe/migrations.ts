@@ -1,0 +1,152 @@
+/**
+ * A live migration is the one operation that changes a resource's state on a node other than the one that records it.
+ * This module corrects the observations of both nodes. Whatever a node has reported since takes precedence.
+ */
+import type { OperationRecord } from '@systole/cib';
+import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
+import { unknown } from './history.ts';
+import type { Observer } from './observer.ts';
+import { chronological, hasSucceeded, isPending, isProbe, transitionsBetween } from './records.ts';
+import type { Subject } from './subjects.ts';
+
+type Correction = 'unchanged' | 'active' | 'failed' | 'leftover' | 'departing';
+
+/** How far a migration got, and what that means for its two nodes. */
+const corrections = {
+  running: { source: 'unchanged', target: 'unchanged' },
+  sourceLost: { source: 'unchanged', target: 'leftover' },
+  halfway: { source: 'departing', target: 'active' },
+  /** The probe of the target will show what has happened. */
+  unverified: { source: 'unchanged', target: 'unchanged' },
+  broken: { source: 'failed', target: 'failed' },
+  /** A connection has no state of its own, so it can simply be made again. */
+  abandoned: { source: 'leftover', target: 'unchanged' },
+  complete: { source: 'leftover', target: 'unchanged' },
+} as const satisfies Record<string, { source: Correction; target: Correction }>;
+
+interface Migration {
+  readonly source: History;
+  readonly target: Node;
+  readonly departure: OperationRecord;
+  readonly arrival: OperationRecord | undefined;
+  /** The node has reported a state that is newer than the migration. */
+  readonly isSourceSettled: boolean;
+  readonly isTargetSettled: boolean;
+  readonly isTargetKnown: boolean;
+}
+
+const isDeparture = ({ operation }: OperationRecord): boolean => operation === 'migrate_to';
+
+const hasDeparture = ({ source }: History): boolean => source.operations.some(isDeparture);
+
+/** The subject's histories, corrected for its migrations. */
+export function withMigrations(observer: Observer, subject: Subject): readonly History[] {
+  if (!subject.histories.some(hasDeparture)) return subject.histories;
+  const histories = [...subject.histories];
+  const correct = (node: Node, correction: Correction, migration: Migration): void => {
+    if (correction === 'unchanged') return;
+    const index = histories.findIndex((one) => one.node === node);
+    const { source = { ...migration.source.source, operations: none }, observation = unknown } = histories[index] ?? {};
+    histories[index < 0 ? histories.length : index] = {
+      node,
+      source,
+      observation: corrected(observation, correction, migration),
+    };
+  };
+  for (const migration of subject.histories.flatMap((history) => migrationsFrom(observer, subject, history))) {
+    const { source, target } = corrections[progressOf(observer, subject, migration)];
+    if (!migration.isSourceSettled) correct(migration.source.node, source, migration);
+    if (!migration.isTargetSettled && migration.isTargetKnown && mayHold(observer, migration.target))
+      correct(migration.target, target, migration);
+  }
+  return histories;
+}
+
+/** Whether the record establishes if the resource is on its node. */
+const settles = (record: OperationRecord): boolean =>
+  isPending(record)
+    ? record.operation === 'start'
+    : /^(?:start|stop|migrate_to|migrate_from)$/.test(record.operation) || (isProbe(record) && hasSucceeded(record));
+
+function migrationsFrom(observer: Observer, subject: Subject, source: History): readonly Migration[] {
+  const here = chronological(source.source.operations);
+  return here.flatMap((departure, index) => {
+    const target = isDeparture(departure) ? observer.nodeByName.get(departure.migrateTarget ?? '') : undefined;
+    if (target === undefined || target === source.node || source.observation.expired.includes(departure)) return [];
+    const since = here.slice(index + 1).filter(settles);
+    const known = subject.histories.find(({ node }) => node === target);
+    const there = chronological(known?.source.operations ?? none);
+    const newer = observer.options.isLive ? newerByOrder(departure, since, there) : newerByClock(departure, there);
+    const arrival = newer.findLast((one) => one.operation === 'migrate_from' && one.migrateSource === source.node.name);
+    return {
+      source,
+      target,
+      departure,
+      arrival,
+      isSourceSettled: since.length > 0,
+      isTargetSettled: newer.some(settles),
+      // A removed resource is never probed.
+      isTargetKnown: known?.observation.isKnown === true || arrival !== undefined || subject.isRemoved,
+    };
+  });
+}
+
+const isSameTransition = (a: OperationRecord, b: OperationRecord): boolean => transitionsBetween(a, b) === 0;
+
+/** The target's records that follow a departure, in a CIB that has nothing better than timestamps. */
+const newerByClock = (departure: OperationRecord, there: readonly OperationRecord[]): readonly OperationRecord[] =>
+  there.filter((record) => {
+    const seconds = (record.lastChange ?? 0) - (departure.lastChange ?? 0);
+    if (record.operation !== 'migrate_from') return seconds > 0;
+    return seconds >= 0 || isPending(record) || isSameTransition(record, departure);
+  });
+
+/** The same in a running cluster, whose members close a departure when the target's next result is delivered. */
+function newerByOrder(
+  departure: OperationRecord,
+  since: readonly OperationRecord[],
+  there: readonly OperationRecord[],
+): readonly OperationRecord[] {
+  const arrival = there.findIndex((one) => one.operation === 'migrate_from' && isSameTransition(one, departure));
+  if (arrival >= 0) return there.slice(arrival);
+  // The DC requests these operations only after the target has reported.
+  const hasMovedOn = since.some((one) =>
+    one.operation === 'stop'
+      ? isSameTransition(one, departure)
+      : one.operation === 'start' || one.operation === 'migrate_from',
+  );
+  const latest = departure.isClosed === true || hasMovedOn ? there.findLast(settles) : undefined;
+  return there.filter((one) => one === latest || isPending(one));
+}
+
+function progressOf(observer: Observer, { definition }: Subject, migration: Migration): keyof typeof corrections {
+  const { source, target, departure, arrival } = migration;
+  if (isPending(departure)) return source.node.isUnclean ? 'sourceLost' : 'running';
+  if (!hasSucceeded(departure)) return 'broken';
+  if (arrival !== undefined && !isPending(arrival)) return hasSucceeded(arrival) ? 'complete' : 'broken';
+  if (target.isOnline && !migration.isSourceSettled && !migration.isTargetSettled)
+    return migration.isTargetKnown ? 'halfway' : 'unverified';
+  return definition.isConnection && observer.options.isLive ? 'abandoned' : 'broken';
+}
+
+/** A node that is known to be down has not received anything. */
+function mayHold({ options }: Observer, { isOnline, kind, status }: Node): boolean {
+  if (isOnline || kind === 'member' || !options.isLive) return isOnline;
+  return status?.inCluster === 'true' || (status?.expected === 'member' && options.isFencingEnabled);
+}
+
+function corrected(observation: Observation, correction: Exclude<Correction, 'unchanged'>, migration: Migration): Observation {
+  const role = isActiveRole(observation.role) ? observation.role : 'Started';
+  switch (correction) {
+    case 'active':
+      return { ...observation, role };
+    case 'departing':
+      return { ...observation, migratesTo: migration.target };
+    case 'leftover':
+      return { ...observation, role: 'Stopped', current: none, isLeftover: true };
+    case 'failed': {
+      const reason = `its migration from ${migration.source.node.name} to ${migration.target.name} did not complete`;
+      return { ...observation, role, failure: observation.failure ?? { response: 'restart', record: undefined, reason } };
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * Assigns the histories of an anonymous clone to instance numbers. The numbers are not recorded, and mean nothing from
+ * one decision to the next. They only have to be distinct for active copies, and equal within a cloned group.
+ */
+import { type History, isActiveRole, type Node } from './cluster-state.ts';
+
+export interface NumberingRules {
+  /** Copies that get a number of `max` or more are surplus. */
+  readonly max: number;
+  /** In the order in which they get their numbers. */
+  readonly nodes: readonly Node[];
+  /** In a bundle, the number of the replica that each node belongs to. */
+  readonly replicas: ReadonlyMap<string, number> | undefined;
+  /** A copy on a lost node is replaced without waiting for its fencing, so it must not occupy a regular number. */
+  readonly replacesLostCopies: boolean;
+}
+
+const occupies = ({ observation: { role, pending } }: History): boolean => isActiveRole(role) || pending.length > 0;
+
+/** `members` has the histories of each primitive in the clone. */
+export function numberHistories(
+  members: readonly (readonly History[])[],
+  { max, nodes, replicas, replacesLostCopies }: NumberingRules,
+): ReadonlyMap<History, number> {
+  const numbers = new Map<History, number>();
+  const byNode = members.map((histories) => Map.groupBy(histories, ({ node }) => node));
+  const partners = migrationPartners(members.flat());
+  const reserved = new Map(replicas);
+  let regular = replicas === undefined ? 0 : max;
+  let surplus = max;
+  const lowestFree = (isSurplus: boolean, takes: boolean): number => {
+    if (isSurplus || regular >= max) return takes ? surplus++ : surplus;
+    return takes ? regular++ : regular;
+  };
+
+  for (const node of nodes) {
+    const here = byNode.map((histories) => histories.get(node) ?? []);
+    const isOccupied = here.some((histories) => histories.some(occupies));
+    const isReplaced = replacesLostCopies && node.kind !== 'guest' && (node.isUnclean || !node.isOnline);
+    const number = reserved.get(node.name) ?? lowestFree(isReplaced, isOccupied);
+    const partner = partners.get(node);
+    if (partner !== undefined) reserved.set(partner.name, number);
+    for (const histories of here) {
+      const first = histories.find(occupies);
+      for (const history of histories)
+        numbers.set(history, history !== first && occupies(history) ? lowestFree(true, true) : number);
+    }
+  }
+  return numbers;
+}
+
+/** Both ends of a migration are the same instance. */
+function migrationPartners(histories: readonly History[]): ReadonlyMap<Node, Node> {
+  const partners = new Map<Node, Node>();
+  for (const { node, observation } of histories)
+    if (observation.migratesTo !== undefined) partners.set(node, observation.migratesTo).set(observation.migratesTo, node);
+  return partners;
+}

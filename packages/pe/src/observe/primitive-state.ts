@@ -1,0 +1,186 @@
+/** Combines the observations of all nodes into the state of one primitive instance. */
+import { resourceIdOf } from '@systole/cib';
+import { secondsOf, wholeNumber } from '../configuration/values.ts';
+import type { Context } from '../configuration/context.ts';
+import {
+  type Ban,
+  type Copy,
+  type Draft,
+  type History,
+  type InstanceRole,
+  isActiveRole,
+  type Node,
+  none,
+  type PrimitiveInstance,
+  rank,
+} from './cluster-state.ts';
+import { expiryOf } from './expiry.ts';
+import { failCountsOf, totalOf } from './fail-counts.ts';
+import { banAfter, roleLimitAfter } from './failure-policy.ts';
+import { isExcused } from './history.ts';
+import type { Observer } from './observer.ts';
+import { findsNothingInstalled, isProbe } from './records.ts';
+import type { Subject } from './subjects.ts';
+
+const nowhere: ReadonlyMap<Node, never> = new Map<Node, never>();
+
+/** What all instances of a subject have in common. */
+export interface Knowledge extends Pick<PrimitiveInstance, 'probedNodes' | 'failCounts' | 'histories'> {
+  readonly subject: Subject;
+  readonly hasFailedToMigrate: boolean;
+}
+
+export function knowledgeOf(observer: Observer, subject: Subject, histories: readonly History[], previous?: Knowledge): Knowledge {
+  const known = histories.filter(({ observation }) => observation.isKnown).map(({ node }) => node);
+  // Most resources have been probed on the same nodes, and can share one set.
+  const shared = subject.clone === undefined ? previous?.probedNodes : undefined;
+  const probedNodes = shared?.size === known.length && known.every((node) => shared.has(node)) ? shared : new Set(known);
+  let failCounts: Map<Node, number> | undefined;
+  let hasFailedToMigrate = false;
+  for (const node of observer.nodes) {
+    const counts = failCountsOf(node, subject.name, subject.definition.settings.isUnique);
+    if (counts.length === 0) continue;
+    const { clearReason } = histories.find((one) => one.node === node)?.observation ?? expiryOf(observer, subject, node, none);
+    const { count } = totalOf(counts);
+    if (clearReason !== undefined || count <= 0) continue;
+    (failCounts ??= new Map()).set(node, count);
+    hasFailedToMigrate ||= counts.some((one) => one.count > 0 && one.operation.startsWith('migrate_'));
+  }
+  return { subject, histories, probedNodes, failCounts: failCounts ?? nowhere, hasFailedToMigrate };
+}
+
+/** Links to other instances are left empty. */
+export function primitiveState(
+  observer: Observer,
+  { subject, probedNodes, failCounts, hasFailedToMigrate }: Knowledge,
+  histories: readonly History[],
+  number: number | undefined,
+): Draft<PrimitiveInstance> {
+  const { definition, clone } = subject;
+  const { settings } = definition;
+  const id = number === undefined ? definition.id : `${definition.id}:${number}`;
+  const active = histories.filter(({ observation }) => isActiveRole(observation.role));
+  const copies = active.map((history) => copyOf(history, settings.isPromotable));
+  const isMaintenance = settings.isMaintenance || copies.some(({ node }) => node.isMaintenance);
+  const departing = active.find(({ observation }) => observation.migratesTo !== undefined);
+  const target = departing?.observation.migratesTo;
+  const instance: Draft<PrimitiveInstance> = {
+    kind: 'primitive',
+    index: 0,
+    id,
+    configId: subject.isRemoved ? resourceIdOf(id) : definition.id,
+    historyId: (active[0] ?? histories.at(-1))?.source.id ?? id,
+    number,
+    definition,
+    parent: undefined,
+    children: none,
+    launcher: undefined,
+    launched: none,
+    connectedNode: undefined,
+    replica: undefined,
+    agent: definition.agent,
+    operations: definition.operations,
+    utilization: definition.utilization,
+    isFenceDevice: definition.isFenceDevice,
+    isConnection: definition.isConnection,
+    // Spreading the settings would turn this large object into a hash table, and slow down every later stage.
+    meta: settings.meta,
+    targetRole: settings.targetRole,
+    priority: settings.priority,
+    stickiness: settings.stickiness,
+    migrationThreshold: settings.migrationThreshold,
+    failureTimeoutMs: settings.failureTimeoutMs,
+    requires: settings.requires,
+    multipleActive: settings.multipleActive,
+    allowsDuplicates: settings.allowsDuplicates,
+    allowsUnhealthyNodes: settings.allowsUnhealthyNodes,
+    isCritical: settings.isCritical,
+    isUnique: settings.isUnique,
+    isPromotable: settings.isPromotable,
+    // A migration that has failed once would most likely fail again, forever.
+    allowsMigration: settings.allowsMigration && !hasFailedToMigrate,
+    isManaged: settings.isManaged && !isMaintenance,
+    isMaintenance,
+    isDisabled: settings.targetRole !== undefined,
+    isRemoved: subject.isRemoved || (number ?? 0) >= (clone?.clone.max ?? 1),
+    role: highestRole(copies),
+    activeNodes: copies.map(({ node }) => node),
+    copies,
+    histories,
+    probedNodes,
+    failCounts,
+    migration: departing && target && { source: departing.node, target },
+    leftovers: histories.some(isLeftover) ? histories.filter(isLeftover).map(({ node }) => node) : none,
+    pending: pendingOf(histories),
+    lock: observer.options.hasShutdownLock ? lockOf(observer, histories) : undefined,
+    isBlocked: false,
+    isFailed: false,
+    hasIgnoredFailure: false,
+    bans: none,
+    roleLimit: undefined,
+    lastFailures: nowhere,
+    withheldFencing: none,
+  };
+  if (histories.some(isTroubled)) Object.assign(instance, failureState(subject, histories.filter(isTroubled)));
+  return instance;
+}
+
+export const highestRole = (parts: readonly { readonly role: InstanceRole }[]): InstanceRole =>
+  parts.reduce<InstanceRole>((highest, { role }) => (rank(role) > rank(highest) ? role : highest), 'Stopped');
+
+function copyOf({ node, observation: { role, failure, pending } }: History, isPromotable: boolean): Copy {
+  return {
+    node,
+    role: role === 'Promoted' ? role : isPromotable ? 'Unpromoted' : 'Started',
+    failure,
+    pending: pending.findLast(({ intervalMs }) => intervalMs === 0),
+  };
+}
+
+const isLeftover = ({ observation }: History): boolean => observation.isLeftover === true;
+
+export const isTroubled = ({ observation: { failure, failures, warnings } }: History): boolean =>
+  failure !== undefined || failures.length > 0 || warnings.length > 0;
+
+function pendingOf(histories: readonly History[]): PrimitiveInstance['pending'] {
+  for (const { node, observation } of histories) {
+    const record = observation.pending.find((one) => !isProbe(one));
+    if (record !== undefined) return { operation: record.operation, node };
+  }
+  return undefined;
+}
+
+export const lockTime = ({ source }: History): number => wholeNumber(source.shutdownLock) ?? 0;
+
+export const hasLockExpired = ({ options, ruleContext }: Context, since: number): boolean =>
+  options.shutdownLockLimitMs > 0 && ruleContext.now > since + secondsOf(options.shutdownLockLimitMs);
+
+function lockOf(context: Context, histories: readonly History[]): PrimitiveInstance['lock'] {
+  const locked = histories.findLast((history) => lockTime(history) > 0 && !hasLockExpired(context, lockTime(history)));
+  return locked && { node: locked.node, since: lockTime(locked) };
+}
+
+function failureState(subject: Subject, histories: readonly History[]): Partial<PrimitiveInstance> {
+  const open = histories.flatMap(({ node, observation: { failure, role } }) => (failure ? { ...failure, node, role } : []));
+  const all = histories.flatMap(({ node, observation }) => observation.failures.map((failure) => ({ ...failure, node })));
+  // There is nothing to wait for on a node that is fenced anyway.
+  const blocking = open.filter(({ response, node }) => response === 'block' && !(node.isUnclean && node.isFenceable));
+  const limits = open.flatMap((failure) => {
+    const role = roleLimitAfter(subject, failure);
+    return role === undefined ? [] : { role, reason: failure.reason };
+  });
+  const absences = histories
+    .filter(({ observation }) => observation.warnings.some(findsNothingInstalled))
+    .map(({ node }): Ban => ({ node, reason: 'a probe found that it cannot run here' }));
+  const bans = [...all.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
+  return {
+    isFailed: open.some(({ role }) => isActiveRole(role)),
+    isBlocked: blocking.length > 0,
+    hasIgnoredFailure: all.some(isExcused),
+    // A failure is usually recorded twice.
+    bans: [...new Map(bans.map((ban) => [`${ban.node?.name} ${ban.reason}`, ban])).values()],
+    roleLimit: limits.find(({ role }) => role === 'Stopped') ?? limits[0],
+    lastFailures: new Map(all.filter((failure) => !isExcused(failure)).map(({ node, record }) => [node, record])),
+    withheldFencing: blocking.flatMap(({ node, whyNotFenced: reason }) => (reason === undefined ? [] : { node, reason })),
+  };
+}

@@ -1,0 +1,112 @@
+/**
+ * Matches the names in the status section with the configuration. A *subject* is whatever a node keeps one history of:
+ * a primitive, one instance of a unique clone, or all instances of an anonymous clone. A history that matches nothing
+ * belongs to a removed resource, which gets a definition of its own so that it can be stopped.
+ */
+import { compareVersionTexts, isRemoteAgent, machineName, type ResourceHistory, resourceIdOf } from '@systole/cib';
+import type { Context } from '../configuration/context.ts';
+import type { CloneDefinition, Definition, PrimitiveDefinition } from '../configuration/definition.ts';
+import { connectionAgent, implicitPrimitive } from '../configuration/implicit.ts';
+import { definePrimitive, topLevel } from '../configuration/primitives.ts';
+import type { History } from './cluster-state.ts';
+
+export interface Subject {
+  readonly name: string;
+  readonly definition: PrimitiveDefinition;
+  readonly clone: CloneDefinition | undefined;
+  readonly isBundled: boolean;
+  readonly isRemoved: boolean;
+  /** Filled in node by node. */
+  readonly histories: History[];
+}
+
+export class Subjects {
+  readonly #context: Context;
+  readonly #configured = new Map<string, Subject>();
+  readonly #removed = new Map<string, Subject>();
+
+  constructor(context: Context, definitions: readonly Definition[]) {
+    this.#context = context;
+    for (const definition of definitions) this.#add(definition, undefined, false);
+    if (context.options.connections.size > 0) this.#addRemovedConnections();
+  }
+
+  get removed(): readonly Subject[] {
+    return [...this.#removed.values()];
+  }
+
+  get connections(): readonly Subject[] {
+    return [...this.#configured.values(), ...this.#removed.values()].filter(
+      ({ definition, clone }) => definition.isConnection && clone === undefined,
+    );
+  }
+
+  named(name: string | undefined): Subject | undefined {
+    return name === undefined ? undefined : (this.#configured.get(name) ?? this.#removed.get(name));
+  }
+
+  /** Returns the subject of a history, after defining it as a removed resource if necessary. */
+  of(history: ResourceHistory): Subject {
+    const exact = this.#configured.get(history.id);
+    if (exact !== undefined) return exact;
+    const id = resourceIdOf(history.id);
+    const namesake = this.#configured.get(id) ?? this.#configured.get(`${id}:0`);
+    const isAnonymous = namesake?.definition.settings.isUnique === false;
+    if (isAnonymous && !wasUnique(history)) return namesake;
+    return this.#removed.get(history.id) ?? this.#addRemoved(history, namesake);
+  }
+
+  #add(definition: Definition | undefined, clone: CloneDefinition | undefined, isBundled: boolean): void {
+    if (definition === undefined) return;
+    if (definition.kind === 'clone') return this.#add(definition.member, definition, isBundled);
+    if (definition.kind === 'group') return definition.members.forEach((member) => this.#add(member, clone, false));
+    if (definition.kind === 'bundle') {
+      const parts = definition.replicas.flatMap(({ ip, container, remote }) => [ip, container, remote]);
+      return [...parts, definition.child].forEach((part) => this.#add(part, undefined, true));
+    }
+    const names = clone?.settings.isUnique
+      ? Array.from({ length: Math.max(1, clone.clone.max) }, (_, number) => `${definition.id}:${number}`)
+      : [definition.id];
+    for (const name of names)
+      this.#configured.set(name, { name, definition, clone, isBundled, isRemoved: false, histories: [] });
+  }
+
+  /** A node outlives the configuration of its connection for as long as it may be running something. */
+  #addRemovedConnections(): void {
+    const { nodes } = this.#context.cib.status;
+    for (const { history } of nodes) for (const one of history) if (isRemoteAgent(one.agent)) this.of(one);
+    for (const { id, name = id, other, history } of nodes) {
+      const container = other?.[machineName];
+      if (container !== undefined && history.length > 0)
+        this.of({ id: name, agent: connectionAgent, container, operations: [] });
+    }
+  }
+
+  #addRemoved(history: ResourceHistory, namesake: Subject | undefined): Subject {
+    const { id: name } = history;
+    const agent = { class: '', type: '', ...history.agent };
+    // An operator who has told the cluster to leave a resource alone means its former instances too.
+    const inherited = namesake?.definition.settings.meta;
+    const meta = {
+      'is-managed': this.#context.options.stopsRemoved ? inherited?.get('is-managed') : 'false',
+      maintenance: inherited?.get('maintenance'),
+      container: isRemoteAgent(agent) ? this.#machineOf(name) : history.container,
+    };
+    const definition = definePrimitive(this.#context, implicitPrimitive(name, agent, { meta }), agent, topLevel);
+    const subject = { name, definition, clone: undefined, isBundled: false, isRemoved: true, histories: [] };
+    this.#removed.set(name, subject);
+    return subject;
+  }
+
+  #machineOf(guest: string): string | undefined {
+    const { nodes } = this.#context.cib.status;
+    const mentions = nodes
+      .flatMap(({ history }) => history.filter(({ id }) => id === guest))
+      .flatMap(({ container, operations }) => [container, ...operations.map(({ other }) => other?.[machineName])]);
+    return mentions.find(Boolean) ?? nodes.find(({ id, name = id }) => name === guest)?.other?.[machineName];
+  }
+}
+
+/** Before feature set 3.1.0, anonymous instances were recorded with a number too. */
+const wasUnique = ({ operations }: ResourceHistory): boolean =>
+  operations.some(({ featureSet = '0' }) => compareVersionTexts(featureSet, '3.1.0') >= 0);

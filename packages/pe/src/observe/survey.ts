@@ -1,0 +1,123 @@
+/**
+ * Observes all histories, and draws the consequences for their nodes. Members come first, then remote nodes, then
+ * guests, because each kind is reached through resources that run on the kinds before it.
+ */
+import { isRemoteAgent } from '@systole/cib';
+import { type Draft, type Failure, type History, isActiveRole, type Node, none } from './cluster-state.ts';
+import { type Link, linkOf } from './connected-nodes.ts';
+import { moreSevere } from './failure-policy.ts';
+import { observeHistory, unknown } from './history.ts';
+import { wasFenced } from './node-conditions.ts';
+import type { Observer } from './observer.ts';
+import { execution } from './records.ts';
+import type { Subject } from './subjects.ts';
+
+/** A history that shows more than a stopped resource. */
+interface Finding extends History {
+  readonly subject: Subject;
+}
+
+/** Returns the nodes in the order in which they were observed. */
+export function survey(observer: Observer): readonly Node[] {
+  const position = new Map(observer.cib.status.nodes.map((status, index) => [status, index]));
+  const positionOf = ({ status }: Node): number => (status && position.get(status)) ?? position.size;
+  const listed = observer.nodes.toSorted((a, b) => positionOf(a) - positionOf(b));
+  return (['member', 'remote', 'guest'] as const).flatMap((kind) => {
+    const nodes = listed.filter((node) => node.kind === kind && node.whyUnsupported === undefined);
+    const findings = nodes.flatMap((node) => surveyNode(observer, node));
+    for (const { subject, observation } of findings) {
+      if (observation.failure?.response === 'restart-container')
+        fail(observer.subjects.named(subject.definition.launcherId), 'restart', observation.failure.reason);
+    }
+    return nodes;
+  });
+}
+
+function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
+  const link = node.kind === 'member' ? undefined : linkOf(observer, node);
+  Object.assign(node, link?.condition);
+  const findings = observeNode(observer, node, link);
+  const requiring = (response: Failure['response']): Failure | undefined =>
+    findings.find(({ observation }) => observation.failure?.response === response)?.observation.failure;
+  if (requiring('standby') !== undefined) node.isStandby = node.isStandbyByFailure = true;
+
+  const fault = requiring('fence')?.reason ?? link?.resetReason;
+  const stranded = node.isOnline || node.isMaintenance ? undefined : findings.find(isManagedCopy)?.subject.name;
+  const doubt = stranded && `it is unreachable, and ${stranded} may still be running there`;
+  if (link === undefined) node.uncleanReason ??= fault ?? doubt;
+  else settleConnectedNode(observer, node, link, { fault, doubt, isCutOff: findings.some(wasNotDelivered) });
+  node.isUnclean = node.uncleanReason !== undefined;
+  return findings;
+}
+
+const isManagedCopy = ({ subject, observation }: Finding): boolean =>
+  isActiveRole(observation.role) && subject.definition.settings.isManaged;
+
+const wasNotDelivered = ({ observation }: Finding): boolean =>
+  observation.failure?.record?.status === execution.notConnected;
+
+interface Evidence {
+  /** A failure that requires fencing. */
+  readonly fault: string | undefined;
+  /** Something may be running there that the cluster cannot stop at present. */
+  readonly doubt: string | undefined;
+  /** An operation could not be sent to the node. */
+  readonly isCutOff: boolean;
+}
+
+function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, evidence: Evidence): void {
+  const { options, subjects } = observer;
+  const connection = subjects.named(node.name);
+  if (evidence.isCutOff) fail(connection, 'restart', `an operation could not be sent to ${node.name}`);
+  // Reconnecting resolves a doubt about a detached node, so it alone is no reason for a reset.
+  const reason = evidence.fault ?? (link.state === 'detached' ? undefined : evidence.doubt);
+  if (node.kind === 'guest') {
+    const launcher = subjects.named(connection?.definition.launcherId);
+    node.needsRecovery = reason !== undefined && launcher?.definition.settings.isManaged === true;
+    if (node.needsRecovery && reason !== undefined) fail(launcher, 'restart', reason);
+    return;
+  }
+  const isUnseen = node.status === undefined || (options.isLive && node.status.inCluster === undefined);
+  const fencesUnseen = options.isFencingEnabled && options.isStartupFencing && connection?.isRemoved === false;
+  const suspicion = isUnseen && fencesUnseen && !node.isOnline ? 'it has not been seen since the cluster started' : undefined;
+  node.needsRecovery = reason !== undefined;
+  node.uncleanReason = reason ?? evidence.doubt ?? (wasFenced(node.status) ? undefined : suspicion);
+}
+
+/** Marks the copies of a resource as failed because of something that depends on it. */
+function fail(subject: Subject | undefined, response: Failure['response'], reason: string): void {
+  subject?.histories.forEach((history, index) => {
+    const { node, observation } = history;
+    if (!isActiveRole(observation.role) || (node.isUnclean && !node.isOnline)) return;
+    const own = observation.failure;
+    const implied = { response, record: undefined, reason };
+    const failure = own === undefined ? implied : moreSevere<Failure>(implied, own);
+    subject.histories[index] = { ...history, observation: { ...observation, failure } };
+  });
+}
+
+/** Adds the node's histories to their subjects. */
+function observeNode(observer: Observer, node: Node, link: Link | undefined): readonly Finding[] {
+  const { options, subjects, nodeByName } = observer;
+  const isGuest = node.kind === 'guest';
+  // Without fencing, the cluster has to assume that an unreachable node runs nothing.
+  const counts = node.isOnline || options.isFencingEnabled || (isGuest && link?.state === 'detached');
+  const hasLostResources = isGuest && (link?.state === 'broken' || link?.state === 'down');
+  const findings: Finding[] = [];
+  for (const source of node.status?.history ?? none) {
+    if ((!counts || source.operations.length === 0) && source.shutdownLock === undefined) continue;
+    if (isRemoteAgent(source.agent) && (options.connections.size === 0 || nodeByName.get(source.id)?.whyUnsupported)) continue;
+    const subject = subjects.of(source);
+    let observation = counts ? observeHistory(observer, subject, node, source) : unknown;
+    const isActive = isActiveRole(observation.role);
+    // Fencing replaces every other response.
+    if (node.isUnclean && observation.failure !== undefined) observation = { ...observation, failure: undefined };
+    if (hasLostResources && isActive && subject.definition.settings.isManaged && !node.isMaintenance) {
+      const failure: Failure = { response: 'restart', record: undefined, reason: `${node.name} is down` };
+      observation = { ...observation, failure: observation.failure ?? failure };
+    }
+    subject.histories.push({ node, source, observation });
+    if (isActive || observation.failure !== undefined) findings.push({ node, source, observation, subject });
+  }
+  return findings;
+}

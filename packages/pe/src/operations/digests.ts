@@ -1,0 +1,65 @@
+/** Compares the digests in an operation's record with the parameters that the operation would have now. */
+import { compareVersionTexts, digestOf, digestWithout, operationDigest, type OperationRecord } from '@systole/cib';
+import type { Context } from '../configuration/context.ts';
+import type { PrimitiveDefinition } from '../configuration/definition.ts';
+import type { Node } from '../observe/cluster-state.ts';
+import { findOperation, resolveOperation } from './attributes.ts';
+import { evaluate } from './parameters.ts';
+
+export type Parameters = Readonly<Record<string, string>>;
+
+export interface Comparison {
+  readonly definition: PrimitiveDefinition;
+  readonly node: Node;
+  /** The resource's parameters on the node. */
+  readonly parameters: Parameters;
+  /** The CIB comes from a report in which secrets may have been replaced. */
+  readonly mayBeMasked: boolean;
+}
+
+/** The parameters that an agent can receive. The name of an environment variable cannot begin with a digit. */
+export function passable(values: ReadonlyMap<string, string>): Record<string, string> {
+  const parameters: Record<string, string> = {};
+  for (const [name, value] of values) if (!/^\d/.test(name)) parameters[name] = value;
+  return parameters;
+}
+
+export const defaultSecrets: readonly string[] = ['passwd', 'password', 'user'];
+
+/** What it takes to apply the current parameters; undefined if the operation already ran with them. */
+export function changeSince(
+  context: Context,
+  record: OperationRecord,
+  { definition, node, parameters: common, mayBeMasked }: Comparison,
+): 'reload' | 'restart' | undefined {
+  const operation = { name: record.operation, intervalMs: record.intervalMs };
+  const sets = findOperation(definition, operation)?.source.parameters ?? [];
+  const own = sets.length === 0 ? undefined : passable(evaluate(context, [sets], node));
+  const parameters = own === undefined ? common : { ...own, ...common };
+  const recurring = record.intervalMs > 0 ? resolveOperation(context, definition, operation, node) : undefined;
+  if (record.digest === operationDigest(parameters, recurring)) return undefined;
+  if (mayBeMasked && matchesWithoutSecrets(record, parameters, recurring)) return undefined;
+  // A reload does not receive the parameters of other operations.
+  if (record.restartDigest === undefined || Object.keys(own ?? {}).length > 0) return 'restart';
+  const fixed = new Set(record.forceRestart?.split(' '));
+  const reloadable = new Set(Object.keys(parameters).filter((name) => !fixed.has(name)));
+  return record.restartDigest === digestWithout(parameters, reloadable) ? 'reload' : 'restart';
+}
+
+function matchesWithoutSecrets(
+  { secureDigest, secureParameters, featureSet = '0' }: OperationRecord,
+  parameters: Parameters,
+  recurring: { readonly timeoutMs: number } | undefined,
+): boolean {
+  if (secureDigest === undefined) return false;
+  const secrets = new Set(secureParameters?.split(' ') ?? defaultSecrets);
+  const visible = Object.entries(parameters).filter(([name]) => !secrets.has(name));
+  if (compareVersionTexts(featureSet, '3.16.0') >= 0)
+    return secureDigest === operationDigest(Object.fromEntries(visible), recurring);
+  // Older records cover neither the timeout nor, for fence devices, the parameters that only the fencer reads.
+  return [visible, visible.filter(([name]) => !isForFencer(name))].some(
+    (entries) => secureDigest === digestOf(Object.fromEntries(entries)),
+  );
+}
+
+export const isForFencer = (name: string): boolean => /^(?:pcmk_.*|provides|stonith-timeout)$/.test(name);
