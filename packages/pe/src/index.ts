@@ -12,6 +12,7 @@ export {
   isToBeStopped,
   type Node,
   type PrimitiveInstance,
+  primitivesOf,
   rank,
   topOf,
 } from './observe/cluster-state.ts';
@@ -33,4 +34,4 @@ export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
 export { formatLacking } from './placement/placement.ts';
 export { contributionText } from './explain/explain-placement.ts';
-export { activeElsewhereAttribute } from './constraints/location.ts';
+export { activeElsewhereAttribute } from './constraints/locations.ts';

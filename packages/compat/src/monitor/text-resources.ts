@@ -8,6 +8,7 @@ import {
   isActive,
   type Node,
   type PrimitiveInstance,
+  primitivesOf,
   rank,
 } from '@systole/pe';
 import {
@@ -180,7 +181,11 @@ function stoppedItems(
   named: (label: string, names: readonly string[]) => readonly Item[],
 ): readonly Item[] {
   const running = new Set(instance.activeNodes);
-  const possible = instance.allowed.size > 0 ? [...instance.allowed.keys()] : [...instance.probedNodes];
+  const { nodes, options } = facts.state;
+  const isProbed = (node: Node): boolean => primitivesOf(instance).some(({ probedNodes }) => probedNodes.has(node));
+  const possible = options.isSymmetric
+    ? nodes.filter(({ connection }) => connection?.replica === undefined)
+    : nodes.filter(isProbed);
   const reasons = new Map<string, string[]>();
   for (const node of possible) {
     if (running.has(node) || !isNode(node)) continue;

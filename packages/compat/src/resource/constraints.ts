@@ -39,7 +39,7 @@ export function showConstraints({ args, command, state, resource }: CallAbout): 
   const showColocations = (one: Instance, side: Side, depth: number, visited: Set<Instance>): void => {
     visited.add(one);
     const rows = colocations
-      .filter((row) => row.isExplicit && row[side === 'primary' ? 'dependent' : 'primary'] === one)
+      .filter((row) => row[side === 'primary' ? 'dependent' : 'primary'] === one)
       .toSorted((a, b) => byImportance(a[side], b[side]));
     if (rows.length > 0)
       print(
@@ -47,10 +47,8 @@ export function showConstraints({ args, command, state, resource }: CallAbout): 
         side === 'primary' ? `Resources ${one.id} is colocated with:` : `Resources colocated with ${one.id}:`,
       );
     for (const row of rows) {
-      const { id, dependent, primary, nodeAttribute } = row;
-      const [dependentRole, primaryRole] = [row.dependentRole, row.primaryRole].map((role) =>
-        role === 'Unknown' ? undefined : role,
-      );
+      const { id, dependent, dependentRole, primary, primaryRole, nodeAttribute } = row;
+
       const score = formatScore(row.score);
       xml.push(
         element('rsc_colocation', {

@@ -66,7 +66,7 @@ function checkElement({ state }: ResourceCall, resource: Instance, node: Node | 
   const isUnhealthy = ({ health }: Node): boolean =>
     (healthStrategy === 'migrate-on-red' && health === 'red') ||
     (healthStrategy === 'only-green' && health !== undefined);
-  const nodes = node === undefined ? [...resource.allowed.keys()] : [node];
+  const nodes = node === undefined ? state.nodes : [node];
   return element('check', {
     id: top.id,
     remain_stopped: role === 'Stopped' ? 'true' : undefined,

@@ -137,7 +137,7 @@ function write(
 
 /** The resources that are colocated with this one, directly or through others. */
 function dependentsOf({ state, resource }: CallAbout): readonly string[] {
-  const colocations = readConstraints(state).colocations.filter(({ isExplicit, score }) => isExplicit && score > 0);
+  const colocations = readConstraints(state).colocations.filter(({ score }) => score > 0);
   const found = new Set([resource.parent?.kind === 'clone' ? resource.parent : resource]);
   for (const one of found) {
     for (const { primary, dependent } of colocations) if (primary === one) found.add(dependent);

@@ -85,7 +85,8 @@ export function readOptions(cib: Cib, context: RuleContext): Options {
   return {
     raw: options.raw,
     isFencingEnabled: options.get('fencing-enabled'),
-    hasFencing: options.get('have-watchdog') === true || hasFenceDevice(cib.configuration.resources) || hadFenceDevice(cib),
+    hasFencing:
+      options.get('have-watchdog') === true || hasFenceDevice(cib.configuration.resources) || hadFenceDevice(cib),
     hasUnfencing: usesUnfencing(cib),
     fencingAction: options.get('fencing-action'),
     fencingTimeout: asWritten('fencing-timeout'),

@@ -24,7 +24,14 @@ import type {
   ReplicaDefinition,
 } from './definition.ts';
 import { guestConnection, setOf } from './implicit.ts';
-import { definePrimitive, effectiveMeta, type Inheritance, isNotifyAgent, topLevel, withTemplate } from './primitives.ts';
+import {
+  definePrimitive,
+  effectiveMeta,
+  type Inheritance,
+  isNotifyAgent,
+  topLevel,
+  withTemplate,
+} from './primitives.ts';
 import { isGloballyUnique, readCloneSettings, readSettings } from './settings.ts';
 
 /** Keeps a mistyped `clone-max` or `replicas` from exhausting the DC's memory. */
@@ -102,7 +109,8 @@ function primitive(scope: Scope, written: Primitive, inherited: Inheritance): Pr
   const template = scope.templates.get(written.template ?? '');
   const resolved = template === undefined ? written : withTemplate(written, template, scope.ruleContext);
   const { id, agent } = resolved;
-  if (agent === undefined) return rejected(scope, `${id} is ignored: its template "${written.template}" does not exist`);
+  if (agent === undefined)
+    return rejected(scope, `${id} is ignored: its template "${written.template}" does not exist`);
   if (inherited.isPromotable && agent.class.toLowerCase() !== 'ocf')
     return rejected(scope, `${id} cannot be promoted: agents of class ${agent.class} do not support promotion`);
   return definePrimitive(scope, resolved, agent, inherited);
@@ -152,7 +160,10 @@ function limited({ reportError }: Scope, id: string, count: number): number {
 function bundle(scope: Scope, written: Bundle): BundleDefinition | undefined {
   const { id, containerType, primitive: bundled } = written;
   if (containerType !== 'podman' && containerType !== 'docker')
-    return rejected(scope, `${id} is ignored: container type "${containerType}" is not supported; use podman or docker`);
+    return rejected(
+      scope,
+      `${id} is ignored: container type "${containerType}" is not supported; use podman or docker`,
+    );
   const count = limited(scope, id, replicaCount(written));
   const nodeMax = replicasPerHost(written);
   // There is no clone element on which to set these two, so they are taken from the primitive.

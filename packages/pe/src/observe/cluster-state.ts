@@ -142,6 +142,8 @@ export interface Failure {
   readonly reason: string;
   /** Why the response is `block` instead of `fence`, if fencing would only spread a configuration error. */
   readonly whyNotFenced?: string;
+  /** Nothing is wrong with this copy. It is restarted to recover a resource inside it. */
+  readonly isHealthy?: true;
 }
 
 export interface RecordedFailure extends Failure {
@@ -185,6 +187,8 @@ export interface Observation {
   readonly clearReason: string | undefined;
   /** The resource is halfway through a live migration to this node. */
   readonly migratesTo?: Node;
+  /** A live migration has sent the resource here, and the node has not confirmed that. */
+  readonly isArriving?: true;
   /** A live migration has left something here that a stop must remove. */
   readonly isLeftover?: true;
 }
@@ -253,7 +257,7 @@ export interface PrimitiveInstance extends CommonInstance {
   readonly leftovers: readonly Node[];
   /** An operation in flight, other than a probe. */
   readonly pending: { readonly operation: string; readonly node: Node } | undefined;
-  /** The shutdown lock. */
+  /** The recorded shutdown lock or, while the instance's node is shutting down, the one to record. */
   readonly lock: { readonly node: Node; readonly since: number } | undefined;
   /** The fail count that `migration-threshold` applies to, for the nodes where it is not 0. */
   readonly failCounts: ReadonlyMap<Node, number>;
@@ -298,7 +302,13 @@ export interface Replica {
 
 export type Instance = PrimitiveInstance | GroupInstance | CloneInstance | BundleInstance;
 
-const ranks: Readonly<Record<InstanceRole, number>> = { Unknown: 0, Stopped: 1, Started: 2, Unpromoted: 3, Promoted: 4 };
+const ranks: Readonly<Record<InstanceRole, number>> = {
+  Unknown: 0,
+  Stopped: 1,
+  Started: 2,
+  Unpromoted: 3,
+  Promoted: 4,
+};
 
 export const rank = (role: InstanceRole): number => ranks[role];
 

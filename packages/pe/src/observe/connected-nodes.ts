@@ -17,7 +17,9 @@ export interface Link {
 }
 
 const copiesOf = (observer: Observer, subject: Subject | undefined): readonly History[] =>
-  subject === undefined ? [] : withMigrations(observer, subject).filter(({ observation }) => isActiveRole(observation.role));
+  subject === undefined
+    ? []
+    : withMigrations(observer, subject).filter(({ observation }) => isActiveRole(observation.role));
 
 const hasFailed = ({ observation }: History): boolean => observation.failure !== undefined;
 
@@ -27,7 +29,9 @@ export function linkOf(observer: Observer, node: Node): Link {
   const { state, resetReason, isFenceable } =
     node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
   const settings = connection?.definition.settings;
-  const isHandsOff = settings?.isManaged === false || copiesOf(observer, connection).some(({ node }) => node.isMaintenance);
+  const isHandsOff = [connection, launcher].some((subject) =>
+    copiesOf(observer, subject).some(({ node: host }) => host.isMaintenance || settings?.isManaged === false),
+  );
   const isRetired = connection?.isRemoved === true || settings?.targetRole === 'Stopped';
   const condition = {
     isOnline: state === 'connected',
@@ -44,7 +48,8 @@ function remoteLink(observer: Observer, node: Node, connection: Subject | undefi
   const { options, nodes } = observer;
   const members = nodes.filter(({ kind }) => kind === 'member');
   const copies = copiesOf(observer, connection);
-  const isLost = connection?.histories.some(({ observation }) => observation.failure?.response === 'reconnect') === true;
+  const isLost =
+    connection?.histories.some(({ observation }) => observation.failure?.response === 'reconnect') === true;
   const state = isLost || copies.some(hasFailed) ? 'broken' : copies.length > 0 ? 'connected' : 'detached';
   // An absent member may be connected to the node from another partition.
   const isOwn = options.fencesRemoteWithoutQuorum || members.every(({ isOnline }) => isOnline);
@@ -67,10 +72,12 @@ function guestLink(observer: Observer, connection: Subject | undefined, launcher
   const isFenceable = machines.every(({ node }) => node.isOnline || node.isFenceable);
   const isMigrating = machines.length === 2 && machines.some(({ observation }) => observation.migratesTo !== undefined);
   const broken = (resetReason?: string): Assessment => ({ state: 'broken', resetReason, isFenceable });
+  if (machines.length === 0) return { state: 'down', resetReason: undefined, isFenceable };
   if (machines.some(hasFailed)) return broken(`${launcher?.name} has failed`);
-  if (machines.length > 0 && machines.every(({ node }) => node.isUnclean && !node.isOnline)) return broken('its host was lost');
+  if (machines.every(({ node }) => node.isUnclean && !node.isOnline)) return broken('its host was lost');
   if (copies.some(hasFailed)) return broken();
   if (copies.length > 0) return { state: 'connected', resetReason: undefined, isFenceable };
-  const isHealthy = (machines.length === 1 || isMigrating) && machines.every(({ node }) => node.isOnline && !node.isUnclean);
-  return { state: isHealthy ? 'detached' : machines.length > 0 ? 'broken' : 'down', resetReason: undefined, isFenceable };
+  const isHealthy =
+    (machines.length === 1 || isMigrating) && machines.every(({ node }) => node.isOnline && !node.isUnclean);
+  return { state: isHealthy ? 'detached' : 'broken', resetReason: undefined, isFenceable };
 }

@@ -3,7 +3,7 @@ import type { OperationRecord } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
 import { secondsOf } from '../configuration/values.ts';
 import { findOperation } from '../operations/attributes.ts';
-import { changeSince, passable } from '../operations/digests.ts';
+import { changeSince } from '../operations/digests.ts';
 import { parametersOn } from '../operations/parameters.ts';
 import type { Node } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
@@ -14,16 +14,23 @@ import type { Subject } from './subjects.ts';
 
 export interface Expiry {
   readonly hasExpired: (failure: OperationRecord) => boolean;
+  /** The fail count no longer applies to `migration-threshold`. */
+  readonly isCountVoid: boolean;
   /** Why the fail count is due to be cleared. */
   readonly clearReason: string | undefined;
 }
 
-const never: Expiry = { hasExpired: () => false, clearReason: undefined };
+const never: Expiry = { hasExpired: () => false, isCountVoid: false, clearReason: undefined };
 
-export function expiryOf(observer: Observer, subject: Subject, node: Node, records: readonly OperationRecord[]): Expiry {
+export function expiryOf(
+  observer: Observer,
+  subject: Subject,
+  node: Node,
+  records: readonly OperationRecord[],
+): Expiry {
   const expiry = expiryByTime(observer, subject, node, records);
   return expiry.clearReason === undefined && records.some((record) => isOutdated(observer, subject, node, record))
-    ? { ...expiry, clearReason: 'its parameters have changed since it failed' }
+    ? { ...expiry, isCountVoid: true, clearReason: 'its parameters have changed since it failed' }
     : expiry;
 }
 
@@ -38,11 +45,15 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
     if (observer.now <= lastFailure + timeout) return never;
   }
   // After a clock correction, only the attribute is moved back.
-  const isOld = ({ lastChange = Infinity }: OperationRecord): boolean =>
-    observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
+  const isOld = ({ lastChange }: OperationRecord): boolean =>
+    lastChange !== undefined && observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
   const hasExpired = (record: OperationRecord): boolean =>
     isOld(record) && record.status !== execution.notInstalled && !awaitsFencing(observer, subject, record);
-  return { hasExpired, clearReason: count > 0 ? 'its failures have expired' : undefined };
+  return {
+    hasExpired,
+    isCountVoid: true,
+    clearReason: count > 0 && records.some(isOld) ? 'its failures have expired' : undefined,
+  };
 }
 
 function awaitsOperator({ definition }: Subject, record: OperationRecord): boolean {
@@ -52,7 +63,11 @@ function awaitsOperator({ definition }: Subject, record: OperationRecord): boole
 }
 
 /** The failure of a connection is the only evidence that its node must be fenced. */
-function awaitsFencing({ options, nodeByName }: Observer, { name, definition }: Subject, record: OperationRecord): boolean {
+function awaitsFencing(
+  { options, nodeByName }: Observer,
+  { name, definition }: Subject,
+  record: OperationRecord,
+): boolean {
   const isLoss = definition.reconnectIntervalMs > 0 && record.intervalMs > 0;
   return isLoss && options.isFencingEnabled && !wasFenced(nodeByName.get(name)?.status);
 }
@@ -62,8 +77,11 @@ function isOutdated(observer: Observer, subject: Subject, node: Node, record: Op
   if (subject.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
   if (record.operation !== 'start' && record.operation !== 'monitor') return false;
   const { definition } = subject;
-  const parameters = passable(parametersOn(observer, subject, node));
+  if (subject.isBundled && failCountsOf(node, subject.name, definition.settings.isUnique).length === 0) return false;
+  const parameters = Object.fromEntries(parametersOn(observer, subject, node));
   // This address is only known after placement.
   if (definition.isConnection && parameters['addr'] === containerHost) return false;
-  return changeSince(observer, record, { definition, node, parameters, mayBeMasked: observer.mayBeMasked }) !== undefined;
+  return (
+    changeSince(observer, record, { definition, node, parameters, mayBeMasked: observer.mayBeMasked }) !== undefined
+  );
 }

@@ -20,10 +20,17 @@ const responses: Readonly<Record<Response, { readonly severity: number; readonly
   fence: { severity: 9, isLasting: true },
 };
 
+export const isLasting = (response: Response): boolean => responses[response].isLasting;
+
 export const moreSevere = <Kind extends Failure>(a: Kind | undefined, b: Kind): Kind =>
   a !== undefined && responses[a.response].severity > responses[b.response].severity ? a : b;
 
-export function judgeFailure(observer: Observer, subject: Subject, node: Node, record: OperationRecord): RecordedFailure {
+export function judgeFailure(
+  observer: Observer,
+  subject: Subject,
+  node: Node,
+  record: OperationRecord,
+): RecordedFailure {
   const reason = `the ${isProbe(record) ? 'probe' : record.operation} of ${subject.name} failed`;
   const response = responseTo(observer, subject, node, record);
   if (response !== 'fence' || node.isUnclean || node.kind === 'guest') return { response, record, reason };
@@ -37,6 +44,8 @@ function responseTo(observer: Observer, { definition }: Subject, node: Node, rec
   const { onFail } = resolveOperation(observer, definition, { name, intervalMs }, node);
   // Repeating such a stop would only fail again.
   if (name === 'stop' && onFail !== 'ignore' && isHopelessHere(record) && !node.isFenceable) return 'block';
+  // Without its agent, nobody would notice any further failure of the resource.
+  if (onFail === 'ignore' && record.status === execution.notInstalled) return 'restart';
   if (onFail === 'fence' && !isFencingEnabled) return 'stop';
   if (onFail !== undefined && onFail !== 'restart-container') return onFail;
   if (definition.launcherId !== undefined) return 'restart-container';
@@ -51,7 +60,7 @@ function responseTo(observer: Observer, { definition }: Subject, node: Node, rec
 export function isResolvedBy({ definition }: Subject, failure: RecordedFailure, success: OperationRecord): boolean {
   const { response, record } = failure;
   if (success.operation === 'monitor' && success.exitCode === exit.notRunning) return true;
-  if (responses[response].isLasting || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return false;
+  if (isLasting(response) || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return false;
   if (success.operation === 'monitor') return isSameOperation(record, success);
   return success.operation !== 'demote' || response === 'demote';
 }
@@ -90,7 +99,10 @@ export function banAfter({ response, record }: RecordedFailure, node: Node): Ban
 }
 
 /** The highest role that the resource may have while the failure is outstanding. */
-export function roleLimitAfter({ definition }: Subject, { response, record }: Failure): 'Stopped' | 'Unpromoted' | undefined {
+export function roleLimitAfter(
+  { definition }: Subject,
+  { response, record }: Failure,
+): 'Stopped' | 'Unpromoted' | undefined {
   if (response === 'stop' || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return 'Stopped';
   return record?.operation === 'promote' && response !== 'demote' ? 'Unpromoted' : undefined;
 }

@@ -44,7 +44,12 @@ type Event =
   | { readonly type: 'pending' | 'succeeded' | 'expired'; readonly record: OperationRecord }
   | { readonly type: 'failed'; readonly record: OperationRecord; readonly failure: RecordedFailure };
 
-export function observeHistory(observer: Observer, subject: Subject, node: Node, history: ResourceHistory): Observation {
+export function observeHistory(
+  observer: Observer,
+  subject: Subject,
+  node: Node,
+  history: ResourceHistory,
+): Observation {
   const { operations } = history;
   const expiry = expiryOf(observer, subject, node, operations);
   // Nearly all histories in a large cluster are a single probe that found nothing.
@@ -55,6 +60,9 @@ export function observeHistory(observer: Observer, subject: Subject, node: Node,
   const recordsOf = (test: (event: Event) => boolean): readonly OperationRecord[] =>
     events.some(test) ? events.filter(test).map(({ record }) => record) : none;
   const failures = events.filter((event) => event.type === 'failed').map(({ failure }) => failure);
+  const current = currentRun(records);
+  const isInFlight = (record: OperationRecord): boolean =>
+    isPending(record) && (record.intervalMs === 0 || current.includes(record));
   return {
     role: events.reduce(nextRole, 'Unknown'),
     isKnown: events.some(({ type, record }) => (type === 'pending' ? activates(record) : type !== 'expired')),
@@ -62,8 +70,8 @@ export function observeHistory(observer: Observer, subject: Subject, node: Node,
     failures: failures.length === 0 ? none : failures,
     warnings: recordsOf(isWarning),
     expired: recordsOf(({ type }) => type === 'expired'),
-    current: currentRun(records),
-    pending: records.some(isPending) ? records.filter(isPending) : none,
+    current,
+    pending: records.some(isPending) ? records.filter(isInFlight) : none,
     clearReason: expiry.clearReason,
   };
 }

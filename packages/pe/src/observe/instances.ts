@@ -36,7 +36,11 @@ export class InstanceBuilder {
       case 'primitive':
         return this.#primitive(definition);
       case 'group':
-        return group(definition, definition.members.map((member) => this.#primitive(member)), undefined);
+        return group(
+          definition,
+          definition.members.map((member) => this.#primitive(member)),
+          undefined,
+        );
       case 'clone':
         return this.#clone(definition, undefined);
       case 'bundle':
@@ -64,7 +68,9 @@ export class InstanceBuilder {
     const { member, clone, settings } = definition;
     const members = member.kind === 'group' ? member.members : [member];
     const rows = settings.isUnique
-      ? Array.from({ length: Math.max(1, clone.max) }, (_, number) => members.map((one) => this.#primitive(one, number)))
+      ? Array.from({ length: Math.max(1, clone.max) }, (_, number) =>
+          members.map((one) => this.#primitive(one, number)),
+        )
       : this.#anonymous(members, clone.max, replicas);
     const children = member.kind === 'group' ? rows.map((row, number) => group(member, row, number)) : rows.flat();
     const instance: Draft<CloneInstance> = { kind: 'clone', children, ...collective(definition, children), ...clone };
@@ -101,17 +107,15 @@ export class InstanceBuilder {
     const numbers = new Map(definition.replicas.map(({ remote }, number) => [remote?.id ?? '', number]));
     const child = definition.child && this.#clone(definition.child, numbers);
     const inner = child === undefined ? none : primitivesOf(child);
-    const replicas = definition.replicas.map(
-      ({ ipAddress, ip, container, remote }, number): Replica => ({
-        number,
-        ipAddress,
-        ip: ip && this.#primitive(ip),
-        container: this.#primitive(container),
-        remote: remote && this.#primitive(remote),
-        child: inner[number],
-        node: remote && this.#observer.nodeByName.get(remote.id),
-      }),
-    );
+    const replicas = definition.replicas.map(({ ipAddress, ip, container, remote }, number): Replica => ({
+      number,
+      ipAddress,
+      ip: ip && this.#primitive(ip),
+      container: this.#primitive(container),
+      remote: remote && this.#primitive(remote),
+      child: inner[number],
+      node: remote && this.#observer.nodeByName.get(remote.id),
+    }));
     const parts = replicas.flatMap(({ ip, container, remote }) => [container, ip, remote]);
     const children = [...parts, child].filter((part) => part !== undefined);
     const reason = child && whyNoBundles(this.#observer);
@@ -128,7 +132,11 @@ export class InstanceBuilder {
   }
 }
 
-function group(definition: GroupDefinition, children: readonly PrimitiveInstance[], number: number | undefined): GroupInstance {
+function group(
+  definition: GroupDefinition,
+  children: readonly PrimitiveInstance[],
+  number: number | undefined,
+): GroupInstance {
   return { kind: 'group', children, ...collective(definition, children, number), ...definition.group };
 }
 

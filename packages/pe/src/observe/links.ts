@@ -39,7 +39,12 @@ export function linkInstances(observer: Observer, roots: readonly Instance[]): I
     if (instance.isBlocked) block(instance);
   }
   for (const node of observer.nodes) Object.assign(node, { running: running[node.index] });
-  return { instances, primitives, instanceById, instancesByConfigId: Map.groupBy(instances, ({ configId }) => configId) };
+  return {
+    instances,
+    primitives,
+    instanceById,
+    instancesByConfigId: Map.groupBy(instances, ({ configId }) => configId),
+  };
 }
 
 function linkConnection(connection: Draft<PrimitiveInstance>, node: Draft<Node> | undefined): void {
@@ -55,7 +60,8 @@ function linkLauncher(observer: Observer, instance: Draft<PrimitiveInstance>, by
   if (launcherId === undefined) return;
   const launcher: Draft<Instance> | undefined = byId.get(launcherId);
   if (launcher?.kind !== 'primitive') {
-    if (!instance.isRemoved) observer.reportError(`${instance.id}: its container resource "${launcherId}" does not exist`);
+    if (!instance.isRemoved)
+      observer.reportError(`${instance.id}: its container resource "${launcherId}" does not exist`);
     return;
   }
   instance.launcher = launcher;

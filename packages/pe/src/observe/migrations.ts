@@ -93,12 +93,14 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
 
 const isSameTransition = (a: OperationRecord, b: OperationRecord): boolean => transitionsBetween(a, b) === 0;
 
-/** The target's records that follow a departure, in a CIB that has nothing better than timestamps. */
+/** The target's records that follow a departure, in a CIB from a file. */
 const newerByClock = (departure: OperationRecord, there: readonly OperationRecord[]): readonly OperationRecord[] =>
   there.filter((record) => {
-    const seconds = (record.lastChange ?? 0) - (departure.lastChange ?? 0);
-    if (record.operation !== 'migrate_from') return seconds > 0;
-    return seconds >= 0 || isPending(record) || isSameTransition(record, departure);
+    const seconds = (record.lastChange ?? Number.NaN) - (departure.lastChange ?? Number.NaN);
+    // The clocks of two nodes may differ, so transition numbers are better evidence. Simulated records have none.
+    const isNumbered = !departure.transitionKey?.includes(':-1:') && !record.transitionKey?.includes(':-1:');
+    const distance = (isNumbered ? transitionsBetween(record, departure) : undefined) ?? (seconds || 0);
+    return record.operation === 'migrate_from' ? distance >= 0 || isPending(record) : distance > 0;
   });
 
 /** The same in a running cluster, whose members close a departure when the target's next result is delivered. */
@@ -107,7 +109,10 @@ function newerByOrder(
   since: readonly OperationRecord[],
   there: readonly OperationRecord[],
 ): readonly OperationRecord[] {
-  const arrival = there.findIndex((one) => one.operation === 'migrate_from' && isSameTransition(one, departure));
+  // An interrupted migration is resumed in a later transition, together with the stop on the source.
+  const belongs = (one: OperationRecord): boolean =>
+    (transitionsBetween(one, departure) ?? -1) >= 0 || since.some((later) => isSameTransition(one, later));
+  const arrival = there.findIndex((one) => one.operation === 'migrate_from' && belongs(one));
   if (arrival >= 0) return there.slice(arrival);
   // The DC requests these operations only after the target has reported.
   const hasMovedOn = since.some((one) =>
@@ -124,9 +129,11 @@ function progressOf(observer: Observer, { definition }: Subject, migration: Migr
   if (isPending(departure)) return source.node.isUnclean ? 'sourceLost' : 'running';
   if (!hasSucceeded(departure)) return 'broken';
   if (arrival !== undefined && !isPending(arrival)) return hasSucceeded(arrival) ? 'complete' : 'broken';
-  if (target.isOnline && !migration.isSourceSettled && !migration.isTargetSettled)
-    return migration.isTargetKnown ? 'halfway' : 'unverified';
-  return definition.isConnection && observer.options.isLive ? 'abandoned' : 'broken';
+  const canContinue = mayHold(observer, target) && !migration.isTargetSettled;
+  if (definition.isConnection && observer.options.isLive && (!canContinue || migration.isSourceSettled))
+    return 'abandoned';
+  if (!canContinue) return 'broken';
+  return migration.isTargetKnown ? 'halfway' : 'unverified';
 }
 
 /** A node that is known to be down has not received anything. */
@@ -135,18 +142,26 @@ function mayHold({ options }: Observer, { isOnline, kind, status }: Node): boole
   return status?.inCluster === 'true' || (status?.expected === 'member' && options.isFencingEnabled);
 }
 
-function corrected(observation: Observation, correction: Exclude<Correction, 'unchanged'>, migration: Migration): Observation {
+function corrected(
+  observation: Observation,
+  correction: Exclude<Correction, 'unchanged'>,
+  migration: Migration,
+): Observation {
   const role = isActiveRole(observation.role) ? observation.role : 'Started';
   switch (correction) {
     case 'active':
-      return { ...observation, role };
+      return { ...observation, role, isArriving: true };
     case 'departing':
       return { ...observation, migratesTo: migration.target };
     case 'leftover':
       return { ...observation, role: 'Stopped', current: none, isLeftover: true };
     case 'failed': {
       const reason = `its migration from ${migration.source.node.name} to ${migration.target.name} did not complete`;
-      return { ...observation, role, failure: observation.failure ?? { response: 'restart', record: undefined, reason } };
+      return {
+        ...observation,
+        role,
+        failure: observation.failure ?? { response: 'restart', record: undefined, reason },
+      };
     }
   }
 }

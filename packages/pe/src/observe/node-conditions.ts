@@ -9,7 +9,8 @@ export const isSet = (text: string | undefined): boolean =>
   text === 'online' || (booleanOf(text) ?? (wholeNumber(text) ?? 0) > 0);
 
 export const wasFenced = (status: NodeState | undefined): boolean =>
-  isSet(status?.wasFenced) || (status?.expected === 'down' && status.inCluster === 'false' && status.history.length === 0);
+  isSet(status?.wasFenced) ||
+  (status?.expected === 'down' && status.inCluster === 'false' && status.history.length === 0);
 
 interface Facts {
   readonly isSeen: boolean;
@@ -40,7 +41,11 @@ export type Condition = Pick<Node, 'isOnline' | 'isPending' | 'uncleanReason'>;
 
 export const offline: Condition = { isOnline: false, isPending: false, uncleanReason: undefined };
 
-export function memberCondition(setting: Setting, status: NodeState | undefined, attributes: Node['attributes']): Condition {
+export function memberCondition(
+  setting: Setting,
+  status: NodeState | undefined,
+  attributes: Node['attributes'],
+): Condition {
   const { options, hasQuorum } = setting;
   if (status === undefined && !options.isStartupFencing) return offline;
   const facts = factsOf(setting, status, attributes);
@@ -61,7 +66,8 @@ export function memberCondition(setting: Setting, status: NodeState | undefined,
   };
 }
 
-export const requestsShutdown = (attributes: Node['attributes']): boolean => (attributes.get('shutdown') ?? '0') !== '0';
+export const requestsShutdown = (attributes: Node['attributes']): boolean =>
+  (attributes.get('shutdown') ?? '0') !== '0';
 
 function factsOf(setting: Setting, status: NodeState | undefined, attributes: Node['attributes']): Facts {
   const { inCluster, controller, join, expected = 'down' } = status ?? {};

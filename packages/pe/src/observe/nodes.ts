@@ -8,7 +8,7 @@ import { booleanOf, isTrue } from '../configuration/values.ts';
 import { type Draft, type Node, none } from './cluster-state.ts';
 import { readFailCounts } from './fail-counts.ts';
 import { isSet, mayFence, memberCondition, offline, requestsShutdown } from './node-conditions.ts';
-import type { Setting } from './observer.ts';
+import type { Observer, Setting } from './observer.ts';
 
 /** Sorts `n2` before `n10`, ignoring case. */
 const naturalKey = ({ name }: ConfiguredNode): string =>
@@ -30,10 +30,27 @@ export function readNodes(setting: Setting): readonly Draft<Node>[] {
   const unmatched = entries.filter(({ id }) => !ids.has(id.toLowerCase()));
   const statusByName = new Map(unmatched.map((entry) => [entry.name?.toLowerCase(), entry]));
   return [...byName.values()]
-    .sort(inTurn(by(naturalKey, byCodeUnit), by(({ name }) => name, byCodeUnit)))
+    .sort(
+      inTurn(
+        by(naturalKey, byCodeUnit),
+        by(({ name }) => name, byCodeUnit),
+      ),
+    )
     .map((node, index) =>
-      readNode(setting, node, index, statusById.get(node.id.toLowerCase()) ?? statusByName.get(node.name.toLowerCase())),
+      readNode(
+        setting,
+        node,
+        index,
+        statusById.get(node.id.toLowerCase()) ?? statusByName.get(node.name.toLowerCase()),
+      ),
     );
+}
+
+/** Nodes without an entry come last. */
+export function inStatusOrder({ cib, nodes }: Observer): readonly Node[] {
+  const positions = new Map(cib.status.nodes.map((status, index) => [status, index]));
+  const positionOf = ({ status }: Node): number => (status && positions.get(status)) ?? positions.size;
+  return nodes.toSorted((a, b) => positionOf(a) - positionOf(b));
 }
 
 function readNode(setting: Setting, configured: ConfiguredNode, index: number, status: NodeState | undefined): Node {
@@ -44,7 +61,8 @@ function readNode(setting: Setting, configured: ConfiguredNode, index: number, s
   const kind = configured.type === 'remote' ? outside : 'member';
   const isDc = id === cib.header.dcId;
   const attributes = readAttributes(setting, configured, status, { kind, isDc });
-  const { isOnline, isPending, uncleanReason } = kind === 'member' ? memberCondition(setting, status, attributes) : offline;
+  const { isOnline, isPending, uncleanReason } =
+    kind === 'member' ? memberCondition(setting, status, attributes) : offline;
   const isShutdown = requestsShutdown(attributes);
   const discovers = booleanOf(attributes.get('resource-discovery-enabled')) ?? true;
   return {
@@ -55,7 +73,9 @@ function readNode(setting: Setting, configured: ConfiguredNode, index: number, s
     isDc,
     status,
     whyUnsupported:
-      kind === 'member' || connection?.isRemoved ? undefined : whyUnsupported(setting, connection?.isBundled ? 'bundle' : kind),
+      kind === 'member' || connection?.isRemoved
+        ? undefined
+        : whyUnsupported(setting, connection?.isBundled ? 'bundle' : kind),
     isOnline,
     isPending,
     isUnclean: uncleanReason !== undefined,

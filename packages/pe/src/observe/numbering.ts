@@ -4,7 +4,24 @@
  */
 import { type History, isActiveRole, type Node } from './cluster-state.ts';
 
-export interface NumberingRules {
+import { inStatusOrder } from './nodes.ts';
+import type { Observer } from './observer.ts';
+import { isProbe } from './records.ts';
+
+/**
+ * The order of the status section, except that a remote node which precedes the member that connects it is deferred.
+ * Agents see the numbers, so the order should not change between releases.
+ */
+export function numberingOrder(observer: Observer): readonly Node[] {
+  const listed = inStatusOrder(observer);
+  const ordered = new Set<Node>();
+  const connects = (history: History): boolean => occupies(history) && ordered.has(history.node);
+  for (const node of [...listed, ...listed])
+    if (node.kind === 'member' || observer.subjects.named(node.name)?.histories.some(connects)) ordered.add(node);
+  return [...new Set([...ordered, ...listed])];
+}
+
+interface NumberingRules {
   /** Copies that get a number of `max` or more are surplus. */
   readonly max: number;
   /** In the order in which they get their numbers. */
@@ -15,7 +32,8 @@ export interface NumberingRules {
   readonly replacesLostCopies: boolean;
 }
 
-const occupies = ({ observation: { role, pending } }: History): boolean => isActiveRole(role) || pending.length > 0;
+const occupies = ({ observation: { role, pending } }: History): boolean =>
+  isActiveRole(role) || !pending.every(isProbe);
 
 /** `members` has the histories of each primitive in the clone. */
 export function numberHistories(
@@ -35,15 +53,17 @@ export function numberHistories(
 
   for (const node of nodes) {
     const here = byNode.map((histories) => histories.get(node) ?? []);
-    const isOccupied = here.some((histories) => histories.some(occupies));
+    const copies = here.map((histories) => histories.filter(occupies));
+    const count = Math.max(...copies.map(({ length }) => length));
     const isReplaced = replacesLostCopies && node.kind !== 'guest' && (node.isUnclean || !node.isOnline);
-    const number = reserved.get(node.name) ?? lowestFree(isReplaced, isOccupied);
+    const number = reserved.get(node.name) ?? lowestFree(isReplaced, count > 0);
     const partner = partners.get(node);
     if (partner !== undefined) reserved.set(partner.name, number);
-    for (const histories of here) {
-      const first = histories.find(occupies);
-      for (const history of histories)
-        numbers.set(history, history !== first && occupies(history) ? lowestFree(true, true) : number);
+    for (const histories of here) for (const history of histories) numbers.set(history, number);
+    // Old releases could record several copies on one node. All but the first are surplus.
+    for (let extra = 1; extra < count; extra++) {
+      const next = lowestFree(true, true);
+      for (const history of copies.flatMap((histories) => histories[extra] ?? [])) numbers.set(history, next);
     }
   }
   return numbers;
@@ -53,6 +73,7 @@ export function numberHistories(
 function migrationPartners(histories: readonly History[]): ReadonlyMap<Node, Node> {
   const partners = new Map<Node, Node>();
   for (const { node, observation } of histories)
-    if (observation.migratesTo !== undefined) partners.set(node, observation.migratesTo).set(observation.migratesTo, node);
+    if (observation.migratesTo !== undefined)
+      partners.set(node, observation.migratesTo).set(observation.migratesTo, node);
   return partners;
 }

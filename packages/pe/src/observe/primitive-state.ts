@@ -1,7 +1,6 @@
 /** Combines the observations of all nodes into the state of one primitive instance. */
 import { resourceIdOf } from '@systole/cib';
-import { secondsOf, wholeNumber } from '../configuration/values.ts';
-import type { Context } from '../configuration/context.ts';
+
 import {
   type Ban,
   type Copy,
@@ -16,10 +15,11 @@ import {
 } from './cluster-state.ts';
 import { expiryOf } from './expiry.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
-import { banAfter, roleLimitAfter } from './failure-policy.ts';
+import { banAfter, isLasting, roleLimitAfter } from './failure-policy.ts';
 import { isExcused } from './history.ts';
 import type { Observer } from './observer.ts';
-import { findsNothingInstalled, isProbe } from './records.ts';
+import { describesState, findsNothingInstalled, isProbe } from './records.ts';
+import { lockOf } from './shutdown-locks.ts';
 import type { Subject } from './subjects.ts';
 
 const nowhere: ReadonlyMap<Node, never> = new Map<Node, never>();
@@ -30,19 +30,25 @@ export interface Knowledge extends Pick<PrimitiveInstance, 'probedNodes' | 'fail
   readonly hasFailedToMigrate: boolean;
 }
 
-export function knowledgeOf(observer: Observer, subject: Subject, histories: readonly History[], previous?: Knowledge): Knowledge {
+export function knowledgeOf(
+  observer: Observer,
+  subject: Subject,
+  histories: readonly History[],
+  previous?: Knowledge,
+): Knowledge {
   const known = histories.filter(({ observation }) => observation.isKnown).map(({ node }) => node);
   // Most resources have been probed on the same nodes, and can share one set.
   const shared = subject.clone === undefined ? previous?.probedNodes : undefined;
-  const probedNodes = shared?.size === known.length && known.every((node) => shared.has(node)) ? shared : new Set(known);
+  const probedNodes =
+    shared?.size === known.length && known.every((node) => shared.has(node)) ? shared : new Set(known);
   let failCounts: Map<Node, number> | undefined;
   let hasFailedToMigrate = false;
   for (const node of observer.nodes) {
     const counts = failCountsOf(node, subject.name, subject.definition.settings.isUnique);
     if (counts.length === 0) continue;
-    const { clearReason } = histories.find((one) => one.node === node)?.observation ?? expiryOf(observer, subject, node, none);
+    const records = histories.find((one) => one.node === node)?.source.operations ?? none;
     const { count } = totalOf(counts);
-    if (clearReason !== undefined || count <= 0) continue;
+    if (count <= 0 || expiryOf(observer, subject, node, records).isCountVoid) continue;
     (failCounts ??= new Map()).set(node, count);
     hasFailedToMigrate ||= counts.some((one) => one.count > 0 && one.operation.startsWith('migrate_'));
   }
@@ -64,12 +70,13 @@ export function primitiveState(
   const isMaintenance = settings.isMaintenance || copies.some(({ node }) => node.isMaintenance);
   const departing = active.find(({ observation }) => observation.migratesTo !== undefined);
   const target = departing?.observation.migratesTo;
+  const isStranded = departing === undefined && active.some(({ observation }) => observation.isArriving);
   const instance: Draft<PrimitiveInstance> = {
     kind: 'primitive',
     index: 0,
     id,
     configId: subject.isRemoved ? resourceIdOf(id) : definition.id,
-    historyId: (active[0] ?? histories.at(-1))?.source.id ?? id,
+    historyId: number === undefined ? id : historyIdOf(id, definition.id, histories),
     number,
     definition,
     parent: undefined,
@@ -98,7 +105,7 @@ export function primitiveState(
     isUnique: settings.isUnique,
     isPromotable: settings.isPromotable,
     // A migration that has failed once would most likely fail again, forever.
-    allowsMigration: settings.allowsMigration && !hasFailedToMigrate,
+    allowsMigration: settings.allowsMigration && !hasFailedToMigrate && !isStranded,
     isManaged: settings.isManaged && !isMaintenance,
     isMaintenance,
     isDisabled: settings.targetRole !== undefined,
@@ -112,7 +119,7 @@ export function primitiveState(
     migration: departing && target && { source: departing.node, target },
     leftovers: histories.some(isLeftover) ? histories.filter(isLeftover).map(({ node }) => node) : none,
     pending: pendingOf(histories),
-    lock: observer.options.hasShutdownLock ? lockOf(observer, histories) : undefined,
+    lock: lockOf(observer, subject, histories, copies),
     isBlocked: false,
     isFailed: false,
     hasIgnoredFailure: false,
@@ -125,13 +132,19 @@ export function primitiveState(
   return instance;
 }
 
+/** A name that an old release recorded with another number matters only while that copy is active. */
+const historyIdOf = (id: string, configId: string, histories: readonly History[]): string =>
+  histories.findLast(
+    ({ source, observation }) => source.id === configId || (source.id !== id && isActiveRole(observation.role)),
+  )?.source.id ?? id;
+
 export const highestRole = (parts: readonly { readonly role: InstanceRole }[]): InstanceRole =>
   parts.reduce<InstanceRole>((highest, { role }) => (rank(role) > rank(highest) ? role : highest), 'Stopped');
 
 function copyOf({ node, observation: { role, failure, pending } }: History, isPromotable: boolean): Copy {
   return {
     node,
-    role: role === 'Promoted' ? role : isPromotable ? 'Unpromoted' : 'Started',
+    role: role === 'Promoted' || role === 'Unpromoted' ? role : isPromotable ? 'Unpromoted' : 'Started',
     failure,
     pending: pending.findLast(({ intervalMs }) => intervalMs === 0),
   };
@@ -144,25 +157,19 @@ export const isTroubled = ({ observation: { failure, failures, warnings } }: His
 
 function pendingOf(histories: readonly History[]): PrimitiveInstance['pending'] {
   for (const { node, observation } of histories) {
-    const record = observation.pending.find((one) => !isProbe(one));
+    const record = observation.pending.find((one) => describesState(one) && !isProbe(one));
     if (record !== undefined) return { operation: record.operation, node };
   }
   return undefined;
 }
 
-export const lockTime = ({ source }: History): number => wholeNumber(source.shutdownLock) ?? 0;
-
-export const hasLockExpired = ({ options, ruleContext }: Context, since: number): boolean =>
-  options.shutdownLockLimitMs > 0 && ruleContext.now > since + secondsOf(options.shutdownLockLimitMs);
-
-function lockOf(context: Context, histories: readonly History[]): PrimitiveInstance['lock'] {
-  const locked = histories.findLast((history) => lockTime(history) > 0 && !hasLockExpired(context, lockTime(history)));
-  return locked && { node: locked.node, since: lockTime(locked) };
-}
-
 function failureState(subject: Subject, histories: readonly History[]): Partial<PrimitiveInstance> {
-  const open = histories.flatMap(({ node, observation: { failure, role } }) => (failure ? { ...failure, node, role } : []));
-  const all = histories.flatMap(({ node, observation }) => observation.failures.map((failure) => ({ ...failure, node })));
+  const open = histories.flatMap(({ node, observation: { failure, role } }) =>
+    failure ? { ...failure, node, role } : [],
+  );
+  const all = histories.flatMap(({ node, observation }) =>
+    observation.failures.map((failure) => ({ ...failure, node })),
+  );
   // There is nothing to wait for on a node that is fenced anyway.
   const blocking = open.filter(({ response, node }) => response === 'block' && !(node.isUnclean && node.isFenceable));
   const limits = open.flatMap((failure) => {
@@ -174,13 +181,15 @@ function failureState(subject: Subject, histories: readonly History[]): Partial<
     .map(({ node }): Ban => ({ node, reason: 'a probe found that it cannot run here' }));
   const bans = [...all.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
   return {
-    isFailed: open.some(({ role }) => isActiveRole(role)),
+    isFailed: open.some(({ isHealthy, role, response }) => !isHealthy && (isActiveRole(role) || !isLasting(response))),
     isBlocked: blocking.length > 0,
     hasIgnoredFailure: all.some(isExcused),
     // A failure is usually recorded twice.
     bans: [...new Map(bans.map((ban) => [`${ban.node?.name} ${ban.reason}`, ban])).values()],
     roleLimit: limits.find(({ role }) => role === 'Stopped') ?? limits[0],
     lastFailures: new Map(all.filter((failure) => !isExcused(failure)).map(({ node, record }) => [node, record])),
-    withheldFencing: blocking.flatMap(({ node, whyNotFenced: reason }) => (reason === undefined ? [] : { node, reason })),
+    withheldFencing: blocking.flatMap(({ node, whyNotFenced: reason }) =>
+      reason === undefined ? [] : { node, reason },
+    ),
   };
 }

@@ -1,15 +1,34 @@
 /** The observation stage: reads a CIB into a `ClusterState`. It decides nothing about the future. */
-import { type AttributeSet, type Cib, evaluateRule, fencingFailures, isTicketHeld, references, type ResourceHistory, type Rule, type RuleContext } from '@systole/cib';
+import {
+  type AttributeSet,
+  type Cib,
+  evaluateRule,
+  fencingFailures,
+  isTicketHeld,
+  references,
+  type ResourceHistory,
+  type Rule,
+  type RuleContext,
+} from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { ReadContext } from '../configuration/context.ts';
 import { readOptions } from '../configuration/options.ts';
 import { readDefinitions } from '../configuration/resources.ts';
 import { reportUnsupported } from '../configuration/unsupported-connections.ts';
 import { wholeNumber } from '../configuration/values.ts';
-import type { ClusterState, FailedOperation, Message, Node, PrimitiveInstance, Recheck, Ticket } from './cluster-state.ts';
+import type {
+  ClusterState,
+  FailedOperation,
+  Message,
+  Node,
+  PrimitiveInstance,
+  Recheck,
+  Ticket,
+} from './cluster-state.ts';
 import { InstanceBuilder } from './instances.ts';
 import { linkInstances } from './links.ts';
 import { readNodes } from './nodes.ts';
+import { numberingOrder } from './numbering.ts';
 import type { Observer, Setting } from './observer.ts';
 import { isTroubled } from './primitive-state.ts';
 import { isSameOperation } from './records.ts';
@@ -22,7 +41,11 @@ interface ReadOptions {
   readonly mayBeMasked?: boolean;
 }
 
-export function readClusterState(cib: Cib, nowMs: number, { timeZone, mayBeMasked = false }: ReadOptions = {}): ClusterState {
+export function readClusterState(
+  cib: Cib,
+  nowMs: number,
+  { timeZone, mayBeMasked = false }: ReadOptions = {},
+): ClusterState {
   const now = Math.floor(nowMs / 1000);
   const messages: Message[] = [];
   let recheck: Recheck | undefined;
@@ -40,7 +63,8 @@ export function readClusterState(cib: Cib, nowMs: number, { timeZone, mayBeMaske
   const setting: Setting = { ...context, now, hasQuorum, recheckAt, subjects: new Subjects(context, definitions) };
   const observer = observerOf(setting, mayBeMasked);
   const { nodes, nodeByName } = observer;
-  const surveyed = survey(observer);
+  survey(observer);
+  const surveyed = numberingOrder(observer);
   const builder = new InstanceBuilder(observer, surveyed);
   const configured = definitions.map((definition) => builder.build(definition));
   const removed = setting.subjects.removed.map((subject) => builder.single(subject));
@@ -124,7 +148,10 @@ function readTickets({ cib, now, reportError }: Setting): ReadonlyMap<string, Ti
 }
 
 /** One entry for each operation and online node, in the order of the status section. */
-function failedOperations(primitives: readonly PrimitiveInstance[], nodes: readonly Node[]): readonly FailedOperation[] {
+function failedOperations(
+  primitives: readonly PrimitiveInstance[],
+  nodes: readonly Node[],
+): readonly FailedOperation[] {
   const bySource = new Map<ResourceHistory, readonly FailedOperation[]>();
   for (const instance of primitives) {
     for (const history of instance.histories) {
@@ -132,7 +159,10 @@ function failedOperations(primitives: readonly PrimitiveInstance[], nodes: reado
       if (!node.isOnline || !isTroubled(history)) continue;
       const records = [...observation.failures.map(({ record }) => record), ...observation.warnings];
       const distinct = records.filter((record) => records.findLast((one) => isSameOperation(one, record)) === record);
-      bySource.set(source, distinct.map((record) => ({ instance, node, record })));
+      bySource.set(
+        source,
+        distinct.map((record) => ({ instance, node, record })),
+      );
     }
   }
   if (bySource.size === 0) return [];

@@ -101,7 +101,9 @@ const byCompletion = (a: OperationRecord, b: OperationRecord): number =>
 
 /** Oldest first. A pending record has no call id; it comes last, unless a later transition has overtaken it. */
 export function chronological(records: readonly OperationRecord[]): readonly OperationRecord[] {
-  const isSorted = records.every((record, index) => record.callId > (index === 0 ? -1 : (records[index - 1]?.callId ?? 0)));
+  const isSorted = records.every(
+    (record, index) => record.callId > (index === 0 ? -1 : (records[index - 1]?.callId ?? 0)),
+  );
   if (isSorted) return records;
   const sorted = records.filter(({ callId }) => callId >= 0).sort(byCompletion);
   for (const pending of records.filter(({ callId }) => callId < 0)) {

@@ -9,6 +9,7 @@ import type { CloneDefinition, Definition, PrimitiveDefinition } from '../config
 import { connectionAgent, implicitPrimitive } from '../configuration/implicit.ts';
 import { definePrimitive, topLevel } from '../configuration/primitives.ts';
 import type { History } from './cluster-state.ts';
+import { chronological, describesState, exit, hasSucceeded } from './records.ts';
 
 export interface Subject {
   readonly name: string;
@@ -31,8 +32,11 @@ export class Subjects {
     if (context.options.connections.size > 0) this.#addRemovedConnections();
   }
 
+  /** Connections come last, after the machines that they connect to. */
   get removed(): readonly Subject[] {
-    return [...this.#removed.values()];
+    return [...this.#removed.values()].sort(
+      (a, b) => Number(a.definition.isConnection) - Number(b.definition.isConnection),
+    );
   }
 
   get connections(): readonly Subject[] {
@@ -75,9 +79,11 @@ export class Subjects {
   #addRemovedConnections(): void {
     const { nodes } = this.#context.cib.status;
     for (const { history } of nodes) for (const one of history) if (isRemoteAgent(one.agent)) this.of(one);
+    const isActiveSomewhere = (id: string): boolean =>
+      nodes.some(({ history }) => history.some((one) => one.id === id && mayBeActive(one)));
     for (const { id, name = id, other, history } of nodes) {
       const container = other?.[machineName];
-      if (container !== undefined && history.length > 0)
+      if (container !== undefined && history.some(mayBeActive) && isActiveSomewhere(container))
         this.of({ id: name, agent: connectionAgent, container, operations: [] });
     }
   }
@@ -105,6 +111,13 @@ export class Subjects {
       .flatMap(({ container, operations }) => [container, ...operations.map(({ other }) => other?.[machineName])]);
     return mentions.find(Boolean) ?? nodes.find(({ id, name = id }) => name === guest)?.other?.[machineName];
   }
+}
+
+function mayBeActive({ operations }: ResourceHistory): boolean {
+  const last = chronological(operations).findLast(describesState);
+  return (
+    last !== undefined && !(hasSucceeded(last) && (last.operation === 'stop' || last.exitCode === exit.notRunning))
+  );
 }
 
 /** Before feature set 3.1.0, anonymous instances were recorded with a number too. */

@@ -8,6 +8,7 @@ import { type Link, linkOf } from './connected-nodes.ts';
 import { moreSevere } from './failure-policy.ts';
 import { observeHistory, unknown } from './history.ts';
 import { wasFenced } from './node-conditions.ts';
+import { inStatusOrder } from './nodes.ts';
 import type { Observer } from './observer.ts';
 import { execution } from './records.ts';
 import type { Subject } from './subjects.ts';
@@ -17,25 +18,25 @@ interface Finding extends History {
   readonly subject: Subject;
 }
 
-/** Returns the nodes in the order in which they were observed. */
-export function survey(observer: Observer): readonly Node[] {
-  const position = new Map(observer.cib.status.nodes.map((status, index) => [status, index]));
-  const positionOf = ({ status }: Node): number => (status && position.get(status)) ?? position.size;
-  const listed = observer.nodes.toSorted((a, b) => positionOf(a) - positionOf(b));
-  return (['member', 'remote', 'guest'] as const).flatMap((kind) => {
-    const nodes = listed.filter((node) => node.kind === kind && node.whyUnsupported === undefined);
-    const findings = nodes.flatMap((node) => surveyNode(observer, node));
+export function survey(observer: Observer): void {
+  const listed = inStatusOrder(observer).filter(({ whyUnsupported }) => whyUnsupported === undefined);
+  let findings: readonly Finding[] = none;
+  for (const kind of ['member', 'remote', 'guest']) {
+    findings = findings.concat(
+      listed.filter((node) => node.kind === kind).flatMap((node) => surveyNode(observer, node)),
+    );
     for (const { subject, observation } of findings) {
+      const launcher = observer.subjects.named(subject.definition.launcherId);
       if (observation.failure?.response === 'restart-container')
-        fail(observer.subjects.named(subject.definition.launcherId), 'restart', observation.failure.reason);
+        fail(launcher, { reason: observation.failure.reason, isHealthy: true });
     }
-    return nodes;
-  });
+  }
 }
 
 function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
   const link = node.kind === 'member' ? undefined : linkOf(observer, node);
   Object.assign(node, link?.condition);
+  node.isUnclean ||= node.kind === 'remote' && link?.resetReason !== undefined;
   const findings = observeNode(observer, node, link);
   const requiring = (response: Failure['response']): Failure | undefined =>
     findings.find(({ observation }) => observation.failure?.response === response)?.observation.failure;
@@ -68,30 +69,32 @@ interface Evidence {
 function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, evidence: Evidence): void {
   const { options, subjects } = observer;
   const connection = subjects.named(node.name);
-  if (evidence.isCutOff) fail(connection, 'restart', `an operation could not be sent to ${node.name}`);
+  if (evidence.isCutOff) fail(connection, { reason: `an operation could not be sent to ${node.name}` });
   // Reconnecting resolves a doubt about a detached node, so it alone is no reason for a reset.
   const reason = evidence.fault ?? (link.state === 'detached' ? undefined : evidence.doubt);
   if (node.kind === 'guest') {
     const launcher = subjects.named(connection?.definition.launcherId);
     node.needsRecovery = reason !== undefined && launcher?.definition.settings.isManaged === true;
-    if (node.needsRecovery && reason !== undefined) fail(launcher, 'restart', reason);
+    const isAffected = evidence.doubt !== undefined || link.resetReason === undefined;
+    if (node.needsRecovery && reason !== undefined && isAffected) fail(launcher, { reason });
     return;
   }
   const isUnseen = node.status === undefined || (options.isLive && node.status.inCluster === undefined);
   const fencesUnseen = options.isFencingEnabled && options.isStartupFencing && connection?.isRemoved === false;
-  const suspicion = isUnseen && fencesUnseen && !node.isOnline ? 'it has not been seen since the cluster started' : undefined;
+  const suspicion =
+    isUnseen && fencesUnseen && !node.isOnline ? 'it has not been seen since the cluster started' : undefined;
   node.needsRecovery = reason !== undefined;
   node.uncleanReason = reason ?? evidence.doubt ?? (wasFenced(node.status) ? undefined : suspicion);
 }
 
 /** Marks the copies of a resource as failed because of something that depends on it. */
-function fail(subject: Subject | undefined, response: Failure['response'], reason: string): void {
+function fail(subject: Subject | undefined, cause: Pick<Failure, 'reason' | 'isHealthy'>): void {
   subject?.histories.forEach((history, index) => {
-    const { node, observation } = history;
-    if (!isActiveRole(observation.role) || (node.isUnclean && !node.isOnline)) return;
+    const { observation } = history;
+    if (!isActiveRole(observation.role)) return;
     const own = observation.failure;
-    const implied = { response, record: undefined, reason };
-    const failure = own === undefined ? implied : moreSevere<Failure>(implied, own);
+    const implied: Failure = { response: 'restart', record: undefined, ...cause };
+    const failure = own === undefined || own.isHealthy ? implied : moreSevere(implied, own);
     subject.histories[index] = { ...history, observation: { ...observation, failure } };
   });
 }
@@ -101,12 +104,13 @@ function observeNode(observer: Observer, node: Node, link: Link | undefined): re
   const { options, subjects, nodeByName } = observer;
   const isGuest = node.kind === 'guest';
   // Without fencing, the cluster has to assume that an unreachable node runs nothing.
-  const counts = node.isOnline || options.isFencingEnabled || (isGuest && link?.state === 'detached');
+  const counts = node.isOnline || options.isFencingEnabled || (isGuest && link?.state !== 'down');
   const hasLostResources = isGuest && (link?.state === 'broken' || link?.state === 'down');
   const findings: Finding[] = [];
   for (const source of node.status?.history ?? none) {
     if ((!counts || source.operations.length === 0) && source.shutdownLock === undefined) continue;
-    if (isRemoteAgent(source.agent) && (options.connections.size === 0 || nodeByName.get(source.id)?.whyUnsupported)) continue;
+    if (isRemoteAgent(source.agent) && (options.connections.size === 0 || nodeByName.get(source.id)?.whyUnsupported))
+      continue;
     const subject = subjects.of(source);
     let observation = counts ? observeHistory(observer, subject, node, source) : unknown;
     const isActive = isActiveRole(observation.role);

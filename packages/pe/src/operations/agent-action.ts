@@ -21,7 +21,7 @@ export type DraftAction = { -readonly [Key in keyof TransitionAction]: Transitio
 
 /** The configured parameters, and those that depend on where a bundle's replica runs. */
 export function resourceParameters({ state, targetOf }: Outlook, instance: PrimitiveInstance, node: Node): Parameters {
-  const parameters = passable(parametersOn(state, instance, node));
+  const parameters = Object.fromEntries(parametersOn(state, instance, node));
   const { replica } = instance;
   if (replica?.remote === instance && parameters['addr'] === containerHost)
     parameters['addr'] = (targetOf(replica.container) ?? replica.container.activeNodes[0])?.name ?? containerHost;
@@ -50,10 +50,10 @@ export function agentAction(
     key: historyId + suffix,
     node: node.name,
     nodeId: node.id,
-    resource: isUnique ? historyId : instance.configId,
+    resource: isUnique || instance.isRemoved ? historyId : instance.configId,
     agent: agentText(instance.agent),
     timeoutMs: recordedTimeoutMs(instance, name) ?? attributes.timeoutMs,
-    parameters: resourceParameters(outlook, instance, node),
+    parameters: passable(resourceParameters(outlook, instance, node)),
     meta: operationMeta(state, attributes, intervalMs),
   };
   addResourceMeta(state, instance, action.meta);
@@ -65,7 +65,7 @@ export function agentAction(
   const ownSets = attributes.configured?.source.parameters ?? [];
   if (ownSets.some(({ pairs, idRef }) => pairs.length > 0 || idRef !== undefined)) {
     action.resourceParameters = action.parameters;
-    action.parameters = { ...action.parameters, ...passable(evaluate(state, [ownSets], node)) };
+    action.parameters = { ...action.parameters, ...passable(Object.fromEntries(evaluate(state, [ownSets], node))) };
   }
   const mayActivate = intervalMs === 0 && (name === 'start' || name === 'monitor' || name === 'migrate_from');
   if (mayActivate && findOperation(instance.definition, stop)?.source.timeout !== undefined)

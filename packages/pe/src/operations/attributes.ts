@@ -30,7 +30,8 @@ export function findOperation(
 ): ConfiguredOperation | undefined {
   const named = (wanted: string): ConfiguredOperation | undefined =>
     operations.find(
-      (one) => one.intervalMs === intervalMs && one.name.toLowerCase() === wanted && (one.isEnabled || includesDisabled),
+      (one) =>
+        one.intervalMs === intervalMs && one.name.toLowerCase() === wanted && (one.isEnabled || includesDisabled),
     );
   return named(name.toLowerCase()) ?? (name.startsWith('migrate_') ? named('migrate') : undefined);
 }

@@ -1,6 +1,7 @@
 /** Detects that a running copy no longer matches the resource's definition. */
 import { operationDigest, type OperationRecord } from '@systole/cib';
-import type { History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { isFailureRecord } from '../observe/records.ts';
 import { type Outlook, resourceParameters } from './agent-action.ts';
 import { changeSince } from './digests.ts';
 
@@ -11,6 +12,11 @@ export interface ChangeContext extends Outlook {
 /** Nothing is compared on other nodes, because their resources are about to stop or cannot be touched. */
 export const isInService = ({ isOnline, isUnclean, isStandby, isShutdown, isMaintenance }: Node): boolean =>
   isOnline && !isUnclean && !isStandby && !isShutdown && !isMaintenance;
+
+/** In old status sections, an anonymous clone has several histories on a node. The active one counts. */
+export const historyOn = ({ histories }: PrimitiveInstance, node: Node): History | undefined =>
+  histories.find((one) => one.node === node && isActiveRole(one.observation.role)) ??
+  histories.find((one) => one.node === node);
 
 export function hasOtherAgent({ agent, isRemoved }: PrimitiveInstance, { source }: History): boolean {
   const recorded = source.agent;
@@ -36,18 +42,16 @@ export const changeOf = (
 /** The operations whose records show the parameters that a copy runs with. */
 const configuring: ReadonlySet<string> = new Set(['start', 'monitor', 'promote', 'demote', 'migrate_from']);
 
-export const isFailureRecord = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
-
 export function definitionChange(
   context: ChangeContext,
   instance: PrimitiveInstance,
   node: Node,
 ): 'restart' | 'reload' | undefined {
-  const history = instance.histories.find((one) => one.node === node && one.current.length > 0);
+  const history = historyOn(instance, node);
   if (history === undefined || instance.isRemoved || !node.isOnline || node.isUnclean) return undefined;
   if (hasOtherAgent(instance, history)) return 'restart';
   const { isLive } = context.state.options;
-  const records = history.current.filter(
+  const records = history.observation.current.filter(
     ({ intervalMs, operation, callId }) => intervalMs === 0 && configuring.has(operation) && (callId >= 0 || !isLive),
   );
   // A failure record is kept after later successes, which supersede its digest.

@@ -1,6 +1,7 @@
 /** Finds the fail counts and histories that no longer describe the resource. */
-import { wholeNumber } from '../configuration/values.ts';
+import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { findOperation } from './attributes.ts';
 import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
 
 export interface Cleanup {
@@ -20,7 +21,8 @@ export function cleanups(context: ChangeContext): readonly Cleanup[] {
     };
     const isGone = isUnconfigured(instance);
     if (isGone)
-      for (const node of instance.failCounts.keys()) add('clear_failcount', node, 'it is no longer configured');
+      for (const node of instance.failCounts.keys())
+        if (!node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {
       const { node } = history;
       if (!isGone || !instance.failCounts.has(node)) add('clear_failcount', node, whyClear(context, instance, history));
@@ -37,14 +39,16 @@ const isUnconfigured = ({ isRemoved, isUnique }: PrimitiveInstance): boolean => 
 function whyClear(
   context: ChangeContext,
   instance: PrimitiveInstance,
-  { node, current, clearReason }: History,
+  { node, observation: { current, clearReason } }: History,
 ): string | undefined {
   if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
   const hasChanged =
     definitionChange(context, instance, node) !== undefined ||
     current.some(
       (record) =>
-        record.intervalMs > 0 && record.digest !== undefined && changeOf(context, instance, node, record) !== undefined,
+        record.intervalMs > 0 &&
+        (findOperation(instance.definition, { ...record, name: record.operation }) === undefined ||
+          (record.digest !== undefined && changeOf(context, instance, node, record) !== undefined)),
     );
   return hasChanged ? 'its definition has changed' : undefined;
 }
@@ -56,8 +60,8 @@ function whyDelete(instance: PrimitiveInstance, history: History): string | unde
 }
 
 /** A running cluster ignores an expired lock, and replaces the history when the node returns. */
-function hasExpiredLock({ options, nowMs }: ClusterState, { source }: History): boolean {
-  if (!options.hasShutdownLock || options.shutdownLockLimitMs === 0 || options.isLive) return false;
-  const since = wholeNumber(source.shutdownLock) ?? 0;
-  return since > 0 && nowMs > since * 1000 + options.shutdownLockLimitMs;
-}
+const hasExpiredLock = (state: ClusterState, history: History): boolean =>
+  state.options.hasShutdownLock &&
+  !state.options.isLive &&
+  lockTime(history) > 0 &&
+  lockEnd(state.options, lockTime(history)) <= state.now;

@@ -18,11 +18,12 @@ export interface Comparison {
 }
 
 /** The parameters that an agent can receive. The name of an environment variable cannot begin with a digit. */
-export function passable(values: ReadonlyMap<string, string>): Record<string, string> {
-  const parameters: Record<string, string> = {};
-  for (const [name, value] of values) if (!/^\d/.test(name)) parameters[name] = value;
-  return parameters;
-}
+export const passable = (parameters: Parameters): Parameters =>
+  Object.keys(parameters).every(isPassable)
+    ? parameters
+    : Object.fromEntries(Object.entries(parameters).filter(([name]) => isPassable(name)));
+
+const isPassable = (name: string): boolean => !/^\d/.test(name);
 
 export const defaultSecrets: readonly string[] = ['passwd', 'password', 'user'];
 
@@ -34,14 +35,16 @@ export function changeSince(
 ): 'reload' | 'restart' | undefined {
   const operation = { name: record.operation, intervalMs: record.intervalMs };
   const sets = findOperation(definition, operation)?.source.parameters ?? [];
-  const own = sets.length === 0 ? undefined : passable(evaluate(context, [sets], node));
+  const own = sets.length === 0 ? undefined : Object.fromEntries(evaluate(context, [sets], node));
   const parameters = own === undefined ? common : { ...own, ...common };
   const recurring = record.intervalMs > 0 ? resolveOperation(context, definition, operation, node) : undefined;
   if (record.digest === operationDigest(parameters, recurring)) return undefined;
+  // Our executor hashes only what it passes on.
+  if (record.digest === operationDigest(passable(parameters), recurring)) return undefined;
   if (mayBeMasked && matchesWithoutSecrets(record, parameters, recurring)) return undefined;
   // A reload does not receive the parameters of other operations.
   if (record.restartDigest === undefined || Object.keys(own ?? {}).length > 0) return 'restart';
-  const fixed = new Set(record.forceRestart?.split(' '));
+  const fixed = new Set(record.forceRestart?.split(' ') ?? Object.keys(parameters));
   const reloadable = new Set(Object.keys(parameters).filter((name) => !fixed.has(name)));
   return record.restartDigest === digestWithout(parameters, reloadable) ? 'reload' : 'restart';
 }

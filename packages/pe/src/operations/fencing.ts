@@ -4,7 +4,7 @@ import { secondsOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { type ChangeContext, definitionChange } from './changes.ts';
-import { defaultSecrets, passable } from './digests.ts';
+import { defaultSecrets, isForFencer } from './digests.ts';
 import { parametersOn } from './parameters.ts';
 
 const unfencingDevices = ({ primitives }: ClusterState): readonly PrimitiveInstance[] =>
@@ -14,23 +14,26 @@ const unfencingDevices = ({ primitives }: ClusterState): readonly PrimitiveInsta
   );
 
 /** A node records these entries when it is unfenced, so that a later change of the device can be detected. */
-const digestEntry = (state: ClusterState, device: PrimitiveInstance, node: Node, omitted: readonly string[]): string =>
-  `${device.id}:${device.agent.type}:${digestWithout(passable(parametersOn(state, device, node)), new Set(omitted))}`;
+function digestEntry(state: ClusterState, device: PrimitiveInstance, node: Node, kind: 'all' | 'secure'): string {
+  const parameters = Object.fromEntries(parametersOn(state, device, node));
+  const omitted = kind === 'all' ? [] : [...defaultSecrets, ...Object.keys(parameters).filter(isForFencer)];
+  return `${device.id}:${device.agent.type}:${digestWithout(parameters, new Set(omitted))}`;
+}
 
 export function whyUnfence(context: ChangeContext, node: Node): string | undefined {
   const { state } = context;
   const { attributes } = node;
   const devices = unfencingDevices(state);
   const isCovered = (device: PrimitiveInstance): boolean =>
-    isFenceHost(passable(parametersOn(state, device, node)), node.name);
+    isFenceHost(Object.fromEntries(parametersOn(state, device, node)), node.name);
   if (devices.length > 0 && !devices.some(isCovered)) return undefined;
   if ((attributes.get('#node-unfenced') ?? '0') === '0') return 'it has not been unfenced since it joined';
   const changed =
     node.running.find((one) => one.isFenceDevice && definitionChange(context, one, node) !== undefined) ??
     devices.find(
       (device) =>
-        attributes.get('#digests-all')?.includes(digestEntry(state, device, node, [])) === false &&
-        attributes.get('#digests-secure')?.includes(digestEntry(state, device, node, defaultSecrets)) !== true,
+        attributes.get('#digests-all')?.includes(digestEntry(state, device, node, 'all')) === false &&
+        attributes.get('#digests-secure')?.includes(digestEntry(state, device, node, 'secure')) !== true,
     );
   return changed && `the definition of ${changed.configId} has changed`;
 }
@@ -40,10 +43,10 @@ export function fenceAction(state: ClusterState, node: Node, operation: 'on' | '
   const meta: Record<string, string> = {};
   if (hasUnfencing) {
     const devices = unfencingDevices(state).toReversed();
-    meta['digests_all'] = devices.map((device) => `${digestEntry(state, device, node, [])},`).join('');
-    meta['digests_secure'] = devices.map((device) => `${digestEntry(state, device, node, defaultSecrets)},`).join('');
+    meta['digests_all'] = devices.map((device) => `${digestEntry(state, device, node, 'all')},`).join('');
+    meta['digests_secure'] = devices.map((device) => `${digestEntry(state, device, node, 'secure')},`).join('');
   }
-  if (priorityFencingDelayMs > 0 && operation !== 'on' && hasLeftMembership(state, node))
+  if (priorityFencingDelayMs > 0 && operation !== 'on' && hasLeftMembership(node))
     meta['priority_fencing_delay'] = String(shouldWinRace(state, node) ? secondsOf(priorityFencingDelayMs) : 0);
   return {
     kind: 'fence',
@@ -56,10 +59,8 @@ export function fenceAction(state: ClusterState, node: Node, operation: 'on' | '
   };
 }
 
-function hasLeftMembership({ cib }: ClusterState, node: Node): boolean {
-  const entry = cib.status.nodes.find(({ id, name }) => id === node.id || name === node.name);
-  return node.kind === 'member' && !node.isOnline && entry?.inCluster !== undefined;
-}
+const hasLeftMembership = ({ kind, isOnline, status }: Node): boolean =>
+  kind === 'member' && !isOnline && status?.inCluster !== undefined;
 
 /** In a split brain without a majority, the node that runs the most important resources should survive. */
 function shouldWinRace({ nodes }: ClusterState, target: Node): boolean {
@@ -73,6 +74,6 @@ function importance(node: Node): number {
   const guests = node.running.flatMap(({ launched }) => launched.flatMap(({ connectedNode }) => connectedNode ?? []));
   return [node, ...guests]
     .flatMap(({ running }) => running)
-    .filter(({ isFailed, priority }) => !isFailed && priority !== 0)
+    .filter(({ copies, priority }) => copies.every(({ failure }) => failure?.record === undefined) && priority !== 0)
     .reduce((sum, { priority, role }) => sum + priority + (role === 'Promoted' ? 1 : 0), 0);
 }

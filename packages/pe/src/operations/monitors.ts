@@ -1,9 +1,10 @@
 /** Compares the recurring operations that are running with those that should be. */
 import type { OperationRecord } from '@systole/cib';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
-import type { InstanceRole, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { execution, isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from './attributes.ts';
-import { type ChangeContext, changeOf, isFailureRecord, isInService } from './changes.ts';
+import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
 
 export interface MonitorChange extends OperationName {
   readonly task: 'monitor' | 'cancel';
@@ -22,8 +23,6 @@ export interface Destiny {
   /** An operation in the transition ends the monitors on that node, or invalidates their results. */
   readonly isRenewed: boolean;
 }
-
-const cancelledStatus = 1;
 
 const oneOffs: ReadonlySet<string> = new Set([
   'start',
@@ -49,19 +48,16 @@ function covers({ source }: ConfiguredOperation, role: InstanceRole): boolean {
   return source.role === undefined ? role !== 'Promoted' && role !== 'Stopped' : source.role === role;
 }
 
-const isRunning = ({ intervalMs, status }: OperationRecord): boolean => intervalMs > 0 && status !== cancelledStatus;
+/** A failure record outlives the operation that it describes. */
+const isRunning = (record: OperationRecord): boolean =>
+  record.intervalMs > 0 && record.status !== execution.cancelled && !isFailureRecord(record);
 
-function runningRecord(
-  { histories }: PrimitiveInstance,
-  node: Node,
-  operation: ConfiguredOperation,
-): OperationRecord | undefined {
-  const history = histories.find((one) => one.node === node);
-  const records =
-    operation.source.role === 'Stopped' && history?.current.length === 0 ? history.source.operations : history?.current;
-  return records?.findLast(
-    (one) => isRunning(one) && one.operation === operation.name && one.intervalMs === operation.intervalMs,
+/** A node cancels a resource's recurring operations when it changes its role. Their records may remain. */
+function runningRecords({ current }: Observation): readonly OperationRecord[] {
+  const roleChange = current.findLastIndex(
+    ({ operation, callId }) => (operation === 'promote' || operation === 'demote') && callId >= 0,
   );
+  return current.filter((record, index) => index > roleChange && isRunning(record));
 }
 
 export function monitorChanges(
@@ -76,7 +72,9 @@ export function monitorChanges(
     for (const node of watchesStopped ? context.state.nodes : [destiny.node]) {
       if (node === undefined || node.isMaintenance) continue;
       const local: Destiny =
-        node === destiny.node ? destiny : { node, role: 'Stopped', isRenewed: instance.activeNodes.includes(node) };
+        node === destiny.node
+          ? destiny
+          : { node, role: 'Stopped', isRenewed: instance.isManaged && instance.activeNodes.includes(node) };
       const change = changeOn(context, instance, operation, node, local);
       if (change !== undefined) changes.push(change);
     }
@@ -92,11 +90,18 @@ function changeOn(
   { role, isRenewed }: Destiny,
 ): MonitorChange | undefined {
   const { name, intervalMs } = operation;
-  const record = runningRecord(instance, node, operation);
+  const observation = historyOn(instance, node)?.observation;
+  const record =
+    observation &&
+    runningRecords(observation).findLast((one) => one.operation === name && one.intervalMs === intervalMs);
   if (!covers(operation, role))
     return record && { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' };
   const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });
   if (record === undefined || isRenewed || record.callId < 0) return start(purposes[role] ?? 'it will run there');
+
+  // A monitor reports only changes, so it must run again to show whether the failure persists.
+  if (observation?.expired.some((one) => isSameOperation(one, record) && one.callId >= record.callId) === true)
+    return start('its failure has expired');
   return isInService(node) && changeOf(context, instance, node, record) !== undefined
     ? start('its definition has changed')
     : undefined;
@@ -109,9 +114,9 @@ const purposes: Readonly<Partial<Record<InstanceRole, string>>> = {
 
 function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
-  for (const { node, current } of instance.histories)
-    for (const record of current) {
-      if (!isRunning(record) || isFailureRecord(record)) continue;
+  for (const { node, observation } of instance.histories)
+    for (const record of observation.current) {
+      if (!isRunning(record) || node.isShutdown) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');

@@ -1,9 +1,9 @@
 /** Renders a decision in the `systole-simulate/1` format, for tools, comparisons and the shell. */
 import { formatScore } from '@systole/cib';
-import type { Decision } from '../decision/schedule.ts';
-import type { StatusReport } from '../read-status/status-report.ts';
-import type { Change } from '../decision/summarize.ts';
-import { summarize } from '../decision/summarize.ts';
+import type { Decision } from '../schedule.ts';
+import type { StatusReport } from '../report/status-report.ts';
+import type { Change } from '../plan/summarize.ts';
+import { summarize } from '../plan/summarize.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 
 export interface SimulateResult {

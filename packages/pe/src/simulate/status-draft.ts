@@ -12,6 +12,7 @@ import {
   type ResourceHistory,
   withAssignment,
 } from '@systole/cib';
+import { isFailureRecord } from '../observe/records.ts';
 
 export interface NodeName {
   readonly id: string;
@@ -131,7 +132,11 @@ export class StatusDraft {
       pairs: set.pairs.filter(isOther),
     }));
     entry.state = { ...entry.state, transientAttributes };
-    this.forgetRecord(node, resource, `${resource}_last_failure_0`);
+    // The record of a failure is needed until the resource has been recovered.
+    const records = entry.histories.get(resource)?.operations ?? [];
+    const failure = records.find(isFailureRecord);
+    if (failure !== undefined && records.some(({ callId }) => callId > failure.callId))
+      this.forgetRecord(node, resource, failure.id);
   }
 
   #countFailure(node: NodeName, { resource, operation, intervalMs, penalty }: SimulatedResult): void {
