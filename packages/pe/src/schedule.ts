@@ -35,7 +35,7 @@ export interface Decision {
 }
 
 export function schedule(cib: Cib, options: ScheduleOptions): Decision {
-  const state = readClusterState(cib, options.now, defined({ timeZone: options.timeZone }));
+  const state = readClusterState(cib, options.now, options);
   const constraints = readConstraints(state);
   const placement = place(state, constraints);
   const plan = planTransition(
@@ -48,7 +48,7 @@ export function schedule(cib: Cib, options: ScheduleOptions): Decision {
     constraints,
     placement,
     plan,
-    messages: [state, constraints, placement, plan].flatMap(({ messages }) => messages),
+    messages: [state, constraints, plan].flatMap(({ messages }) => messages),
     recheck,
   };
 }

@@ -2,7 +2,7 @@
 import type { OperationRecord } from '@systole/cib';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { execution, isFailureRecord, isSameOperation } from '../observe/records.ts';
+import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from './attributes.ts';
 import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
 
@@ -95,7 +95,9 @@ function changeOn(
     observation &&
     runningRecords(observation).findLast((one) => one.operation === name && one.intervalMs === intervalMs);
   if (!covers(operation, role))
-    return record && { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' };
+    return record !== undefined && (operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
+      ? { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' }
+      : undefined;
   const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });
   if (record === undefined || isRenewed || record.callId < 0) return start(purposes[role] ?? 'it will run there');
 

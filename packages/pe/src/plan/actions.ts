@@ -87,7 +87,7 @@ function plainAction(decisions: Decisions, { task, instance, node, recurring }: 
     case 'clear_failcount':
       return { ...action, kind: 'cluster', meta: { ...action.meta, op_no_wait: 'true' } };
     case 'lrm_delete':
-      return { ...action, kind: 'cluster', mode: 'cib' };
+      return { ...action, kind: 'cluster', mode: 'cib', meta: { ...action.meta, on_fail: 'ignore' } };
     default:
       return action;
   }
@@ -131,11 +131,11 @@ function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep):
 
 function notification(
   action: TransitionAction,
-  { timing, verb }: NonNullable<ResourceStep['notice']>,
+  { timing, verb, isByFencing }: NonNullable<ResourceStep['notice']>,
   variables: TransitionAction['meta'] | undefined,
 ): TransitionAction {
   const keyOf = (key: string): string => key.replace(/notify_0$/, `${timing}_notify_${verb}_0`);
-  const completion = verb === 'start' ? 'running' : participles[verb];
+  const completion = isByFencing ? 'stonith' : verb === 'start' ? 'running' : participles[verb];
   return {
     ...action,
     key: keyOf(action.key),

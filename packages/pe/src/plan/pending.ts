@@ -30,8 +30,8 @@ export function pendingDependents(
   const found: PendingDependents[] = [];
   let indexes: ReadonlyMap<Step, number> | undefined;
   for (const instance of state.primitives)
-    for (const { node, source, pending } of instance.histories) {
-      const record = pending.findLast(({ intervalMs }) => intervalMs === 0);
+    for (const { node, source, observation } of instance.histories) {
+      const record = observation.pending.findLast(({ intervalMs }) => intervalMs === 0);
       if (record === undefined) continue;
       indexes ??= new Map(ordered.map((step, index) => [step, index]));
       const waiting = new Set(waiters.flatMap((find) => find({ instance, node, record }, steps, decisions)));

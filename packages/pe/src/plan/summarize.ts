@@ -42,7 +42,11 @@ export function summarize(decision: Decision): readonly Change[] {
       ? [{ change: 'fence', node: step.node.name, fence: fenceOperation(plan, step), reason: step.reason }]
       : [],
   );
-  return [...fencing, ...clusterState.roots.flatMap(primitivesOf).flatMap((one) => changesOf(decision, one))];
+  // An interleaved instance without a partner is not waiting for anything: it has no place on that node.
+  const listed = clusterState.roots
+    .flatMap(primitivesOf)
+    .filter((one) => one.copies.length > 0 || plan.outcomeOf(one).start?.obstacle?.type !== 'partnerless');
+  return [...fencing, ...listed.flatMap((one) => changesOf(decision, one))];
 }
 
 /** One change, or none. Only the stop of an instance with several copies has one for each. */
@@ -66,8 +70,11 @@ export function changesOf({ plan }: Decision, instance: PrimitiveInstance): read
   const roles =
     change === 'start'
       ? {}
-      : { fromRole: from === undefined ? 'Stopped' : instance.role, toRole: plan.roleOf(instance) };
-  return [row(instance, change, verdict, { from, to: target, ...roles })];
+      : {
+          fromRole: from === undefined ? 'Stopped' : instance.role,
+          toRole: instance.isPromotable ? plan.roleOf(instance) : 'Started',
+        };
+  return [row(instance, change, verdict, { from: change === 'promote' ? target : from, to: target, ...roles })];
 }
 
 function classify(outcome: Outcome, from: Node | undefined): readonly [Change['change'], Verdict?] | undefined {
@@ -96,7 +103,8 @@ function row(instance: PrimitiveInstance, change: Change['change'], verdict: Ver
     change,
     rsc: instance.id,
     ...defined({ from: ends.from?.name, to: ends.to?.name }),
-    ...(instance.isPromotable && defined({ from_role: ends.fromRole, to_role: ends.toRole })),
+    ...((instance.isPromotable || instance.role === 'Promoted') &&
+      defined({ from_role: ends.fromRole, to_role: ends.toRole })),
     ...(verdict?.obstacle !== undefined && { blocked: true }),
     ...(cause !== undefined && !evidentCauses.has(cause.type) && { reason: describeCause(cause) }),
   };

@@ -1,7 +1,7 @@
 /** The dependencies that order and colocation constraints create. */
 import { type Action, INFINITY } from '@systole/cib';
 import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
-import { type Instance, type Node, primitivesOf } from '../../observe/cluster-state.ts';
+import { type Instance, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
 import type { Situation } from '../situation.ts';
 import { isActivation } from '../verbs.ts';
 import { type Dependency, dependency, type Strength } from './dependency.ts';
@@ -39,6 +39,8 @@ const isInterleaved = (instance: Instance): boolean =>
 function fromOrder(situation: Situation, order: OrderRelation): readonly Dependency[] {
   const { first, firstAction, then, thenAction, quorum, isInverse } = order;
   const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
+  if (first[0] !== undefined && (quorum ?? 0) > first.length)
+    return [{ ...whole, defect: { type: 'lacks', other: topOf(first[0], false), verb: firstAction } }];
   if (whole.strength === 'none' || quorum !== undefined || !(isInverse ? first : then).some(isInterleaved))
     return [whole];
   // Interleaving narrows what an instance requires to its own node. The clones are still ordered as a whole.
@@ -59,9 +61,10 @@ function perNode(situation: Situation, pair: Dependency, first: Instance, then: 
     const host = hostOf(situation, unit, thenVerb);
     if (host === undefined) return [];
     const local = partners.get(host);
-    if (local !== undefined) return [{ ...pair, first: local, then: [unit], quorum: 1 }];
-    // No partner runs on that node, which is expressed as a quorum that cannot be reached.
-    return isActivation(firstVerb) ? [{ ...pair, first: [first], then: [unit], quorum: Infinity }] : [];
+    if (local !== undefined) return [{ ...pair, first: local, then: [unit], quorum: 1, isLocal: true }];
+    return isActivation(firstVerb)
+      ? [{ ...pair, first: [], then: [unit], defect: { type: 'partnerless', other: first } }]
+      : [];
   });
 }
 

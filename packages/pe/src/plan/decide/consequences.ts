@@ -54,12 +54,13 @@ class Derivation {
     for (const { instance, need } of intents.values())
       if (need !== undefined) this.#need(instance, need.verb, need.cause);
     for (const obstacle of obstacles) this.#prevent(obstacle);
-    for (const one of dependencies.all)
-      if (one.first[0] !== undefined && (one.quorum ?? 0) > one.first.length) this.#breach(one, one.first[0]);
+    for (const one of dependencies.all) if (one.defect !== undefined) this.#breach(one, one.defect);
     // Unmet operations go first, so that nothing is restarted for a start that is already known to be impossible.
     this.#spreadUnmet();
     for (const [instance, verb] of this.#newlyNeeded) {
-      if (!this.#prevented[verb].has(instance)) this.#restartDependents(instance, verb);
+      const obstacle = this.#prevented[verb].get(instance);
+      const isWithdrawn = obstacle?.type === 'partnerless' && instance.copies.length > 0;
+      if (obstacle === undefined || isWithdrawn) this.#restartDependents(instance, verb);
       this.#spreadUnmet();
     }
     return { needed: this.#needed, prevented: this.#prevented };
@@ -73,6 +74,7 @@ class Derivation {
     // An instance leaves a role before it enters it again, and returns to it if it can.
     this.#need(instance, opposite[verb], cause);
     if (verb === 'start') this.#need(instance, 'promote', cause);
+    if (verb === 'stop') this.#need(instance, 'demote', cause);
   }
 
   #prevent({ instance, verb, cause, evicts }: Obstacle): void {
@@ -98,7 +100,9 @@ class Derivation {
       this.#countUnmetPart(instance, verb);
       for (const one of this.#premises.dependencies.after[verb].get(instance) ?? []) {
         const tolerated = one.first.length - (one.quorum ?? one.first.length);
-        if (increment(this.#unmetFirsts, one) === tolerated + 1) this.#breach(one, instance);
+        if (increment(this.#unmetFirsts, one) !== tolerated + 1) continue;
+        const isInherited = one.isLocal === true && cause?.type === 'partnerless';
+        this.#breach(one, isInherited ? cause : { type: 'lacks', other: instance, verb });
       }
     }
   }
@@ -114,9 +118,8 @@ class Derivation {
     if (increment(this.#unmetParts[verb], parent) === limit) this.#newlyUnmet.push([parent, verb]);
   }
 
-  #breach({ firstVerb, then, thenVerb, strength }: Dependency, other: Instance): void {
+  #breach({ then, thenVerb, strength }: Dependency, cause: Cause): void {
     if (strength === 'none') return;
-    const cause: Cause = { type: 'lacks', other, verb: firstVerb };
     const evicts = strength !== 'precondition' && isActivation(thenVerb);
     for (const instance of then.flatMap(primitivesOf)) this.#prevent({ instance, verb: thenVerb, cause, evicts });
   }

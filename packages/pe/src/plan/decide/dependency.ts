@@ -1,6 +1,7 @@
 /** The one relation between resources that planning knows. Constraints, groups, bundles and guests all reduce to it. */
 import type { Action } from '@systole/cib';
 import type { Instance } from '../../observe/cluster-state.ts';
+import type { Cause } from '../cause.ts';
 import { append } from '../lists.ts';
 import { type VerbTable, verbTable } from '../verbs.ts';
 
@@ -34,6 +35,10 @@ export interface Dependency {
   readonly order: Firmness | undefined;
   /** How many of `first` are enough; undefined if all are required. */
   readonly quorum?: number | undefined;
+  /** The dependency is between the instances of interleaved clones on one node. */
+  readonly isLocal?: boolean;
+  /** Why the dependency cannot be satisfied, whatever else happens. */
+  readonly defect?: Cause;
 }
 
 type Side = readonly [Instance | readonly Instance[], Action];

@@ -56,7 +56,10 @@ function ofGroup({ children, isOrdered, isColocated, isPromotable }: GroupInstan
     if (isPromotable) found.push(...stacked(lower, upper, 'promote', 'configured'));
     // A member that runs without its predecessor must stop, so that the two can start in order.
     if (lower.copies.length === 0 && upper.copies.length > 0)
-      found.push(dependency([upper, 'stop'], [lower, 'start'], 'precondition', 'configured'));
+      found.push({
+        ...dependency([upper, 'stop'], [lower, 'start'], 'precondition', 'configured'),
+        ...(!upper.isManaged && { defect: { type: 'lacks', other: upper, verb: 'stop' } }),
+      });
   }
   return found;
 }

@@ -4,7 +4,7 @@ import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.
 import { definitionChange } from '../../operations/changes.ts';
 import type { Cause } from '../cause.ts';
 import type { Situation } from '../situation.ts';
-import type { AccessOf } from './node-access.ts';
+import { type AccessOf, requiresFencing } from './node-access.ts';
 import { awaitsUnfencing } from './unfencing.ts';
 import type { Unknowns } from './unknowns.ts';
 
@@ -53,7 +53,8 @@ export function whyUnplaced({ isRemoved, targetRole, isManaged }: PrimitiveInsta
 
 function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<Intent> {
   const { instance } = intent;
-  const { copies, migration } = instance;
+  const { migration } = instance;
+  const copies = relevantCopies(instance, target);
   const defects = copies.map((copy) => defectOf(survey, instance, copy));
   const restart = (cause: Cause): Partial<Intent> => ({ need: { verb: 'start', cause } });
   if (copies.length > 1 && migration === undefined) {
@@ -68,6 +69,13 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
   if (migration !== undefined && migration.target !== target) return restart({ type: 'interruptedMigration' });
   if (source === target) return { need: roleChange(intent), needsReload };
   return canMigrate(survey, intent, source) ? { migratesFrom: source, needsReload } : restart({ type: 'placement' });
+}
+
+/** A resource that does not wait for fencing has already been recovered from a lost node if it runs on its target. */
+function relevantCopies(instance: PrimitiveInstance, target: Node): readonly Copy[] {
+  const { copies } = instance;
+  if (copies.length === 1 || requiresFencing(instance) || !instance.activeNodes.includes(target)) return copies;
+  return copies.filter(({ node }) => node === target || (node.isOnline && !node.isUnclean));
 }
 
 /** Why a copy cannot keep running as it is: the cause of a restart, or a change that a reload can apply. */

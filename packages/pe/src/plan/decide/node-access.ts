@@ -1,6 +1,7 @@
 /** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
-import type { Node } from '../../observe/cluster-state.ts';
+import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import type { Situation } from '../situation.ts';
+import type { Unknowns } from './unknowns.ts';
 
 export type Access =
   | { readonly type: 'ready' }
@@ -16,12 +17,12 @@ const ready: Access = { type: 'ready' };
 const connecting: Access = { type: 'connecting' };
 const unreachable: Access = { type: 'unreachable' };
 
-export function nodeAccess(situation: Situation): AccessOf {
+export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
   const { state, manages } = situation;
   // Fencing protects managed resources. Without any, it would only cause an outage.
   const hasPurpose = state.primitives.some(manages);
   const table = state.nodes.map((node): Access => {
-    const reason = whyFence(situation, node);
+    const reason = whyFence(situation, node, unknowns);
     if (reason !== undefined) return hasPurpose && node.isFenceable ? { type: 'fenced', reason } : unreachable;
     if (isConnected(node)) return ready;
     return willConnect(situation, node) ? connecting : unreachable;
@@ -38,7 +39,7 @@ function isConnected({ isOnline, isPending, connection }: Node): boolean {
 const willConnect = ({ targetOf }: Situation, { connection }: Node): boolean =>
   connection !== undefined && targetOf(connection) !== undefined;
 
-function whyFence(situation: Situation, node: Node): string | undefined {
+function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string | undefined {
   const ticketLoss = situation.placement.ticketFencing.get(node);
   if (ticketLoss !== undefined) return ticketLoss;
   const unclean = node.uncleanReason ?? 'its state is unknown';
@@ -47,5 +48,11 @@ function whyFence(situation: Situation, node: Node): string | undefined {
   // Reconnecting reveals the node's state, and is less disruptive than fencing it.
   if (isConnected(node) || willConnect(situation, node)) return undefined;
   if (node.isUnclean) return unclean;
-  return node.running.length > 0 ? 'it runs resources, and its connection cannot be recovered' : undefined;
+  const mayRunResources =
+    node.running.length > 0 ||
+    (node.kind === 'remote' && unknowns.has(node) && (node.connection?.copies.length ?? 0) > 0);
+  return mayRunResources ? 'it may be running resources, and its connection cannot be recovered' : undefined;
 }
+
+export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
+  requires === 'fencing' || requires === 'unfencing';

@@ -82,5 +82,5 @@ function unprobed({ unknowns }: Survey): readonly Obstacle[] {
 /** The instances that must not start without these probes. A clone's probe stands for the whole clone. */
 export const inactiveAmong = (probed: readonly PrimitiveInstance[]): readonly PrimitiveInstance[] =>
   [...new Set(probed.map((instance) => cloneOf(instance) ?? instance))]
-    .filter(({ activeNodes }) => activeNodes.length === 0)
-    .flatMap(primitivesOf);
+    .flatMap(primitivesOf)
+    .filter(({ copies }) => copies.length === 0);

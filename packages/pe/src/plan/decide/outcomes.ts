@@ -40,8 +40,8 @@ export interface Decisions extends Survey {
 export const runs = (verdict: Verdict | undefined): boolean => verdict !== undefined && verdict.obstacle === undefined;
 
 export function decide(situation: Situation): Decisions {
-  const accessOf = nodeAccess(situation);
   const unknowns = findUnknowns(situation);
+  const accessOf = nodeAccess(situation, unknowns);
   const survey: Survey = { ...situation, accessOf, unknowns, unfencing: nodesToUnfence(situation, accessOf, unknowns) };
   const intents = new Map<Instance, Intent>();
   for (const instance of situation.state.primitives) intents.set(instance, intentOf(survey, instance));

@@ -19,11 +19,7 @@ export const removedServices = ({ primitives }: ClusterState): readonly Primitiv
 export const runningDigests = ({ histories, activeNodes }: PrimitiveInstance): readonly (string | undefined)[] =>
   histories
     .filter(({ node }) => activeNodes.includes(node))
-    .map(({ source, current, pending }) =>
-      [...source.operations, ...current, ...pending].findLast(
-        (one) => one.intervalMs === 0 && one.digest !== undefined,
-      ),
-    )
+    .map(({ observation }) => observation.current.findLast((one) => one.intervalMs === 0 && one.digest !== undefined))
     .map((record) => record?.digest);
 
 /** An OCF service is identified by its parameters, and any other by the name of its unit or script. */

@@ -11,14 +11,16 @@ export function findUnknowns(situation: Situation): Unknowns {
   if (!options.probes) return unknowns;
   for (const node of nodes) {
     if (!node.allowsProbes || (node.kind === 'member' && !node.isOnline)) continue;
-    // A bundle's node runs only the bundled primitive, which starts and stops with its container.
-    if (node.connection?.replica !== undefined) continue;
+
     const found: PrimitiveInstance[] = [];
     const visit = (instance: Instance): void => {
       if (instance.kind !== 'primitive') representatives(situation, instance, node).forEach(visit);
       else if (!instance.probedNodes.has(node) && couldRunOn(situation, instance, node)) found.push(instance);
     };
-    roots.forEach(visit);
+    // A bundle's node runs only the bundled primitive.
+    const bundled = node.connection?.replica?.child;
+    if (bundled === undefined) roots.forEach(visit);
+    else if (!bundled.probedNodes.has(node)) found.push(bundled);
     if (found.length > 0) unknowns.set(node, found);
   }
   return unknowns;
@@ -29,13 +31,19 @@ function representatives({ targetOf }: Situation, parent: Instance, node: Node):
   if (parent.kind !== 'clone' || parent.isUnique) return parent.children;
   const [first] = parent.children;
   if (first === undefined || primitivesOf(first).every(({ probedNodes }) => probedNodes.has(node))) return [];
-  return [parent.children.find((child) => primitivesOf(child).some((one) => targetOf(one) === node)) ?? first];
+  const having = (test: (one: PrimitiveInstance) => boolean): Instance | undefined =>
+    parent.children.find((child) => primitivesOf(child).some(test));
+  return [
+    having(({ histories }) => histories.some((one) => one.node === node)) ??
+      having((one) => targetOf(one) === node) ??
+      first,
+  ];
 }
 
 function couldRunOn({ placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
   const { isRemoved, isConnection, isFenceDevice, launcher, launched, replica } = instance;
   const isContained = replica?.child === instance || (launcher !== undefined && !isConnection);
-  if (isRemoved || isContained) return false;
+  if (isRemoved || isContained || instance.connectedNode?.whyUnsupported !== undefined) return false;
   if (node.kind !== 'member' && (isConnection || isFenceDevice)) return false;
   if (node.kind === 'guest' && launched.some((one) => one.isConnection)) return false;
   return placement.mayProbe(instance, node);

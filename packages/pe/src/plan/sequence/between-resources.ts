@@ -1,8 +1,9 @@
 /** The order of steps of different resources: dependencies, mutual exclusion and capacity. */
-import { type Action, INFINITY, startCallsName } from '@systole/cib';
+import { INFINITY, startCallsName } from '@systole/cib';
 import { by, byNumber } from '@systole/kernel';
 import type { RoleFilter } from '../../constraints/relations.ts';
 import type { Instance } from '../../observe/cluster-state.ts';
+import { isReplicated } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
 import type { Steps } from '../steps/list-steps.ts';
@@ -10,9 +11,19 @@ import type { ResourceStep, Step, Task } from '../steps/step.ts';
 import { isActivation } from '../verbs.ts';
 import type { Rule, Sequencer } from './sequencer.ts';
 
-export const orderDependencies: Rule = (sequencer, steps, { dependencies }) => {
+export const orderDependencies: Rule = (sequencer, steps, { dependencies, outcomeOf }) => {
   for (const dependency of dependencies.all) {
     const { first, firstVerb, then, thenVerb, order, strength } = dependency;
+    // A dependent that restarts because a clone loses an instance comes back only when that instance is gone.
+    if (order !== undefined && strength === 'lifetime' && firstVerb === 'start')
+      sequencer.order(
+        first
+          .filter(isReplicated)
+          .flatMap((one) => steps.of(one, 'stop'))
+          .filter(({ instance }) => outcomeOf(instance).start !== undefined),
+        then.flatMap((one) => steps.of(one, thenVerb)),
+        'advisory',
+      );
     if (order === undefined || !first.some((one) => steps.of(one, firstVerb).length > 0)) continue;
     // The stop after a migration only cleans up, so an optional ordering does not wait for it.
     const isCleanup = (one: Instance): boolean =>
@@ -49,8 +60,9 @@ function orderMigrations(
   sequencer.order(awaited, migrations, order);
 }
 
-const leaving = (role: RoleFilter): readonly Action[] =>
-  role === 'Promoted' ? ['demote'] : role === 'Unpromoted' ? ['stop', 'promote'] : ['stop'];
+/** A primitive's probe counts too, because it may find a copy that has to leave. */
+const leaving = (role: RoleFilter): readonly Task[] =>
+  role === 'Promoted' ? ['demote'] : role === 'Unpromoted' ? ['probe', 'stop', 'promote'] : ['probe', 'stop'];
 
 const entering = (role: RoleFilter): readonly Task[] =>
   role === 'Promoted' ? ['promote'] : role === 'Unpromoted' ? ['start', 'demote'] : ['start'];
@@ -58,7 +70,10 @@ const entering = (role: RoleFilter): readonly Task[] =>
 /** Resources that must not share a node do not overlap there while they trade places. */
 export const orderExclusions: Rule = (sequencer, steps, { constraints }) => {
   const makeRoom = (one: Instance, role: RoleFilter, other: Instance, otherRole: RoleFilter): void => {
-    const departures = Map.groupBy(steps.of(one, ...leaving(role)), ({ node }) => node);
+    const departures = Map.groupBy(
+      steps.of(one, ...leaving(role)).filter(({ task }) => task !== 'probe' || one.kind === 'primitive'),
+      ({ node }) => node,
+    );
     for (const arrival of steps.of(other, ...entering(otherRole)))
       sequencer.order(departures.get(arrival.node) ?? [], [arrival], 'advisory');
   };

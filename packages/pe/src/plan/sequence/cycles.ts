@@ -65,7 +65,7 @@ function backwardEdges(vertices: readonly number[], firm: readonly Edge[], weak:
       }
   };
   for (const vertex of vertices) adjust(vertex, 1);
-  for (const vertex of vertices.toReversed()) if (waits.get(vertex)?.firm === 0) candidates.push(vertex);
+  for (const vertex of vertices) if (waits.get(vertex)?.firm === 0) candidates.push(vertex);
   const position = new Map<number, number>();
   for (let next = candidates.pop(); next !== undefined; next = ready.pop() ?? candidates.pop()) {
     if (position.has(next)) continue;

@@ -1,5 +1,6 @@
 /** The order of fencing, unfencing and shutdown, among themselves and relative to resources. */
-import { type PrimitiveInstance, topOf } from '../../observe/cluster-state.ts';
+import { topOf } from '../../observe/cluster-state.ts';
+import { requiresFencing } from '../decide/node-access.ts';
 import { awaitsUnfencing } from '../decide/unfencing.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import type { NodeStep } from '../steps/step.ts';
@@ -7,9 +8,6 @@ import type { Rule } from './sequencer.ts';
 
 const stepsFor = ({ ofNodes }: Steps, wanted: NodeStep['task']): readonly NodeStep[] =>
   ofNodes.filter(({ task }) => task === wanted);
-
-const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
-  requires === 'fencing' || requires === 'unfencing';
 
 /** The DC runs the transition, so it is the last node to be fenced or to shut down. */
 export const orderNodes: Rule = (sequencer, steps, { state }) => {
@@ -38,7 +36,7 @@ export const fenceInPlaceOfStop: Rule = (sequencer, steps) => {
       if (!requiresFencing(instance) && node.kind !== 'guest') continue;
       sequencer.order([fence], [step]);
       // The other parts may be unable to stop while they wait for the lost one, as with a cluster file system.
-      if (task === 'stop' && instance.replica === undefined)
+      if (task === 'stop' && top !== instance && instance.replica === undefined)
         sequencer.order([fence], sequencer.beginning(top, 'stop'), 'advisory');
     }
   }
@@ -55,7 +53,8 @@ export const fenceBeforeActivating: Rule = (sequencer, steps, { state, placement
     if (requiresFencing(instance)) sequencer.order(allFenced, [step]);
     else if (task === 'start' && instance.requires === 'quorum') {
       // Fencing a guest may need this very connection, to stop a machine on the remote node.
-      const ignoresGuests = state.options.isLive && instance.connectedNode?.kind === 'remote';
+      const ignoresGuests =
+        instance.launched.length > 0 || (state.options.isLive && instance.connectedNode?.kind === 'remote');
       const suspects = fencing.filter(
         ({ node }) =>
           !instance.probedNodes.has(node) &&

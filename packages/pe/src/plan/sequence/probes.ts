@@ -1,7 +1,7 @@
 /** A probe may find a resource running, which invalidates the plan. These rules hold back the steps that would then be wrong. */
 import type { Action } from '@systole/cib';
 import { cloneOf, type Instance } from '../../observe/cluster-state.ts';
-import { neighbors } from '../lists.ts';
+
 import { isPoweredOff } from '../steps/probes.ts';
 import { barrier, type Step } from '../steps/step.ts';
 import { isActivation, verbTable } from '../verbs.ts';
@@ -36,6 +36,7 @@ export const probeReplicas: Rule = (sequencer, steps, { state }) => {
       bundle.replicas.flatMap(({ container }) => steps.of(container, 'probe')),
       ({ node }) => node,
     );
+    if (bundle.child !== undefined) sequencer.order([...probesOn.values()].flat(), steps.of(bundle.child, 'start'));
     for (const { container, remote } of bundle.replicas)
       for (const start of steps.of(container, 'start')) {
         if (bundle.nodeMax === 1) sequencer.order(probesOn.get(start.node) ?? [], [start]);
@@ -58,11 +59,16 @@ export const probeRenamed: Rule = (sequencer, steps, { renames }) => {
 
 /** A copy that a probe finds may have to stop, so whatever would wait for that stop waits for the probe. */
 export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies, state }) => {
-  for (const { first, firstVerb, then, thenVerb, order } of dependencies.all) {
+  for (const { first, firstVerb, then, thenVerb, order, strength } of dependencies.all) {
     if (firstVerb !== 'stop' || order === undefined) continue;
     const waiting = then.flatMap((one) => steps.of(one, thenVerb, 'migrate_to'));
     if (waiting.length === 0) continue;
-    const outside = first.filter((one) => one.kind !== 'primitive' || one.launcher !== then[0]);
+    const outside = first.filter(
+      (one) =>
+        one.kind === 'group' ||
+        (one.kind === 'clone' && (strength !== 'none' || steps.of(one, 'stop').length > 0)) ||
+        (one.kind === 'primitive' && one.launcher !== then[0]),
+    );
     sequencer.order(
       outside.flatMap((one) => steps.of(one, 'probe')),
       waiting,
@@ -71,13 +77,16 @@ export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies, state
   }
   for (const clone of state.instances) {
     if (clone.kind !== 'clone' || !clone.isOrdered) continue;
-    for (const [lower, upper] of neighbors(clone.children))
-      sequencer.order(steps.of(upper, 'probe'), steps.of(lower, 'stop'), 'advisory');
+    let later: readonly Step[] = [];
+    for (const part of clone.children.toReversed()) {
+      sequencer.order(later, steps.of(part, 'stop'), 'advisory');
+      later = sequencer.afterAll([...later, ...steps.of(part, 'probe')], `${part.id}_and_later_probed`);
+    }
   }
 };
 
 /** If a probe finds a resource running, it need not start, and what depends on it need not be interrupted. */
-export const probeBeforeInterrupting: Rule = (sequencer, steps, { state, dependencies }) => {
+export const probeBeforeInterrupting: Rule = (sequencer, steps, { state, dependencies, targetOf }) => {
   if (!steps.ofResources.some(({ task }) => task === 'stop' || task === 'demote')) return;
   // One barrier for each operation that a probe can influence carries the ordering along the dependencies.
   const barriers = verbTable<readonly Step[]>();
@@ -97,14 +106,21 @@ export const probeBeforeInterrupting: Rule = (sequencer, steps, { state, depende
   for (const [resource, verb, known] of reached) {
     if (resource.parent !== undefined) sequencer.order(known, settled(resource.parent, verb));
     if (verb === 'start' && resource.isPromotable) sequencer.order(known, settled(resource, 'promote'));
-    for (const { then, thenVerb, order } of dependencies.after[verb].get(resource) ?? []) {
-      if (order === undefined || !isActivation(thenVerb)) continue;
+    for (const { then, thenVerb, strength } of dependencies.after[verb].get(resource) ?? []) {
+      if (strength !== 'lifetime' || !isActivation(thenVerb)) continue;
       for (const dependent of then) {
         const interruptions =
           thenVerb === 'start' ? steps.of(dependent, 'demote', 'stop') : steps.of(dependent, 'demote');
         sequencer.order(
           known,
-          [...interruptions.filter(({ isImplied }) => isImplied !== true), ...settled(dependent, thenVerb)],
+          [
+            ...interruptions.filter(
+              ({ isImplied, instance, node }) =>
+                isImplied !== true &&
+                (dependent === instance ? targetOf(instance) !== undefined : node === targetOf(instance)),
+            ),
+            ...settled(dependent, thenVerb),
+          ],
           'advisory',
         );
       }

@@ -23,8 +23,11 @@ export const orderConnections: Rule = (sequencer, steps, decisions) => {
     const { connection } = node;
     if (connection === undefined) continue;
     if (usesOldConnection(decisions, step)) {
+      // A probe elsewhere may change the plan for a resource that is leaving, so the node stays connected until then.
+      if (task === 'stop' && isImplied !== true)
+        sequencer.order(steps.of(instance, 'probe'), steps.of(connection, 'stop'), 'advisory');
       // The implied stops in a guest follow the stop of its machine, and thus of its connection.
-      if (isImplied !== true || node.kind === 'remote')
+      if (isImplied !== true || (node.kind === 'remote' && steps.of(connection, 'start').length > 0))
         sequencer.order([step], steps.of(connection, 'stop'), isImplied === true ? 'advisory' : 'essential');
       continue;
     }

@@ -22,7 +22,10 @@ export const orderLifecycle: Rule = (sequencer, steps) => {
 export const orderMonitors: Rule = (sequencer, steps, { targetOf }) => {
   for (const step of steps.ofResources) {
     const { task, instance, node } = step;
-    if (task === 'cancel') {
+    if (task === 'cancel' && step.recurring?.callId !== undefined) {
+      // Removing an obsolete monitor is only housekeeping, which must not delay a recovery.
+      sequencer.order(onNodeOf(step, steps.of(instance, 'stop')), [step], 'advisory');
+    } else if (task === 'cancel') {
       sequencer.order([step], onNodeOf(step, steps.of(instance, 'demote', 'start', 'promote')));
     } else if (task === 'monitor' && node === targetOf(instance)) {
       sequencer.order(steps.of(instance, 'reload-agent', 'demote', 'start', 'promote'), [step]);
@@ -45,17 +48,16 @@ export const orderCleanups: Rule = (sequencer, steps, { state }) => {
 };
 
 /** The parts of a group, clone or bundle go through each operation together, between its two notifications. */
-export const orderPhases: Rule = (sequencer, steps, { state }) => {
+export const orderPhases: Rule = (sequencer, steps, { state, targetOf }) => {
   for (const resource of state.instances) {
     if (resource.kind === 'primitive') continue;
-    const phase = (verb: Action): readonly (readonly ResourceStep[])[] =>
-      resource.kind === 'clone'
-        ? [
-            sequencer.notices(resource, 'pre', verb),
-            steps.of(resource, verb),
-            sequencer.notices(resource, 'post', verb),
-          ]
-        : [[...steps.of(resource, verb), ...[]]];
+    const phase = (verb: Action): readonly (readonly ResourceStep[])[] => {
+      const [before, after] = [sequencer.notices(resource, 'pre', verb), sequencer.notices(resource, 'post', verb)];
+      const operations = steps.of(resource, verb);
+      if (resource.kind !== 'bundle' || verb === 'promote') return [before, operations, after];
+      // The bundled clone has its own phases. Among the containers, only those that leave a host make room for others.
+      return [operations.filter(({ instance, node }) => verb !== 'stop' || node !== targetOf(instance))];
+    };
     sequencer.chain(verbs.flatMap(phase));
     if (resource.kind !== 'clone' || !resource.notifies) continue;
     const reports = verbs.flatMap((verb) => sequencer.notices(resource, 'post', verb));

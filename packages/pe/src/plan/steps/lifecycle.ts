@@ -25,7 +25,12 @@ function leavingSteps(decisions: Decisions, outcome: Outcome): readonly Resource
   };
   for (const { node, role } of instance.copies) {
     const staysPromoted = node === survivesOn && runs(outcome.promote);
-    if (demote !== undefined && role === 'Promoted' && !staysPromoted && runsOn(decisions, demote, node))
+    if (
+      demote !== undefined &&
+      (role === 'Promoted' || !instance.isPromotable) &&
+      !staysPromoted &&
+      runsOn(decisions, demote, node)
+    )
       add('demote', node, whyLeaving(outcome, demote, node));
     if (stop !== undefined && node !== survivesOn && runsOn(decisions, stop, node))
       add('stop', node, whyLeaving(outcome, stop, node));
@@ -90,12 +95,15 @@ function monitorSteps(decisions: Decisions, outcome: Outcome): readonly Resource
   const { outcomeOf } = decisions;
   const { instance, target, start, promote, demote } = outcome;
   const role = finalRole(outcome);
-  const node = role === 'Stopped' ? undefined : target;
+  // The monitors are left as they are until the instance can take its role.
+  const node = role === 'Stopped' || (promote?.obstacle !== undefined && !runs(demote)) ? undefined : target;
   // Monitors on a remote node end with its connection.
   const reconnects = node?.connection !== undefined && runs(outcomeOf(node.connection).start);
   const isRenewed =
     runs(start) || runs(promote) || runs(demote) || outcome.reloads || outcome.migratesFrom !== undefined || reconnects;
-  return monitorChanges(decisions, instance, { node, role, isRenewed })
+  // A bundled instance is demoted some time before its container goes away, which its monitor must not report.
+  const retiresOn = node === undefined && runs(demote) && !instance.isFailed ? instance.replica?.node : undefined;
+  return monitorChanges(decisions, instance, { node: node ?? retiresOn, role, isRenewed })
     .filter(
       (change) =>
         isReachable(decisions, change.node) || (change.task === 'monitor' && change.node === node && runs(start)),

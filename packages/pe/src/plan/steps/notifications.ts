@@ -26,7 +26,11 @@ export function notificationSteps(
   let running = copiesOf(clone).filter(({ node }) => isReachable(decisions, node));
   const notify = (timing: 'pre' | 'post', verb: Action): void => {
     const reason = `an instance of ${clone.id} ${timing === 'pre' ? 'will be' : 'has been'} ${participles[verb]}`;
-    const notice = { timing, verb };
+    const notice = {
+      timing,
+      verb,
+      isByFencing: verb === 'stop' && operations.some(({ task, isImplied }) => task === verb && isImplied),
+    };
     for (const { instance, node } of running)
       if (decisions.manages(instance)) steps.push({ task: 'notify', instance, node, reason, notice });
   };
@@ -73,6 +77,10 @@ export function notificationVariables(
     ),
     notify_all_uname: listText(state.nodes.map(({ name }) => name)),
   };
+  if (clone.meta.get('container-attribute-target') === 'host')
+    variables['notify_all_hosts'] = listText(
+      state.nodes.map((node) => (node.connection?.launcher?.activeNodes[0] ?? node).name),
+    );
   for (const [name, list] of Object.entries(lists)) {
     const sorted = list.toSorted(by(({ instance }) => instance.id, byCodeUnit));
     variables[`notify_${name}_resource`] = listText(sorted.map(({ instance }) => instance.id));

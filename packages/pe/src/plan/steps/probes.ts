@@ -21,12 +21,16 @@ export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
  */
 export function isPoweredOff({ outcomeOf }: Decisions, { connection }: Node): boolean {
   const launcher = connection?.launcher;
-  return launcher !== undefined && (launcher.copies.length === 0 || runs(outcomeOf(launcher).stop));
+  if (launcher === undefined) return false;
+  const { stop, start, target } = outcomeOf(launcher);
+  // A container that is restarted in place may bring up the bundled service by itself.
+  const comesBack = launcher.replica !== undefined && runs(start) && target === launcher.activeNodes[0];
+  return launcher.copies.length === 0 || (runs(stop) && !comesBack);
 }
 
-/** A replica's connection points at its container, so it can be probed only if that will be running. */
+/** A replica's connection points at its container, so it can be probed only if that is running. */
 function hasAddress({ outcomeOf }: Decisions, instance: PrimitiveInstance): boolean {
   if (instance.replica?.remote !== instance) return true;
-  const { target, start } = outcomeOf(instance.replica.container);
-  return target !== undefined && start?.obstacle === undefined;
+  const { start } = outcomeOf(instance.replica.container);
+  return instance.replica.container.copies.length > 0 || runs(start);
 }

@@ -26,7 +26,7 @@ export interface ResourceStep {
   /** For `monitor` and `cancel`. */
   readonly recurring?: MonitorChange;
   /** For `notify`. */
-  readonly notice?: { readonly timing: 'pre' | 'post'; readonly verb: Action };
+  readonly notice?: { readonly timing: 'pre' | 'post'; readonly verb: Action; readonly isByFencing: boolean };
 }
 
 export interface NodeStep {
