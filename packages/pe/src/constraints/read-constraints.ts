@@ -1,0 +1,50 @@
+/** Reads all configured constraints. A constraint with an error is reported and ignored as a whole. */
+import { evaluateRule } from '@systole/cib';
+import type { ClusterState, Message } from '../observe/cluster-state.ts';
+import { readColocation } from './colocations.ts';
+import { readLocation } from './locations.ts';
+import { readOrder } from './orders.ts';
+import { References, type Resolved } from './references.ts';
+import type { ColocationRelation, Constraints, LocationRelation, OrderRelation, TicketRelation } from './relations.ts';
+import { readTicket, ticketMessages } from './tickets.ts';
+
+export function readConstraints(observed: ClusterState): Constraints {
+  let recheckBy: number | undefined;
+  const noteChange = (at: number): void => {
+    if (at > observed.now) recheckBy = Math.min(at, recheckBy ?? at);
+  };
+  const state = { ...observed, ruleContext: { ...observed.ruleContext, noteChange } };
+  const references = new References(state);
+  const locations: LocationRelation[] = [];
+  const colocations: ColocationRelation[] = [];
+  const orders: OrderRelation[] = [];
+  const tickets: TicketRelation[] = [];
+  const messages: Message[] = [];
+  const collect = <T>(id: string, relations: Resolved<T>, into: T[]): void => {
+    if (relations.ok) for (const relation of relations.value) into.push(relation);
+    else messages.push({ level: 'error', text: `constraint ${id} is ignored: ${relations.error}` });
+  };
+
+  for (const constraint of state.cib.configuration.constraints) {
+    const { id, lifetime = [] } = constraint;
+    if (lifetime.length > 0 && !lifetime.some((rule) => evaluateRule(rule, state.ruleContext))) continue;
+    switch (constraint.kind) {
+      case 'location':
+        collect(id, readLocation(constraint, references, state), locations);
+        break;
+      case 'colocation':
+        collect(id, readColocation(constraint, references), colocations);
+        break;
+      case 'order':
+        collect(id, readOrder(constraint, references), orders);
+        break;
+      case 'ticket':
+        collect(id, readTicket(constraint, references, state), tickets);
+        messages.push(...ticketMessages(constraint, state));
+        break;
+    }
+  }
+  const locationsOf = Map.groupBy(locations, ({ resource }) => resource);
+  const ticketsOf = Map.groupBy(tickets, ({ resource }) => resource);
+  return { locations, locationsOf, colocations, orders, tickets, ticketsOf, recheckBy, messages };
+}

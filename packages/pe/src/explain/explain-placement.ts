@@ -1,0 +1,152 @@
+/** Turns a primitive's score sheet into sentences: why it runs on its node, and why not on each of the others. */
+import { formatScore, INFINITY, type Score } from '@systole/cib';
+import { cloneOf, type Node } from '../observe/cluster-state.ts';
+import { leadOf } from '../placement/links.ts';
+import type { Place } from '../placement/placement.ts';
+import type { Contribution, Source } from '../placement/score-sheet.ts';
+import type { Decision } from '../schedule.ts';
+import { contributionText } from './contribution-text.ts';
+
+export interface NodeExplanation {
+  readonly node: string;
+  readonly isChosen: boolean;
+  /** Absent if the node is not allowed. */
+  readonly score?: Score;
+  readonly sentence: string;
+  readonly contributions: readonly {
+    readonly score: Score;
+    readonly type: Source['type'];
+    readonly constraint?: string;
+    readonly sentence: string;
+  }[];
+}
+
+const listedNodesMax = 4;
+
+export function explainNode(decision: Decision, place: Place, node: Node): NodeExplanation {
+  const isAllowed = decision.placement.isAllowed(place.instance, node);
+  return {
+    node: node.name,
+    isChosen: node === place.node,
+    ...(isAllowed && { score: place.scores.on(node) }),
+    sentence: verdictOn(decision, place, node),
+    contributions: (isAllowed ? place.scores.contributionsOn(node) : []).map(({ score, source }) => ({
+      score,
+      type: source.type,
+      ...('constraint' in source && { constraint: source.constraint }),
+      sentence: signedText({ score, source }, node),
+    })),
+  };
+}
+
+const signedText = ({ score, source }: Contribution, node: Node): string =>
+  `${score > 0 ? '+' : ''}${formatScore(score)} ${contributionText(source, node)}`;
+
+const worstOn = ({ scores }: Place, node: Node): Contribution | undefined =>
+  scores.contributionsOn(node).toSorted((a, b) => a.score - b.score)[0];
+
+function verdictOn({ clusterState, placement }: Decision, place: Place, node: Node): string {
+  const { instance, scores, node: chosen } = place;
+  const score = formatScore(scores.on(node));
+  if (node === chosen) return `chosen, with score ${score}`;
+  if (placement.nodes[node.index]?.isAvailable !== true) return `not possible: ${node.name} ${whyUnavailable(node, placement.ticketFencing.has(node))}`;
+  if (!placement.isAllowed(instance, node))
+    return `not allowed there${clusterState.options.isSymmetric ? '' : ': symmetric-cluster is false, and no constraint allows it'}`;
+  const worst = scores.on(node) < 0 ? worstOn(place, node) : undefined;
+  if (worst !== undefined) return `not possible: score ${score}, because ${signedText(worst, node)}`;
+  if (chosen === undefined) return `possible, with score ${score}, but it will not run anywhere`;
+  if (scores.on(node) > scores.on(chosen)) return `possible, with score ${score}, but it stays on ${chosen.name}`;
+  return scores.on(node) === scores.on(chosen)
+    ? `possible, with the same score as ${chosen.name}, which won the tie`
+    : `possible, but its score, ${score}, is below the ${formatScore(scores.on(chosen))} on ${chosen.name}`;
+}
+
+function whyUnavailable(node: Node, hasLostTicket: boolean): string {
+  if (node.isUnclean || hasLostTicket) return 'is unclean and must be fenced first';
+  if (node.whyUnsupported !== undefined) return `is not connected: ${node.whyUnsupported}`;
+  if (node.isPending) return 'has not finished joining';
+  if (!node.isOnline) return 'is offline';
+  if (node.isShutdown) return 'is shutting down';
+  if (node.isStandby) return `is in standby${node.isStandbyByFailure ? ' because an operation with on-fail=standby failed' : ''}`;
+  return node.isMaintenance ? 'is in maintenance' : 'will be disconnected, because its connection cannot run';
+}
+
+export function placementSentence(decision: Decision, place: Place): string {
+  const { instance, node } = place;
+  const available = decision.placement.nodes.filter(({ isAvailable }) => isAvailable).map((use) => use.node);
+  return node === undefined
+    ? `${instance.id} will not run: ${whyNowhere(decision, place, available)}`
+    : `${instance.id} will run on ${node.name}${whyThere(decision, place, node, available)}`;
+}
+
+const names = (nodes: readonly Node[]): string => nodes.map(({ name }) => name).join(', ');
+
+const tieBreakers = {
+  default: 'the node with fewer resources placed so far, then to the name that sorts first',
+  utilization: 'the node with fewer resources placed so far, then to the name that sorts first',
+  balanced: 'the node with more free capacity, then with fewer resources, then to the name that sorts first',
+  minimal: 'the name that sorts first',
+};
+
+function whyThere(decision: Decision, place: Place, chosen: Node, available: readonly Node[]): string {
+  const { instance, scores } = place;
+  if (!instance.isManaged || decision.placement.frozen.has(instance)) return ': it is unmanaged, so it stays on its current node';
+  const rivals = available.filter((node) => node !== chosen && scores.on(node) >= 0);
+  if (rivals.length === 0) {
+    const partner = partnerOf(decision, place);
+    return partner === undefined ? ', the only eligible node' : `, together with ${partner}`;
+  }
+  const score = formatScore(scores.on(chosen));
+  const next = Math.max(...rivals.map((node) => scores.on(node)));
+  if (next < scores.on(chosen)) return `: its score there, ${score}, is the highest (next: ${formatScore(next)})`;
+  if (next > scores.on(chosen)) return ` with score ${score}: it is already there, and the better nodes go to other instances`;
+  const tie = instance.activeNodes.includes(chosen)
+    ? 'it is already there and has no reason to move'
+    : `ties go to ${tieBreakers[decision.clusterState.options.placementStrategy]}`;
+  return `: its score, ${score}, is the same on ${names(rivals.filter((node) => scores.on(node) === next))}; ${tie}`;
+}
+
+/** The primary on the chosen node whose mandatory colocation rules out other nodes. */
+function partnerOf({ clusterState, constraints }: Decision, { scores }: Place): string | undefined {
+  for (const { score, source } of clusterState.nodes.flatMap((node) => scores.contributionsOn(node))) {
+    if (score > -INFINITY || source.type !== 'colocation' || source.direction !== 'dependent') continue;
+    if (!constraints.colocations.some((one) => one.id === source.constraint && one.score < 0)) return source.other.id;
+  }
+  return undefined;
+}
+
+function whyNowhere(decision: Decision, place: Place, available: readonly Node[]): string {
+  const { clusterState, placement } = decision;
+  const { instance, scores } = place;
+  const general = settingThatStops(decision, place) ?? banEverywhere(place, clusterState.nodes);
+  if (general !== undefined) return general;
+  if (available.length === 0) return 'no node is available';
+  const allowed = available.filter((node) => placement.isAllowed(instance, node));
+  if (allowed.length === 0)
+    return instance.replica?.child === instance ? 'its container is not available' : 'with symmetric-cluster=false it needs a location constraint for an available node';
+  if (allowed.some((node) => scores.on(node) >= 0)) return 'the cluster does not start a resource that is unmanaged or blocked';
+  const reasons = allowed.slice(0, listedNodesMax).flatMap((node) => {
+    const worst = worstOn(place, node);
+    return worst === undefined ? [] : `${node.name} (${contributionText(worst.source, node)})`;
+  });
+  return `it is not allowed on any available node: ${reasons.join(', ')}${allowed.length > listedNodesMax ? ', …' : ''}`;
+}
+
+function settingThatStops({ clusterState, placement }: Decision, { instance }: Place): string | undefined {
+  const clone = cloneOf(instance);
+  const placed = clone?.children.filter((child) => placement.places[leadOf(child).index]?.node !== undefined);
+  if (clone !== undefined && instance.isRemoved && placed?.length === clone.max)
+    return `${clone.id} is limited to ${clone.max} instance${clone.max === 1 ? '' : 's'} (clone-max)`;
+  if (instance.isRemoved) return 'it is no longer configured';
+  if (instance.targetRole === 'Stopped') return 'target-role is Stopped';
+  if (clusterState.options.stopsAll) return 'stop-all-resources is set';
+  if (instance.lock === undefined) return undefined;
+  return `it is locked to ${instance.lock.node.name}, which was shut down, until that node returns (shutdown-lock); "systole resource refresh ${instance.configId}" releases the lock`;
+}
+
+/** A failure or a missing ticket that rules out every node is reported once. */
+function banEverywhere({ scores }: Place, nodes: readonly Node[]): string | undefined {
+  const [first = [], ...others] = nodes.map((node) => scores.contributionsOn(node).filter(({ score }) => score <= -INFINITY).map(({ source }) => source));
+  const common = first.find((source) => ['status', 'ticket', 'targetRole'].includes(source.type) && others.every((sources) => sources.includes(source)));
+  return common && contributionText(common);
+}

@@ -1,0 +1,88 @@
+/** The choices made so far, and what they leave for the remaining resources. This is the stage's only mutable state. */
+import type { Score } from '@systole/cib';
+import type { ClusterState, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { Place } from './placement.ts';
+import type { ScoreSheet } from './score-sheet.ts';
+import type { TicketLoss } from './ticket-loss.ts';
+
+interface Slot {
+  readonly node: Node;
+  isAvailable: boolean;
+  /** The number of primitives placed on the node. */
+  load: number;
+  readonly free: Map<string, number>;
+}
+
+export class Board {
+  readonly places: (Place | undefined)[];
+  readonly slots: readonly Slot[];
+  readonly promotionScores = new Map<Instance, Score>();
+  readonly #loss: TicketLoss;
+  #available: readonly Node[] | undefined;
+
+  constructor({ nodes, instances }: ClusterState, loss: TicketLoss) {
+    this.#loss = loss;
+    this.places = instances.map(() => undefined);
+    this.slots = nodes.map((node) => ({
+      node,
+      isAvailable: node.isOnline && !node.isUnclean && this.#accepts(node),
+      load: 0,
+      free: new Map(node.utilization),
+    }));
+  }
+
+  slot(node: Node): Slot {
+    return this.slots[node.index] as Slot;
+  }
+
+  get available(): readonly Node[] {
+    return (this.#available ??= this.slots.filter(({ isAvailable }) => isAvailable).map(({ node }) => node));
+  }
+
+  /** The available nodes without a negative score. */
+  candidates(scores: ScoreSheet): readonly Node[] {
+    return this.available.filter((node) => scores.on(node) >= 0);
+  }
+
+  hasCandidate(scores: ScoreSheet): boolean {
+    return this.available.some((node) => scores.on(node) >= 0);
+  }
+
+  /** The cluster may not start, stop or move the instance. */
+  isPinned(instance: Instance): boolean {
+    return !instance.isManaged || this.#loss.frozen.has(instance);
+  }
+
+  placeOf(instance: Instance): Place | undefined {
+    return this.places[instance.index];
+  }
+
+  record(instance: PrimitiveInstance, node: Node | undefined, scores: ScoreSheet): void {
+    const activeRole = instance.isPromotable ? 'Unpromoted' : 'Started';
+    this.places[instance.index] = { instance, node, nextRole: node === undefined ? 'Stopped' : activeRole, scores };
+    if (instance.connectedNode !== undefined) this.#connect(instance.connectedNode, node !== undefined);
+    if (node === undefined) return;
+    const slot = this.slot(node);
+    slot.load += 1;
+    for (const [name, amount] of instance.utilization) {
+      const free = slot.free.get(name);
+      if (free !== undefined) slot.free.set(name, free - amount);
+    }
+  }
+
+  promote(instance: PrimitiveInstance): void {
+    const place = this.placeOf(instance);
+    if (place?.node !== undefined) this.places[instance.index] = { ...place, nextRole: 'Promoted' };
+  }
+
+  /** A remote or guest node is usable if it will be connected. A failed guest is restarted within the transition. */
+  #connect(node: Node, isConnected: boolean): void {
+    const awaitsFencing = node.kind === 'remote' && node.isUnclean && (node.isOnline || node.needsRecovery);
+    this.slot(node).isAvailable = isConnected && !awaitsFencing && this.#accepts(node);
+    this.#available = undefined;
+  }
+
+  #accepts(node: Node): boolean {
+    return !node.isStandby && !node.isShutdown && !node.isMaintenance && !this.#loss.ticketFencing.has(node);
+  }
+}

@@ -1,0 +1,75 @@
+/** Utilization: keeps a resource off the nodes that lack the capacity for it and for what must run with it. */
+import { INFINITY } from '@systole/cib';
+import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+import type { Board } from './board.ts';
+import type { Context } from './context.ts';
+import { isForPromotion, leadOf } from './links.ts';
+import type { ScoreSheet, Shortage } from './score-sheet.ts';
+
+type Amounts = ReadonlyMap<string, number>;
+
+export interface Fit {
+  readonly scores: ScoreSheet;
+  /** If no node can hold the dependents too: the one that leaves the most room for them. */
+  readonly roomiest?: Node | undefined;
+}
+
+export function fitCapacity(context: Context, instance: PrimitiveInstance, scores: ScoreSheet, collective: Instance | undefined): Fit {
+  const { state, board } = context;
+  if (state.options.placementStrategy === 'default') return { scores };
+  const candidates = board.candidates(scores);
+  const requiring = (needed: Amounts): ScoreSheet => {
+    const lacking = new Map<Node, readonly Shortage[]>();
+    for (const node of candidates) {
+      const found = shortages(needed, board.slot(node).free);
+      if (found.length > 0) lacking.set(node, found);
+    }
+    return scores.banning((node) => ({ type: 'utilization', lacking: lacking.get(node) ?? [] }), (node) => lacking.has(node));
+  };
+  if (candidates.length <= 1) return { scores: requiring(instance.utilization) };
+  const together = requiring(jointNeeds(context, instance, collective));
+  if (board.hasCandidate(together)) return { scores: together };
+  const roomiest = candidates.reduce((best, node) => (compareCapacity(board, node, best) < 0 ? node : best));
+  return { scores: requiring(instance.utilization), roomiest };
+}
+
+function shortages(needs: Amounts, capacity: Amounts): readonly Shortage[] {
+  const found: Shortage[] = [];
+  for (const [name, needed] of needs) {
+    const free = capacity.get(name) ?? 0;
+    if (needed > free) found.push({ name, needed, free });
+  }
+  return found;
+}
+
+/** The utilization of everything that is not placed yet and must share a node with the instance. */
+function jointNeeds({ links, board }: Context, instance: PrimitiveInstance, collective: Instance | undefined): Amounts {
+  const total = new Map<string, number>();
+  const companions = new Set<Instance>(collective === undefined ? [instance] : [instance, collective]);
+  for (const companion of companions) {
+    const oneCopy = companion === collective ? [] : oneCopyOf(companion);
+    if (oneCopy.some((part) => board.placeOf(part) !== undefined)) continue;
+    for (const { utilization } of oneCopy) for (const [name, amount] of utilization) total.set(name, (total.get(name) ?? 0) + amount);
+    for (const link of [...links.fromDependents(companion), ...links.toPrimaries(companion)]) {
+      if (link.score < INFINITY || isForPromotion(link)) continue;
+      companions.add(leadOf(link.primary));
+      // A clone can do without this node, so no room is reserved for it.
+      if (link.dependent.kind !== 'clone') companions.add(leadOf(link.dependent));
+    }
+  }
+  return total;
+}
+
+function oneCopyOf(resource: Instance): readonly PrimitiveInstance[] {
+  if (resource.kind === 'bundle') return resource.replicas.slice(0, 1).map(({ container }) => container);
+  return resource.kind === 'clone' ? resource.children.slice(0, 1).flatMap(primitivesOf) : primitivesOf(resource);
+}
+
+/** Negative if `a` has more free capacity than `b`, that is, if it is ahead in more attributes. */
+export function compareCapacity(board: Board, a: Node, b: Node): number {
+  const [ours, theirs] = [board.slot(a).free, board.slot(b).free];
+  let balance = 0;
+  for (const [name, amount] of ours) balance += Math.sign((theirs.get(name) ?? 0) - amount);
+  for (const [name, amount] of theirs) if (!ours.has(name)) balance += Math.sign(amount);
+  return balance;
+}

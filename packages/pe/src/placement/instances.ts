@@ -1,0 +1,114 @@
+/** Distributes the instances of a clone, or the containers of a bundle, over the nodes. */
+import { INFINITY } from '@systole/cib';
+import { type BundleInstance, type CloneInstance, type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+import type { Fit } from './capacity.ts';
+import type { Context } from './context.ts';
+import { assess, chooseNode, type Membership, placePrimitive } from './primitive.ts';
+import { agentScore } from './promotion-score.ts';
+import { descending } from './ranking.ts';
+import type { ScoreSheet } from './score-sheet.ts';
+
+/** An instance that needs a node. In a cloned group, the first member chooses and the others follow. */
+interface Applicant {
+  readonly instance: Instance;
+  readonly lead: PrimitiveInstance;
+  readonly followers: readonly PrimitiveInstance[];
+  readonly home: Node | undefined;
+}
+
+/** Running instances are seated first, where they are if possible. The others share the seats that remain. */
+export function placeInstances(context: Context, collective: CloneInstance | BundleInstance, instances: readonly Instance[]): void {
+  const seating = new Seating(context, collective);
+  const applicants = instances.flatMap((instance): readonly Applicant[] => {
+    const [lead, ...followers] = primitivesOf(instance);
+    return lead === undefined ? [] : [{ instance, lead, followers, home: instance.activeNodes[0] }];
+  });
+  const unseated: Applicant[] = [];
+  for (const applicant of descending(applicants, (one) => seating.claimOf(one))) {
+    if (!seating.keepAtHome(applicant)) unseated.push(applicant);
+  }
+  for (const applicant of unseated) seating.seatAnywhere(applicant);
+}
+
+/** Each node has `nodeMax` seats, and `max` of all seats can be taken. */
+class Seating {
+  readonly #context: Context;
+  readonly #membership: Membership;
+  readonly #nodeMax: number;
+  /** How many instances a node may keep before the others have had their turn. */
+  readonly #evenShare: number;
+  readonly #taken: number[];
+  #left: number;
+
+  constructor(context: Context, collective: CloneInstance | BundleInstance) {
+    const { state, board, links, ownScores } = context;
+    const usable = board.candidates(ownScores(collective)).length;
+    this.#context = context;
+    this.#membership = { collective, toPrimaries: links.toPrimaries(collective), fromDependents: links.fromDependents(collective) };
+    this.#nodeMax = collective.nodeMax;
+    this.#evenShare = Math.max(1, Math.floor(collective.max / Math.max(1, usable)));
+    this.#taken = state.nodes.map(() => 0);
+    this.#left = collective.max;
+  }
+
+  /** How much would be lost if the instance had to give way to another. */
+  claimOf(applicant: Applicant): readonly number[] {
+    const { board, ownScores } = this.#context;
+    const { instance, lead, home } = applicant;
+    if (home === undefined) return [0];
+    const canStay = board.slot(home).isAvailable && ownScores(lead).on(home) >= 0;
+    const promotion = instance.isPromotable ? Math.max(0, agentScore(board, instance, home) ?? 0) : 0;
+    const score = canStay ? this.#assess(applicant).scores.on(home) : -INFINITY;
+    return [1, -instance.activeNodes.length, Number(canStay), promotion, Number(!instance.isFailed), score];
+  }
+
+  /** An instance leaves only if all remaining instances fit on better nodes. Otherwise another would take its seat. */
+  keepAtHome(applicant: Applicant): boolean {
+    const { board } = this.#context;
+    const { instance, lead, home } = applicant;
+    if (home === undefined || instance.isFailed || instance.isRemoved) return false;
+    if (board.isPinned(lead)) {
+      this.seatAnywhere(applicant);
+      return true;
+    }
+    if (!board.slot(home).isAvailable || this.#takenOn(home) >= this.#evenShare) return false;
+    const ceded = new Set<Node>();
+    for (let betterSeats = 0; betterSeats < this.#left; ) {
+      const { scores } = this.#assess(applicant, ceded);
+      const better = board.candidates(scores).filter((node) => scores.on(node) > scores.on(home));
+      for (const node of better) betterSeats += this.#nodeMax - this.#takenOn(node);
+      if (scores.on(home) >= 0 && betterSeats < this.#left) {
+        this.#seat(applicant, home, scores);
+        return true;
+      }
+      if (better.length === 0) break;
+      // Dependents may object to this node only for as long as the better ones are free.
+      for (const node of better) ceded.add(node);
+    }
+    return false;
+  }
+
+  seatAnywhere(applicant: Applicant): void {
+    const fit = this.#assess(applicant);
+    this.#seat(applicant, chooseNode(this.#context, applicant.lead, fit), fit.scores);
+  }
+
+  #assess({ lead }: Applicant, ceded?: ReadonlySet<Node>): Fit {
+    const { state, ownScores } = this.#context;
+    const isFull = state.nodes.map((node) => this.#left <= 0 || this.#takenOn(node) >= this.#nodeMax || ceded?.has(node));
+    const own = ownScores(lead).banning({ type: 'limit' }, (node) => isFull[node.index] === true);
+    return assess(this.#context, lead, own, this.#membership);
+  }
+
+  #seat({ lead, followers }: Applicant, node: Node | undefined, scores: ScoreSheet): void {
+    this.#context.board.record(lead, node, scores);
+    for (const follower of followers) placePrimitive(this.#context, follower);
+    if (node === undefined) return;
+    this.#taken[node.index] = this.#takenOn(node) + 1;
+    this.#left -= 1;
+  }
+
+  #takenOn(node: Node): number {
+    return this.#taken[node.index] ?? 0;
+  }
+}

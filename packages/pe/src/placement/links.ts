@@ -1,0 +1,98 @@
+/** Indexes the colocations, both the configured ones and those that groups, bundles and guests imply. */
+import { INFINITY, type Score } from '@systole/cib';
+import { adjacentPairs } from '../constraints/references.ts';
+import type { ColocationRelation } from '../constraints/relations.ts';
+import { type ClusterState, type GroupInstance, type Instance, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { enclosingNode } from './preferences.ts';
+
+export type Link = ColocationRelation;
+
+export const isMandatory = ({ score }: Link): boolean => Math.abs(score) >= INFINITY;
+
+/** The link decides which instance of the dependent is promoted, rather than where its instances run. */
+export const isForPromotion = ({ dependent, dependentRole }: Link): boolean =>
+  dependentRole === 'Promoted' && rolesHolder(dependent).isPromotable;
+
+/** In a bundle, roles belong to the bundled primitive. */
+export const rolesHolder = (instance: Instance): Instance => (instance.kind === 'bundle' ? (instance.child ?? instance) : instance);
+
+/** The member that chooses a group's node; any other resource chooses for itself. */
+export const leadOf = (instance: Instance): Instance => (instance.kind === 'group' ? (instance.children[0] ?? instance) : instance);
+
+const none: readonly Link[] = [];
+
+/** Each list is sorted so that the link which prevails in a conflict comes first. */
+export class Links {
+  readonly #toPrimaries = new Map<Instance, Link[]>();
+  readonly #fromDependents = new Map<Instance, Link[]>();
+
+  constructor(state: ClusterState, configured: readonly Link[]) {
+    for (const link of [...configured, ...state.instances.flatMap(impliedBy)]) {
+      for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
+      append(this.#fromDependents, leadOf(link.primary), link);
+    }
+    for (const list of this.#toPrimaries.values()) if (list.length > 1) list.sort(byPrecedence('primary'));
+    for (const list of this.#fromDependents.values()) if (list.length > 1) list.sort(byPrecedence('dependent'));
+  }
+
+  /** A group's links are listed under its members. */
+  toPrimaries(instance: Instance): readonly Link[] {
+    return this.#toPrimaries.get(instance) ?? none;
+  }
+
+  fromDependents(instance: Instance): readonly Link[] {
+    return this.#fromDependents.get(instance) ?? none;
+  }
+}
+
+function append(index: Map<Instance, Link[]>, key: Instance, link: Link): void {
+  const list = index.get(key);
+  if (list === undefined) index.set(key, [link]);
+  else list.push(link);
+}
+
+/** Members obey a group's link by following their predecessor, unless that is unmanaged and so obeys nothing. */
+function boundBy(link: Link): readonly Instance[] {
+  const { dependent } = link;
+  if (dependent.kind !== 'group') return [dependent];
+  const { children, isColocated } = dependent;
+  return children.filter((_, index) => index === 0 || !isColocated || (isMandatory(link) && children[index - 1]?.isManaged === false));
+}
+
+/** A replica's connection can reach its container from any member, but it is best kept on the container's host. */
+const replicaConnectionScore = 10_000;
+
+function impliedBy(instance: Instance): readonly Link[] {
+  if (instance.kind === 'group') return instance.isColocated ? memberChain(instance) : none;
+  if (instance.kind !== 'primitive') return none;
+  const { replica, launcher } = instance;
+  if (replica?.ip === instance) return [implied('#replica-address', instance, replica.container, INFINITY)];
+  if (launcher === undefined || replica?.child === instance || enclosingNode(instance) !== undefined) return none;
+  return [implied('#launcher', instance, launcher, replica === undefined ? INFINITY : replicaConnectionScore)];
+}
+
+const memberChain = ({ children }: GroupInstance): readonly Link[] =>
+  adjacentPairs(children).map(([earlier, later]) => implied('#group-members', later, earlier, INFINITY, later.isCritical));
+
+const implied = (id: string, dependent: PrimitiveInstance, primary: Instance, score: Score, hasInfluence = true): Link => ({
+  id,
+  dependent,
+  dependentRole: undefined,
+  primary,
+  primaryRole: undefined,
+  score,
+  nodeAttribute: '#uname',
+  hasInfluence,
+});
+
+/** Resources with more parts are harder to satisfy elsewhere, so they go first. */
+function complexity({ kind, isPromotable }: Instance): number {
+  return { primitive: 0, group: 1, clone: isPromotable ? 3 : 2, bundle: 4 }[kind];
+}
+
+const byPrecedence =
+  (side: 'primary' | 'dependent') =>
+  (a: Link, b: Link): number =>
+    b[side].priority - a[side].priority ||
+    complexity(b[side]) - complexity(a[side]) ||
+    Number(a[side].id > b[side].id) - Number(a[side].id < b[side].id);

@@ -1,0 +1,61 @@
+/** The placement stage: gives every primitive a node and a role. */
+import type { Constraints } from '../constraints/relations.ts';
+import type { BundleInstance, CloneInstance, ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { Board } from './board.ts';
+import type { Context } from './context.ts';
+import { placeInstances } from './instances.ts';
+import { Links } from './links.ts';
+import type { Placement } from './placement.ts';
+import { preferences } from './preferences.ts';
+import { placePrimitive } from './primitive.ts';
+import { promoteInstances } from './promotion.ts';
+import { isAllowed, mayProbe } from './scope.ts';
+import { placementSequence } from './sequence.ts';
+import { ticketLoss } from './ticket-loss.ts';
+
+export function place(state: ClusterState, constraints: Constraints): Placement {
+  const loss = ticketLoss(constraints);
+  const board = new Board(state, loss);
+  const links = new Links(state, constraints.colocations);
+  const context: Context = { state, constraints, board, links, ownScores: preferences({ state, constraints, board }) };
+  for (const unit of placementSequence(context)) {
+    if (unit.kind === 'primitive') placePrimitive(context, unit);
+    else if (unit.kind === 'clone') placeClone(context, unit);
+    else placeBundle(context, unit);
+  }
+  return {
+    ...loss,
+    places: board.places,
+    nodes: board.slots,
+    promotionScores: board.promotionScores,
+    isAllowed: (instance, node) => isAllowed(state, constraints, instance, node),
+    mayProbe: (instance, node) => mayProbe(constraints, instance, node),
+  };
+}
+
+function placeClone(context: Context, clone: CloneInstance): void {
+  placeInstances(context, clone, clone.children);
+  if (clone.isPromotable) promoteInstances(context, clone);
+}
+
+/** The containers are distributed like clone instances, and the other parts of each replica follow. */
+function placeBundle(context: Context, bundle: BundleInstance): void {
+  const { replicas, child: clone } = bundle;
+  placeInstances(context, bundle, replicas.map(({ container }) => container));
+  for (const { container, ip, remote } of replicas) {
+    if (ip !== undefined) placePrimitive(context, ip);
+    if (remote !== undefined) placeReplicaConnection(context, remote, context.board.placeOf(container)?.node);
+  }
+  if (clone === undefined) return;
+  for (const child of clone.children) if (child.kind === 'primitive') placePrimitive(context, child);
+  if (clone.isPromotable) promoteInstances(context, clone);
+}
+
+/** A container on a remote node is reached through the member that is connected to that node. */
+function placeReplicaConnection(context: Context, connection: PrimitiveInstance, host: Node | undefined): void {
+  const relay = host?.connection && context.board.placeOf(host.connection)?.node;
+  let scores = context.ownScores(connection);
+  if (host !== undefined && relay !== undefined)
+    scores = scores.banning({ type: 'status', reason: `it must run with the connection to ${host.name}` }, (node) => node !== relay);
+  placePrimitive(context, connection, scores);
+}

@@ -1,0 +1,38 @@
+/** The result of the placement stage: the desired node and role of every primitive. */
+import type { Score } from '@systole/cib';
+import type { ActiveRole, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { ScoreSheet } from './score-sheet.ts';
+
+export interface Place {
+  readonly instance: PrimitiveInstance;
+  /** Undefined if it should not run. An unmanaged instance is placed where it is. */
+  readonly node: Node | undefined;
+  readonly nextRole: ActiveRole | 'Stopped';
+  /** The scores from which the node was chosen. */
+  readonly scores: ScoreSheet;
+}
+
+export interface NodeUse {
+  readonly node: Node;
+  /** The node can receive resources. */
+  readonly isAvailable: boolean;
+  /** The capacity that is left. */
+  readonly free: ReadonlyMap<string, number>;
+}
+
+export interface Placement {
+  /** By `instance.index`. Only primitives have a place. */
+  readonly places: readonly (Place | undefined)[];
+  /** By `node.index`. */
+  readonly nodes: readonly NodeUse[];
+  /** For the instances of promotable clones that have a node. A negative score rules out promotion. */
+  readonly promotionScores: ReadonlyMap<Instance, Score>;
+  /** The nodes to fence because of `loss-policy=fence`, with the reason. */
+  readonly ticketFencing: ReadonlyMap<Node, string>;
+  /** The primitives that must be left as they are because of `loss-policy=freeze`. */
+  readonly frozen: ReadonlySet<Instance>;
+  /** Whether the configuration offers the node to the resource at all, with whatever score. */
+  readonly isAllowed: (instance: Instance, node: Node) => boolean;
+  /** Whether `resource-discovery` permits a probe. */
+  readonly mayProbe: (instance: Instance, node: Node) => boolean;
+}

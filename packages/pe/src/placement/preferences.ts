@@ -1,0 +1,163 @@
+/** The scores that a resource has by itself, regardless of where other resources are placed. */
+import { describeLinkProblem, INFINITY, isAddressAgent, linkProblemPrefix, parseLinkProblem } from '@systole/cib';
+import type { Constraints } from '../constraints/relations.ts';
+import { cloneOf, type ClusterState, type Instance, type Node, type PrimitiveInstance, primitivesOf, topOf } from '../observe/cluster-state.ts';
+import type { Board } from './board.ts';
+import { agentScore } from './promotion-score.ts';
+import { inherited, isAllowed, isBundled, isExcluded, locationScore, locationsFor } from './scope.ts';
+import { ScoreSheet } from './score-sheet.ts';
+import { forbidsRunning } from './ticket-loss.ts';
+
+interface Inputs {
+  readonly state: ClusterState;
+  readonly constraints: Constraints;
+  readonly board: Board;
+}
+
+type Rule<Subject> = (scores: ScoreSheet, instance: Subject, inputs: Inputs) => ScoreSheet;
+
+const rulesForAll: readonly Rule<Instance>[] = [locations, health, tickets, failureBans, failCounts];
+const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [stickiness, promotability, nodeKinds, shutdownLock];
+
+/** Returns a function that computes each resource's scores once. */
+export function preferences(inputs: Inputs): (instance: Instance) => ScoreSheet {
+  const { state, constraints, board } = inputs;
+  const base = ScoreSheet.blank(state.nodes).plus({ type: 'node' }, (node) => node.score);
+  const outsideBundles = base.banning({ type: 'notAllowed' }, (node) => node.connection?.replica !== undefined);
+  const known: (ScoreSheet | undefined)[] = state.instances.map(() => undefined);
+  const evaluate = (instance: Instance): ScoreSheet => {
+    let scores =
+      state.options.isSymmetric && !isBundled(instance)
+        ? outsideBundles
+        : base.banning({ type: 'notAllowed' }, (node) => !isAllowed(state, constraints, instance, node));
+    for (const rule of rulesForAll) scores = rule(scores, instance, inputs);
+    if (instance.kind === 'primitive') for (const rule of rulesForPrimitives) scores = rule(scores, instance, inputs);
+    return scores;
+  };
+  const byRules = (instance: Instance): ScoreSheet => (known[instance.index] ??= evaluate(instance));
+  return (instance) =>
+    instance.kind === 'primitive' && isAddressAgent(instance.agent) ? linkProblems(instance, byRules, state, board) : byRules(instance);
+}
+
+/** The first member of a group chooses for all of them, so the group's scores must count only there. */
+const followsGroup = (instance: Instance): boolean =>
+  instance.parent?.kind === 'group' && instance.parent.isColocated && instance.parent.children[0] !== instance;
+
+function locations(given: ScoreSheet, instance: Instance, { constraints }: Inputs): ScoreSheet {
+  const all = locationsFor(constraints, instance);
+  let scores = given;
+  for (const location of all) {
+    const { id, constraintId: constraint, resource } = location;
+    if (resource !== instance && followsGroup(instance)) continue;
+    const source = { type: 'location', constraint, rule: id === constraint ? undefined : id } as const;
+    scores = scores.plus(source, (node) => locationScore(location, node) ?? 0);
+  }
+  if (!all.some(({ discovery }) => discovery === 'exclusive')) return scores;
+  return scores.banning({ type: 'exclusiveDiscovery' }, (node) => isExcluded(all, node));
+}
+
+function health(scores: ScoreSheet, instance: Instance, { state }: Inputs): ScoreSheet {
+  if (state.options.healthStrategy === 'none' || followsGroup(instance)) return scores;
+  const floor = topOf(instance, true).allowsUnhealthyNodes ? 0 : -INFINITY;
+  return scores.plus({ type: 'health' }, (node) => Math.max(floor, node.healthScore));
+}
+
+function tickets(scores: ScoreSheet, instance: Instance, { constraints }: Inputs): ScoreSheet {
+  const missing = inherited(constraints.ticketsOf, instance).find(forbidsRunning);
+  return missing === undefined ? scores : scores.banning({ type: 'ticket', ticket: missing.ticket, constraint: missing.id });
+}
+
+function failureBans(given: ScoreSheet, instance: Instance): ScoreSheet {
+  let scores = given;
+  for (let holder: Instance | undefined = instance; holder !== undefined; holder = holder.parent) {
+    for (const { node: only, reason } of holder.bans)
+      scores = scores.banning({ type: 'status', reason }, (node) => only === undefined || node === only);
+  }
+  return scores;
+}
+
+/** The instances of an anonymous clone are interchangeable, so a node that fails one is banned for the whole clone. */
+function failCounts(given: ScoreSheet, instance: Instance): ScoreSheet {
+  const sample = instance.kind === 'clone' ? instance.children[0] : instance.parent?.kind === 'group' ? instance.parent : instance;
+  const subjects = instance.isUnique || sample === undefined ? [instance] : primitivesOf(sample);
+  let scores = given;
+  for (const subject of subjects) {
+    const threshold = subject.migrationThreshold;
+    if (subject.kind !== 'primitive' || threshold === 0 || subject.hasIgnoredFailure) continue;
+    for (const [node, count] of subject.failCounts)
+      if (count >= threshold) scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
+  }
+  return scores;
+}
+
+function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: Inputs): ScoreSheet {
+  const { activeNodes, stickiness: score } = instance;
+  const [node] = activeNodes;
+  if (node === undefined) return scores;
+  if (board.isPinned(instance)) {
+    const reason = 'it is unmanaged, so it stays on its current node';
+    return scores.plus({ type: 'status', reason }, (each) => (activeNodes.includes(each) ? INFINITY : 0));
+  }
+  if (activeNodes.length === 1) return score > 0 ? scores.plusOn(node, { type: 'stickiness' }, score) : scores;
+  const senior = longestServing(instance);
+  return senior === undefined ? scores : scores.plusOn(senior, { type: 'stickiness' }, Math.max(1, score));
+}
+
+/** After a split brain, the duplicate that has run longest is the one that most clients are using. */
+function longestServing(instance: PrimitiveInstance): Node | undefined {
+  if (!instance.allowsDuplicates || instance.migration !== undefined || cloneOf(instance) !== undefined) return undefined;
+  const starts = instance.histories.flatMap(({ node, source }) => {
+    if (!node.isOnline || node.isUnclean || !instance.activeNodes.includes(node)) return [];
+    const [latest] = source.operations.filter(({ intervalMs }) => intervalMs === 0).sort((a, b) => b.callId - a.callId);
+    const isServing = latest?.exitCode === 0 && latest.operation !== 'migrate_to';
+    return isServing && latest.lastChange !== undefined ? [{ node, since: latest.lastChange }] : [];
+  });
+  const [first, second] = starts.sort((a, b) => a.since - b.since);
+  return first?.since === second?.since ? undefined : first?.node;
+}
+
+/** If there are fewer instances than nodes, they should run where they can be promoted. */
+function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state, board }: Inputs): ScoreSheet {
+  if (!instance.isPromotable || isBundled(instance)) return scores;
+  const published = state.nodes.map((node) => Math.max(0, agentScore(board, instance, node) ?? 0));
+  return scores.plus({ type: 'promotion' }, (node) => published[node.index] ?? 0);
+}
+
+/** Only cluster members can fence and can connect to other nodes. */
+function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
+  const { isConnection, isFenceDevice, launched, replica } = instance;
+  const hostsGuest = launched.some((inner) => inner.isConnection) && (replica === undefined || state.options.isLive);
+  if (isConnection || isFenceDevice || hostsGuest) return scores.banning({ type: 'remote' }, ({ kind }) => kind !== 'member');
+  const home = enclosingNode(instance);
+  if (home === undefined) return scores;
+  return scores.banning({ type: 'status', reason: `it must run inside ${home.name}` }, (node) => node !== home);
+}
+
+/** The remote or guest node that the resource's `container` meta attribute refers to. */
+export function enclosingNode({ launcher, isConnection }: PrimitiveInstance): Node | undefined {
+  if (launcher === undefined || isConnection) return undefined;
+  return launcher.connectedNode ?? launcher.launched.find((inner) => inner.isConnection)?.connectedNode;
+}
+
+function shutdownLock(scores: ScoreSheet, { lock }: PrimitiveInstance): ScoreSheet {
+  return lock === undefined ? scores : scores.banning({ type: 'lock' }, (node) => node !== lock.node);
+}
+
+/**
+ * A floating address leaves a node whose link is down only if another node can serve it. Otherwise the reboot of a
+ * switch would stop every service.
+ */
+function linkProblems(address: PrimitiveInstance, scoresOf: (instance: Instance) => ScoreSheet, state: ClusterState, board: Board): ScoreSheet {
+  const attribute = linkProblemPrefix + address.configId;
+  const problems = state.nodes.map((node) => parseLinkProblem(node.attributes.get(attribute)));
+  const service = address.parent?.kind === 'group' ? address.parent.children : [address];
+  const canServe = (node: Node): boolean => problems[node.index] === undefined && service.every((member) => scoresOf(member).on(node) >= 0);
+  const mustLeave = address.isFailed || address.allowsDuplicates || board.available.some(canServe);
+  let scores = scoresOf(address);
+  for (const node of state.nodes) {
+    const problem = problems[node.index];
+    if (problem !== undefined && (mustLeave || problem.kind === 'missing'))
+      scores = scores.plusOn(node, { type: 'status', reason: describeLinkProblem(problem) }, -INFINITY);
+  }
+  return scores;
+}

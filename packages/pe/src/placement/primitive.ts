@@ -1,0 +1,88 @@
+/** Chooses the node of one primitive. */
+import { cloneOf, type ClusterState, type Instance, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { compareCapacity, type Fit, fitCapacity } from './capacity.ts';
+import type { Context } from './context.ts';
+import { considerDependents } from './dependents.ts';
+import { isForPromotion, isMandatory, type Link } from './links.ts';
+import { followPrimaries } from './primaries.ts';
+import type { ScoreSheet, Source } from './score-sheet.ts';
+
+/** What a clone or bundle adds to the choice of one of its instances. */
+export interface Membership {
+  readonly collective: Instance;
+  readonly toPrimaries: readonly Link[];
+  readonly fromDependents: readonly Link[];
+}
+
+export function placePrimitive(context: Context, instance: PrimitiveInstance, own = context.ownScores(instance)): void {
+  const fit = assess(context, instance, own);
+  context.board.record(instance, chooseNode(context, instance, fit), fit.scores);
+}
+
+/** Completes the instance's own scores. Requirements come before preferences, which must not use up the last node. */
+export function assess(context: Context, instance: PrimitiveInstance, own: ScoreSheet, membership?: Membership): Fit {
+  const { state, board, links } = context;
+  const primaries = [...links.toPrimaries(instance), ...(membership?.toPrimaries ?? [])].filter((link) => !isForPromotion(link));
+  const dependents = [...links.fromDependents(instance), ...(membership?.fromDependents ?? [])];
+  let scores = confined(state, instance, own);
+  for (const isSelected of [isMandatory, isAdvisory]) {
+    scores = followPrimaries(board, scores, primaries.filter(isSelected));
+    // Only the head of a mandatory chain has a choice, so the chain is walked once.
+    const hasChoice = dependents.length > 0 && board.candidates(scores).length > (primaries.length > 0 ? 1 : 0);
+    if (hasChoice) scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
+  }
+  return fitCapacity(context, instance, scores, membership?.collective);
+}
+
+const isAdvisory = (link: Link): boolean => !isMandatory(link);
+
+/** These bans are not part of the instance's own scores, so that stopping a dependent does not move its primary. */
+function confined(state: ClusterState, instance: PrimitiveInstance, scores: ScoreSheet): ScoreSheet {
+  const stop = whyStopped(state, instance);
+  if (stop !== undefined) return scores.banning(stop);
+  if (!isHeldWithoutQuorum(state, instance)) return scores;
+  const reason = 'resources do not move to another node without quorum';
+  return scores.banning({ type: 'status', reason }, (node) => !instance.activeNodes.includes(node));
+}
+
+function whyStopped({ options }: ClusterState, { isRemoved, targetRole, roleLimit }: PrimitiveInstance): Source | undefined {
+  if (isRemoved) return { type: 'status', reason: 'it is no longer configured' };
+  if (targetRole === 'Stopped' || roleLimit?.role === 'Stopped') return { type: 'targetRole' };
+  return options.stopsAll ? { type: 'status', reason: 'stop-all-resources is set' } : undefined;
+}
+
+function isHeldWithoutQuorum({ hasQuorum, options }: ClusterState, instance: PrimitiveInstance): boolean {
+  if (hasQuorum || instance.requires === 'nothing' || instance.isFenceDevice || instance.isConnection) return false;
+  const keepsRunning = options.noQuorumPolicy === 'freeze' || (options.noQuorumPolicy === 'demote' && instance.isPromotable);
+  return keepsRunning && instance.activeNodes.some(({ isOnline }) => isOnline);
+}
+
+/** The available node with the highest score that is not negative. */
+export function chooseNode(context: Context, instance: PrimitiveInstance, { scores, roomiest }: Fit): Node | undefined {
+  const { board } = context;
+  const current = instance.migration?.source ?? instance.activeNodes[0];
+  if (board.isPinned(instance)) return current;
+  const top = board.available.reduce((best, node) => Math.max(best, scores.on(node)), 0);
+  const tied = board.available.filter((node) => scores.on(node) === top);
+  if (tied.length <= 1) return tied[0];
+  // Without any positive score, spreading the load matters more than staying. Unique instances exist to be spread.
+  const prefersToStay = top > 0 && !(instance.isUnique && cloneOf(instance) !== undefined);
+  const favourites = [instance.isConnection ? instance.migration?.target : undefined, roomiest, prefersToStay ? current : undefined];
+  return (
+    favourites.find((node) => node !== undefined && tied.includes(node)) ??
+    tied.reduce((best, node) => (compareEquals(context, node, best, current) < 0 ? node : best))
+  );
+}
+
+/** Orders nodes with equal scores according to `placement-strategy`. */
+function compareEquals({ state, board }: Context, a: Node, b: Node, current: Node | undefined): number {
+  const strategy = state.options.placementStrategy;
+  const byName = a.name < b.name ? -1 : 1;
+  if (strategy === 'minimal') return byName;
+  return (
+    (strategy === 'balanced' ? compareCapacity(board, a, b) : 0) ||
+    board.slot(a).load - board.slot(b).load ||
+    Number(b === current) - Number(a === current) ||
+    byName
+  );
+}

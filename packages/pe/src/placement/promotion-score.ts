@@ -1,0 +1,32 @@
+/** Reads the promotion score that an agent has published in a node attribute. */
+import { addScores, parseScore, type Score } from '@systole/cib';
+import { usesHostAttributes } from '../constraints/locations.ts';
+import { cloneOf, type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+import type { Board } from './board.ts';
+
+/** The sum over the members of a group; undefined if none has a score that can be trusted. */
+export function agentScore(board: Board, instance: Instance, node: Node): Score | undefined {
+  let total: Score | undefined;
+  for (const primitive of primitivesOf(instance)) {
+    const { attributes } = usesHostAttributes(primitive) ? hostOf(board, node) : node;
+    const text = attributes.get(`master-${primitive.historyId}`) ?? (primitive.isUnique ? undefined : attributes.get(`master-${primitive.configId}`));
+    if (text !== undefined && isCurrent(primitive, node)) total = addScores(total ?? 0, parseScore(text) ?? 0);
+  }
+  return total;
+}
+
+/** The node that will host a guest node; any other node is its own host. */
+export function hostOf(board: Board, node: Node): Node {
+  const launcher = node.connection?.launcher;
+  return (launcher && board.placeOf(launcher)?.node) ?? node;
+}
+
+/**
+ * On a node that has not been probed, the score may predate a crash. It is still the best information for an instance
+ * of which nothing else is known, but it must not displace a promoted instance.
+ */
+function isCurrent(primitive: PrimitiveInstance, node: Node): boolean {
+  if (primitive.probedNodes.has(node) || primitive.activeNodes.includes(node)) return true;
+  if (primitive.histories.length > 0) return false;
+  return node.kind === 'guest' || cloneOf(primitive)?.role !== 'Promoted';
+}

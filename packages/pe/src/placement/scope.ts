@@ -1,0 +1,62 @@
+/** Which constraints apply to a resource, and which nodes they make eligible for placement and for probes. */
+import type { Constraints, LocationRelation } from '../constraints/relations.ts';
+import { type ClusterState, type Instance, type Node, topOf } from '../observe/cluster-state.ts';
+
+const none: readonly never[] = [];
+
+/** The relations of a resource and of its ancestors, outermost first. */
+export function inherited<T>(relations: ReadonlyMap<Instance, readonly T[]>, instance: Instance): readonly T[] {
+  const own = relations.get(instance) ?? none;
+  const outer = instance.parent === undefined ? none : inherited(relations, instance.parent);
+  if (outer.length === 0) return own;
+  return own.length === 0 ? outer : [...outer, ...own];
+}
+
+/** The resource runs inside a bundle's containers. */
+export function isBundled(instance: Instance): boolean {
+  const top = topOf(instance, false);
+  return top.kind === 'clone' && top.parent !== undefined;
+}
+
+const isReplicaConnection = (instance: Instance): boolean =>
+  instance.kind === 'primitive' && instance.replica?.remote === instance;
+
+/** A bundle's locations choose hosts, so they do not apply to what runs in its containers or connects to them. */
+export function locationsFor({ locationsOf }: Constraints, instance: Instance): readonly LocationRelation[] {
+  const all = inherited(locationsOf, instance);
+  if (all.length === 0) return all;
+  const ignoresBundle = isBundled(instance) || isReplicaConnection(instance);
+  return all.filter(({ role, resource }) => role === undefined && !(ignoresBundle && resource.kind === 'bundle'));
+}
+
+const scoreIndexes = new WeakMap<LocationRelation, ReadonlyMap<Node, number>>();
+
+/** Undefined if the location does not match the node. */
+export function locationScore(location: LocationRelation, node: Node): number | undefined {
+  const { scores } = location;
+  if (scores.length <= 1) return scores[0]?.node === node ? scores[0].score : undefined;
+  let index = scoreIndexes.get(location);
+  if (index === undefined) scoreIndexes.set(location, (index = new Map(scores.map((one) => [one.node, one.score]))));
+  return index.get(node);
+}
+
+/** A container's node belongs to its replica. In an opt-in cluster, any other node needs a location constraint. */
+export function isAllowed(state: ClusterState, constraints: Constraints, instance: Instance, node: Node): boolean {
+  const replica = node.connection?.replica;
+  if (replica !== undefined) return replica.child === instance || replica.child?.parent === instance;
+  if (isBundled(instance)) return false;
+  if (state.options.isSymmetric || (instance.kind === 'primitive' && instance.connectedNode?.kind === 'guest')) return true;
+  return locationsFor(constraints, instance).some((location) => locationScore(location, node) !== undefined);
+}
+
+/** Whether `resource-discovery=exclusive` confines the resource to other nodes. */
+export function isExcluded(locations: readonly LocationRelation[], node: Node): boolean {
+  const exclusive = locations.filter(({ discovery }) => discovery === 'exclusive');
+  return exclusive.length > 0 && exclusive.every((location) => locationScore(location, node) === undefined);
+}
+
+export function mayProbe(constraints: Constraints, instance: Instance, node: Node): boolean {
+  const locations = locationsFor(constraints, instance);
+  if (locations.some(({ discovery }) => discovery === 'exclusive')) return !isExcluded(locations, node);
+  return !locations.some((location) => location.discovery === 'never' && locationScore(location, node) !== undefined);
+}
