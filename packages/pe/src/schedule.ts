@@ -16,8 +16,7 @@ export interface ScheduleOptions {
   /** Milliseconds since the Unix epoch. */
   readonly now: number;
   readonly timeZone?: string;
-  /** Keep what `explain` needs. */
-  readonly explains?: boolean;
+
   /** Secrets in the CIB may have been masked, so they must not count as changed. */
   readonly mayBeMasked?: boolean;
 }

@@ -15,12 +15,13 @@ export interface Cleanup {
 export function cleanups(context: ChangeContext): readonly Cleanup[] {
   const { state } = context;
   const found: Cleanup[] = [];
+  const managesResources = state.options.hasFencing || !state.options.isFencingEnabled;
   for (const instance of state.primitives) {
     const add = (task: Cleanup['task'], node: Node, reason: string | undefined): void => {
       if (reason !== undefined) found.push({ task, instance, node, reason });
     };
     const isGone = isUnconfigured(instance);
-    if (isGone)
+    if (isGone && managesResources)
       for (const node of instance.failCounts.keys())
         if (!node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {
@@ -48,7 +49,7 @@ function whyClear(
       (record) =>
         record.intervalMs > 0 &&
         (findOperation(instance.definition, { ...record, name: record.operation }) === undefined ||
-          (record.digest !== undefined && changeOf(context, instance, node, record) !== undefined)),
+          changeOf(context, instance, node, record) !== undefined),
     );
   return hasChanged ? 'its definition has changed' : undefined;
 }

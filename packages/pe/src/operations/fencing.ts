@@ -24,8 +24,10 @@ export function whyUnfence(context: ChangeContext, node: Node): string | undefin
   const { state } = context;
   const { attributes } = node;
   const devices = unfencingDevices(state);
-  const isCovered = (device: PrimitiveInstance): boolean =>
-    isFenceHost(Object.fromEntries(parametersOn(state, device, node)), node.name);
+  const isCovered = (device: PrimitiveInstance): boolean => {
+    const parameters = Object.fromEntries(parametersOn(state, device, node));
+    return (parameters['pcmk_host_check'] ?? 'static-list') !== 'static-list' || isFenceHost(parameters, node.name);
+  };
   if (devices.length > 0 && !devices.some(isCovered)) return undefined;
   if ((attributes.get('#node-unfenced') ?? '0') === '0') return 'it has not been unfenced since it joined';
   const changed =

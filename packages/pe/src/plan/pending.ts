@@ -61,6 +61,7 @@ const dependents: Waiters = (operation, steps, decisions) =>
   assumed(operation, decisions).flatMap((verb) =>
     lineage(operation.instance).flatMap((resource) => [
       ...steps.of(resource, ...verbs.slice(verbs.indexOf(verb) + 1)),
+      ...operation.instance.launched.flatMap((inner) => (inner.replica === undefined ? [] : steps.of(inner, 'probe'))),
       ...laterTurns(resource, verb).flatMap((sibling) => performing(steps, sibling, verb)),
       ...(decisions.dependencies.after[verb].get(resource) ?? [])
         .filter(({ order }) => order !== undefined)

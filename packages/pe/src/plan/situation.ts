@@ -20,10 +20,11 @@ export function situationOf(inputs: Omit<Situation, 'targetOf' | 'roleOf' | 'man
   const { places, frozen } = inputs.placement;
   const { isFencingEnabled, hasFencing } = inputs.state.options;
   const roleOf: Situation['roleOf'] = ({ index }) => places[index]?.nextRole ?? 'Stopped';
-  return {
-    ...inputs,
-    roleOf,
-    targetOf: (instance) => (roleOf(instance) === 'Stopped' ? undefined : places[instance.index]?.node),
-    manages: (instance) => instance.isManaged && !frozen.has(instance) && (hasFencing || !isFencingEnabled),
+  const manages: Situation['manages'] = (instance) =>
+    instance.isManaged && !frozen.has(instance) && (hasFencing || !isFencingEnabled);
+  const targetOf: Situation['targetOf'] = (instance) => {
+    if (!manages(instance)) return instance.activeNodes[0];
+    return roleOf(instance) === 'Stopped' ? undefined : places[instance.index]?.node;
   };
+  return { ...inputs, roleOf, targetOf, manages };
 }

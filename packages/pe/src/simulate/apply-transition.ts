@@ -65,7 +65,8 @@ function applyAction(
     instance !== undefined && !draft.has(node, action.resource) && draft.has(node, instance)
       ? instance
       : action.resource;
-  if (operation === 'cancel') draft.forgetRecord(node, resource, action.key);
+  if (operation === 'cancel')
+    draft.forgetRecord(node, resource, `${resource}_${action.meta['operation']}_${action.intervalMs}`);
   else if (operation === 'delete' || operation === 'lrm_delete') draft.forgetResource(node, resource);
   else if (operation === 'clear_failcount') draft.clearFailures(node, resource);
   else draft.record(node, { ...successOf(action, settings), resource, ...defined({ exitCode }) });

@@ -97,25 +97,30 @@ class Derivation {
       const later = successor[verb];
       if (instance.kind === 'primitive' && cause !== undefined && later !== undefined)
         this.#prevent({ instance, verb: later, cause, evicts: false });
-      this.#countUnmetPart(instance, verb);
+      // A copy on a lost node must not keep its prerequisites running here, least of all in a partition without quorum.
+      const isLost = cause?.type === 'unreachable' && !isActivation(verb);
+      this.#countUnmetPart(instance, verb, cause);
       for (const one of this.#premises.dependencies.after[verb].get(instance) ?? []) {
+        if (isLost && !isActivation(one.thenVerb)) continue;
         const tolerated = one.first.length - (one.quorum ?? one.first.length);
         if (increment(this.#unmetFirsts, one) !== tolerated + 1) continue;
         const isInherited = one.isLocal === true && cause?.type === 'partnerless';
-        this.#breach(one, isInherited ? cause : { type: 'lacks', other: instance, verb });
+        this.#breach(one, isInherited ? cause : (one.explanation ?? { type: 'lacks', other: instance, verb }));
       }
     }
   }
 
   /** One active instance is enough for a clone or bundle to be active. Everything else takes all parts. */
-  #countUnmetPart(part: Instance, verb: Action): void {
+  #countUnmetPart(part: Instance, verb: Action, cause: Cause | undefined): void {
     const { parent } = part;
     if (parent === undefined) return;
     const needsAll = !isReplicated(parent) || !isActivation(verb) || (part.kind === 'clone' && verb === 'promote');
     if (!needsAll && parent.kind === 'bundle' && (part.kind !== 'primitive' || part.replica?.container !== part))
       return;
     const limit = needsAll ? 1 : unitsOf(parent, verb).length;
-    if (increment(this.#unmetParts[verb], parent) === limit) this.#newlyUnmet.push([parent, verb]);
+    if (increment(this.#unmetParts[verb], parent) !== limit) return;
+    if (cause !== undefined) this.#prevented[verb].set(parent, cause);
+    this.#newlyUnmet.push([parent, verb]);
   }
 
   #breach({ then, thenVerb, strength }: Dependency, cause: Cause): void {
@@ -150,6 +155,7 @@ class Derivation {
   ): readonly PrimitiveInstance[] {
     const usesLocalInstance = isReplicated(prerequisite) && !isReplicated(dependent);
     return primitivesOf(dependent).filter((instance) => {
+      if (instance.replica?.ip === instance && instance !== dependent) return false;
       // A live migration needs its prerequisite on both nodes at once, but all stops of that precede all its starts.
       if (this.#mayMigrate(instance))
         return primitivesOf(prerequisite).some((one) => this.#needed[opposite[verb]].has(one));

@@ -39,6 +39,8 @@ export interface Dependency {
   readonly isLocal?: boolean;
   /** Why the dependency cannot be satisfied, whatever else happens. */
   readonly defect?: Cause;
+  /** What to report if the first operation is impossible, where naming that operation would not help. */
+  readonly explanation?: Cause;
 }
 
 type Side = readonly [Instance | readonly Instance[], Action];

@@ -40,7 +40,12 @@ function ofStructure(instance: Instance): readonly Dependency[] {
       return instance.isPromotable ? [dependency([instance, 'demote'], [instance, 'promote'], 'precondition')] : [];
     case 'bundle':
       return instance.replicas.flatMap(({ ip, container }) =>
-        ip === undefined ? [] : stacked(ip, container, 'start', 'essential'),
+        ip === undefined
+          ? []
+          : [
+              dependency([ip, 'start'], [container, 'start'], 'presence', 'essential'),
+              dependency([container, 'stop'], [ip, 'stop'], 'precondition', 'essential'),
+            ],
       );
   }
 }
@@ -76,7 +81,10 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
       found.push(dependency([connection, 'start'], [running, verb], 'precondition'));
   const proof = proofOfAbsence(survey, node, connection);
   if (proof !== undefined)
-    found.push(dependency(proof, [inactiveAmong(survey.unknowns.get(node) ?? []), 'start'], 'precondition'));
+    found.push({
+      ...dependency(proof, [inactiveAmong(survey.unknowns.get(node) ?? []), 'start'], 'precondition'),
+      explanation: { type: 'unprobed', node },
+    });
   return found;
 }
 
@@ -90,6 +98,8 @@ function proofOfAbsence(
   const { launcher } = connection;
   if (type === 'ready' || type === 'fenced') return undefined;
   if (launcher === undefined) return type === 'connecting' ? [connection, 'start'] : undefined;
+  if (node.whyUnsupported !== undefined || node.status?.inCluster !== undefined) return undefined;
+  // A managed machine that a probe finds running aborts the transition before anything starts.
   if (launcher.copies.length === 0) return undefined;
   return survey.manages(launcher) && survey.targetOf(launcher) === undefined
     ? [launcher, 'stop']

@@ -63,7 +63,9 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
     return { ...restart({ type: 'duplicate' }), survivor };
   }
   const defect = defects.find((one) => typeof one === 'object');
-  if (defect !== undefined) return restart(defect);
+  const stopsAnyway = !instance.allowsMigration && !instance.activeNodes.includes(target);
+  if (defect !== undefined)
+    return restart(defect.type === 'definition' && stopsAnyway ? { type: 'placement' } : defect);
   const needsReload = defects.includes('reload');
   const source = migration?.source ?? copies[0]?.node ?? target;
   if (migration !== undefined && migration.target !== target) return restart({ type: 'interruptedMigration' });
@@ -84,7 +86,13 @@ function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Caus
   const { node, failure, pending } = copy;
   if (failure !== undefined && failure.response !== 'demote') return { type: 'failure' };
   if (accessOf(node).type === 'fenced') return { type: 'fencing', node };
+  for (const { connectedNode: guest } of instance.launched)
+    if (guest !== undefined && accessOf(guest).type === 'fenced') return { type: 'fencing', node: guest };
+  // The copy was started for a role that the resource no longer has.
+  if (!instance.isPromotable && copy.role !== 'Started') return { type: 'definition' };
   if (unfencing.has(node) && awaitsUnfencing(instance)) return { type: 'unfencing', node };
+  // A connection that moves is opened again with its current parameters anyway.
+  if (instance.isConnection && node !== survey.targetOf(instance)) return undefined;
   const change = definitionChange(survey, instance, node);
   if (change === undefined) return undefined;
   return change === 'reload' && pending?.operation !== 'start' ? 'reload' : { type: 'definition' };
@@ -100,6 +108,7 @@ function roleChange({ instance, wantsPromotion }: Intent): Intent['need'] {
 
 function canMigrate({ state, accessOf }: Survey, { instance, target, wantsPromotion }: Intent, source: Node): boolean {
   if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
+  if (instance.leftovers.some((node) => node === target)) return false;
   if (wantsPromotion || instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
   // Another machine may answer to the name of a node whose disk was copied.
   if (!instance.isConnection && target?.attributes.has(copiedMachineAttribute) === true) return false;

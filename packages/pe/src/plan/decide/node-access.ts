@@ -1,5 +1,7 @@
 /** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+
+import { isInService } from '../../operations/changes.ts';
 import type { Situation } from '../situation.ts';
 import type { Unknowns } from './unknowns.ts';
 
@@ -44,13 +46,18 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   if (ticketLoss !== undefined) return ticketLoss;
   const unclean = node.uncleanReason ?? 'its state is unknown';
   if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
-  if (node.needsRecovery || (node.isUnclean && node.isOnline)) return unclean;
+  if (node.needsRecovery || (node.isUnclean && (node.isOnline || node.connection?.isFailed === true))) return unclean;
   // Reconnecting reveals the node's state, and is less disruptive than fencing it.
   if (isConnected(node) || willConnect(situation, node)) return undefined;
+  const { options, nodes } = situation.state;
+  // Without a member that could try to connect, nothing is known to be wrong with the node itself.
+  if (node.kind === 'remote' && options.isLive && !nodes.some((one) => one.kind === 'member' && isInService(one)))
+    return undefined;
   if (node.isUnclean) return unclean;
-  const mayRunResources =
-    node.running.length > 0 ||
-    (node.kind === 'remote' && unknowns.has(node) && (node.connection?.copies.length ?? 0) > 0);
+  const { kind, connection, status } = node;
+  const wasConnected = kind === 'remote' && connection !== undefined && connection.copies.length > 0;
+  const isUnaccounted = wasConnected && (unknowns.has(node) || (connection.isFailed && status?.inCluster === 'true'));
+  const mayRunResources = node.running.length > 0 || isUnaccounted;
   return mayRunResources ? 'it may be running resources, and its connection cannot be recovered' : undefined;
 }
 

@@ -9,11 +9,11 @@ import { type Consequences, deriveConsequences } from './consequences.ts';
 import { type Dependencies, indexDependencies } from './dependency.ts';
 import { impliedDependencies } from './implied-dependencies.ts';
 import { type Intent, intentOf, type Survey } from './intents.ts';
-import { nodeAccess } from './node-access.ts';
+import { type Access, type AccessOf, nodeAccess } from './node-access.ts';
 import { findObstacles } from './obstacles.ts';
 import { findRenames, type Rename, renameDependency } from './renames.ts';
 import { nodesToUnfence } from './unfencing.ts';
-import { findUnknowns } from './unknowns.ts';
+import { findUnknowns, type Unknowns } from './unknowns.ts';
 
 /** An operation that is needed. It runs unless it has an obstacle. */
 export interface Verdict {
@@ -42,6 +42,27 @@ export const runs = (verdict: Verdict | undefined): boolean => verdict !== undef
 export function decide(situation: Situation): Decisions {
   const unknowns = findUnknowns(situation);
   const accessOf = nodeAccess(situation, unknowns);
+  const draft = decideWith(situation, unknowns, accessOf);
+  const revised = situation.state.nodes.map((node) => revisedAccess(draft, node));
+  if (revised.every((access) => access === undefined)) return draft;
+  return decideWith(situation, unknowns, (node) => revised[node.index] ?? accessOf(node));
+}
+
+/** A guest is fenced by the stop of its machine, and whether that happens is known only from the outcomes. */
+function revisedAccess({ accessOf, outcomeOf }: Decisions, node: Node): Access | undefined {
+  const launcher = node.connection?.launcher;
+  if (launcher === undefined || launcher.copies.length === 0) return undefined;
+  const { type } = accessOf(node);
+  if (!runs(outcomeOf(launcher).stop)) {
+    const losesHost = launcher.activeNodes.every((host) => accessOf(host).type === 'fenced');
+    return type === 'fenced' && !losesHost ? { type: 'unreachable' } : undefined;
+  }
+  // The stops in a disconnected guest would wait for a connection that comes only after the machine has stopped.
+  const isStranded = type === 'connecting' && node.running.length > 0;
+  return isStranded ? { type: 'fenced', reason: 'it is not connected, and its machine must stop' } : undefined;
+}
+
+function decideWith(situation: Situation, unknowns: Unknowns, accessOf: AccessOf): Decisions {
   const survey: Survey = { ...situation, accessOf, unknowns, unfencing: nodesToUnfence(situation, accessOf, unknowns) };
   const intents = new Map<Instance, Intent>();
   for (const instance of situation.state.primitives) intents.set(instance, intentOf(survey, instance));

@@ -46,5 +46,8 @@ export function findRenames(situation: Situation): readonly Rename[] {
   return [...after].map(([identity, instances]) => ({ before: before.get(identity) ?? [], after: instances }));
 }
 
-export const renameDependency = ({ before, after }: Rename): Dependency =>
-  dependency([before, 'stop'], [after, 'start'], 'precondition', 'essential');
+export function renameDependency({ before, after }: Rename): Dependency {
+  const handover = dependency([before, 'stop'], [after, 'start'], 'precondition', 'essential');
+  const other = before.find(({ isManaged }) => !isManaged);
+  return other === undefined ? handover : { ...handover, defect: { type: 'lacks', other, verb: 'stop' } };
+}

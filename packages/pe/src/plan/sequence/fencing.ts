@@ -54,7 +54,8 @@ export const fenceBeforeActivating: Rule = (sequencer, steps, { state, placement
     else if (task === 'start' && instance.requires === 'quorum') {
       // Fencing a guest may need this very connection, to stop a machine on the remote node.
       const ignoresGuests =
-        instance.launched.length > 0 || (state.options.isLive && instance.connectedNode?.kind === 'remote');
+        (instance.launched.length > 0 && instance.replica === undefined) ||
+        (state.options.isLive && instance.connectedNode?.kind === 'remote');
       const suspects = fencing.filter(
         ({ node }) =>
           !instance.probedNodes.has(node) &&
@@ -79,6 +80,7 @@ export const fenceConnectedNodes: Rule = (sequencer, steps) => {
         sequencer.order([fence], steps.of(connection, 'clear_failcount'));
       continue;
     }
+    if (launcher.replica !== undefined) sequencer.order([fence], steps.of(launcher, 'start'));
     const stops = steps.of(launcher.copies.length > 0 ? launcher : connection, 'stop');
     sequencer.order(
       stops.map((stop) => fencing.find(({ node }) => node === stop.node) ?? stop),

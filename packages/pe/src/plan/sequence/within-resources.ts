@@ -56,7 +56,9 @@ export const orderPhases: Rule = (sequencer, steps, { state, targetOf }) => {
       const operations = steps.of(resource, verb);
       if (resource.kind !== 'bundle' || verb === 'promote') return [before, operations, after];
       // The bundled clone has its own phases. Among the containers, only those that leave a host make room for others.
-      return [operations.filter(({ instance, node }) => verb !== 'stop' || node !== targetOf(instance))];
+      const takesPart = ({ instance, node }: ResourceStep): boolean =>
+        verb === 'stop' ? node !== targetOf(instance) : !instance.isConnection;
+      return [operations.filter(takesPart)];
     };
     sequencer.chain(verbs.flatMap(phase));
     if (resource.kind !== 'clone' || !resource.notifies) continue;

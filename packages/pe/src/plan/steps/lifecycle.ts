@@ -1,6 +1,6 @@
 /** The steps that change an instance's role or location, and the monitors that follow from them. */
 import type { InstanceRole, Node } from '../../observe/cluster-state.ts';
-import { monitorChanges } from '../../operations/monitors.ts';
+import { type MonitorChange, monitorChanges } from '../../operations/monitors.ts';
 import { describeCause } from '../cause.ts';
 import { type Decisions, type Outcome, runs, type Verdict } from '../decide/outcomes.ts';
 import type { ResourceStep, Task } from './step.ts';
@@ -87,7 +87,7 @@ function whyStarting({ instance: { activeNodes }, target }: Outcome): string {
 /** The role that the instance has on its target when the transition has finished. */
 function finalRole({ instance, target, start, promote, demote }: Outcome): InstanceRole {
   if (target === undefined || start?.obstacle !== undefined) return 'Stopped';
-  if (!instance.isPromotable) return 'Started';
+  if (!instance.isPromotable) return instance.role === 'Promoted' && !runs(demote) ? 'Promoted' : 'Started';
   return runs(promote) || (instance.role === 'Promoted' && !runs(demote)) ? 'Promoted' : 'Unpromoted';
 }
 
@@ -101,9 +101,11 @@ function monitorSteps(decisions: Decisions, outcome: Outcome): readonly Resource
   const reconnects = node?.connection !== undefined && runs(outcomeOf(node.connection).start);
   const isRenewed =
     runs(start) || runs(promote) || runs(demote) || outcome.reloads || outcome.migratesFrom !== undefined || reconnects;
-  // A bundled instance is demoted some time before its container goes away, which its monitor must not report.
-  const retiresOn = node === undefined && runs(demote) && !instance.isFailed ? instance.replica?.node : undefined;
-  return monitorChanges(decisions, instance, { node: node ?? retiresOn, role, isRenewed })
+  const changes =
+    node === undefined && runs(outcome.stop)
+      ? monitorsOfStopping(decisions, outcome)
+      : monitorChanges(decisions, instance, { node, role, isRenewed });
+  return changes
     .filter(
       (change) =>
         isReachable(decisions, change.node) || (change.task === 'monitor' && change.node === node && runs(start)),
@@ -115,6 +117,14 @@ function monitorSteps(decisions: Decisions, outcome: Outcome): readonly Resource
       reason: recurring.reason,
       recurring,
     }));
+}
+
+/** An instance that keeps its place but has to stop also gives up the monitors of the role that it has lost. */
+function monitorsOfStopping(decisions: Decisions, { instance, target, demote }: Outcome): readonly MonitorChange[] {
+  const place = target ?? (runs(demote) && !instance.isFailed ? instance.replica?.node : undefined);
+  const node = instance.isPromotable ? place : undefined;
+  const changes = monitorChanges(decisions, instance, { node, role: decisions.roleOf(instance), isRenewed: false });
+  return changes.filter((change) => change.task === 'cancel' || change.node !== node);
 }
 
 /** Whether what runs on the node now can be reached in this transition. */

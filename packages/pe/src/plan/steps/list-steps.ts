@@ -23,8 +23,13 @@ export function listSteps(decisions: Decisions): Steps {
   const lifecycle = decisions.state.primitives.flatMap((one) => lifecycleSteps(decisions, decisions.outcomeOf(one)));
   const ofResources = [...probes, ...cleanupSteps(decisions, probes), ...lifecycle];
   const variables = new Map<CloneInstance, Readonly<Record<string, string>>>();
-  for (const [clone, operations] of Map.groupBy(lifecycle, ({ instance }) => cloneOf(instance))) {
+  for (const [clone, all] of Map.groupBy(lifecycle, ({ instance }) => cloneOf(instance))) {
     if (clone?.notifies !== true) continue;
+    // A start that is still in progress was announced by the transition that began it.
+    const operations = all.filter(
+      ({ task, instance }) =>
+        task !== 'start' || instance.pending?.operation !== 'start' || runs(decisions.outcomeOf(instance).start),
+    );
     for (const step of notificationSteps(decisions, clone, operations)) ofResources.push(step);
     variables.set(clone, notificationVariables(decisions, clone, operations));
   }
@@ -42,6 +47,7 @@ function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): re
     .filter(({ task, instance, node }) => {
       if (task !== 'lrm_delete' && !isReachable(decisions, node)) return false;
       if (task === 'clear_failcount') return true;
+      if (task === 'delete' && !decisions.manages(instance)) return false;
       const isProbed = probesOf.get(instance)?.some((probe) => probe.node === node) === true;
       return !isProbed && !(instance.activeNodes.includes(node) && !runs(decisions.outcomeOf(instance).stop));
     });

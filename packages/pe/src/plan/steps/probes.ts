@@ -1,15 +1,17 @@
 /** The probes that can run in this transition. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
+import { append } from '../lists.ts';
 import { isReachable } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 
 export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
   const steps: ResourceStep[] = [];
+  const shadowed = shadowedByOldName(decisions);
   for (const [node, instances] of decisions.unknowns) {
     if (!isReachable(decisions, node) || isPoweredOff(decisions, node)) continue;
     for (const instance of instances)
-      if (hasAddress(decisions, instance))
+      if (hasAddress(decisions, instance) && shadowed.get(instance)?.includes(node) !== true)
         steps.push({ task: 'probe', instance, node, reason: 'its state on that node is unknown' });
   }
   return steps;
@@ -23,8 +25,11 @@ export function isPoweredOff({ outcomeOf }: Decisions, { connection }: Node): bo
   const launcher = connection?.launcher;
   if (launcher === undefined) return false;
   const { stop, start, target } = outcomeOf(launcher);
-  // A container that is restarted in place may bring up the bundled service by itself.
-  const comesBack = launcher.replica !== undefined && runs(start) && target === launcher.activeNodes[0];
+  // A machine that is restarted in place may bring up services by itself. If it waits for another resource, however, that cannot wait for a probe inside it.
+  const comesBack =
+    runs(start) &&
+    target === launcher.activeNodes[0] &&
+    (launcher.replica !== undefined || start?.cause.type !== 'follows');
   return launcher.copies.length === 0 || (runs(stop) && !comesBack);
 }
 
@@ -33,4 +38,13 @@ function hasAddress({ outcomeOf }: Decisions, instance: PrimitiveInstance): bool
   if (instance.replica?.remote !== instance) return true;
   const { start } = outcomeOf(instance.replica.container);
   return instance.replica.container.copies.length > 0 || runs(start);
+}
+
+/** Where a service keeps running under its old name, a probe would make a second resource claim it. */
+function shadowedByOldName({ renames, outcomeOf }: Decisions): ReadonlyMap<PrimitiveInstance, readonly Node[]> {
+  const shadowed = new Map<PrimitiveInstance, Node[]>();
+  for (const { before, after } of renames)
+    for (const node of before.flatMap((old) => (runs(outcomeOf(old).stop) ? [] : old.activeNodes)))
+      for (const instance of after) append(shadowed, instance, node);
+  return shadowed;
 }

@@ -1,0 +1,48 @@
+/** Explains what keeps the cluster from acting on an instance, wherever it was placed. */
+import type { OperationRecord } from '@systole/cib';
+import { printable } from '@systole/kernel';
+import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { Decision } from '../schedule.ts';
+
+export function heldBecause(decision: Decision, instance: PrimitiveInstance): readonly string[] {
+  const { options, hasQuorum } = decision.clusterState;
+  const found = [...whyUnmanaged(decision.clusterState, instance)];
+  if (options.isFencingEnabled && !options.hasFencing)
+    found.push('fencing is enabled but no fence device is configured: no resource is started or stopped');
+  if (!hasQuorum && options.noQuorumPolicy !== 'ignore')
+    found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
+  return [
+    ...found,
+    ...unknownGuest(decision, instance),
+    ...[...instance.lastFailures].map(([node, record]) => failureText(node, record)),
+  ];
+}
+
+function whyUnmanaged({ options }: ClusterState, instance: PrimitiveInstance): readonly string[] {
+  const { id, withheldFencing } = instance;
+  if (withheldFencing.length > 0)
+    return withheldFencing.map(
+      ({ node, reason }) => `${id} is blocked on ${node.name}, which is not fenced because ${reason}`,
+    );
+  if (instance.isBlocked)
+    return [
+      `${id} is blocked by a failure that has on-fail=block or requires fencing. Fix the cause, then clean up the resource`,
+    ];
+  if (options.isMaintenance) return ['the cluster is in maintenance mode'];
+  if (instance.isMaintenance) return [`${id} or its node is in maintenance`];
+  return instance.isManaged ? [] : [`${id} is not managed (is-managed=false)`];
+}
+
+function unknownGuest({ plan }: Decision, instance: PrimitiveInstance): readonly string[] {
+  const obstacle = plan.outcomeOf(instance).start?.obstacle;
+  const launcher = obstacle?.type === 'unprobed' ? obstacle.node.connection?.launcher : undefined;
+  if (obstacle?.type !== 'unprobed' || launcher === undefined) return [];
+  return [
+    `it may be running on ${obstacle.node.name}, which has not been connected since the cluster started: it waits until ${launcher.id} is managed by the cluster or is stopped`,
+  ];
+}
+
+function failureText(node: Node, { operation, intervalMs, exitCode, exitReason = '' }: OperationRecord): string {
+  const name = intervalMs > 0 ? `${operation} every ${intervalMs / 1000}s` : operation;
+  return `${name} failed on ${node.name} with exit code ${exitCode}${exitReason === '' ? '' : `: ${printable(exitReason)}`}`;
+}
