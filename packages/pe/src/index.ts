@@ -12,12 +12,11 @@ export {
   isToBeStopped,
   type Node,
   type PrimitiveInstance,
-  primitivesOf,
   rank,
   topOf,
 } from './observe/cluster-state.ts';
-export { operationTimeoutMs } from './operations/attributes.ts';
-export { parametersOn } from './operations/parameters.ts';
+export { operationTimeoutMs } from './configuration/operations.ts';
+export { parametersOn } from './configuration/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
 export { ticketDependents, ticketUses } from './constraints/ticket-dependents.ts';
 export type { ActionExplanation } from './explain/explain-actions.ts';
@@ -32,6 +31,6 @@ export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
-export { formatLacking } from './placement/placement.ts';
-export { contributionText } from './explain/explain-placement.ts';
+export { contributionText, formatLacking } from './explain/contribution-text.ts';
+export { scoreRows } from './explain/scores.ts';
 export { activeElsewhereAttribute } from './constraints/locations.ts';

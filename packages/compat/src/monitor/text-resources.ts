@@ -8,7 +8,6 @@ import {
   isActive,
   type Node,
   type PrimitiveInstance,
-  primitivesOf,
   rank,
 } from '@systole/pe';
 import {
@@ -182,10 +181,12 @@ function stoppedItems(
 ): readonly Item[] {
   const running = new Set(instance.activeNodes);
   const { nodes, options } = facts.state;
-  const isProbed = (node: Node): boolean => primitivesOf(instance).some(({ probedNodes }) => probedNodes.has(node));
-  const possible = options.isSymmetric
-    ? nodes.filter(({ connection }) => connection?.replica === undefined)
-    : nodes.filter(isProbed);
+  const isProbed = (node: Node): boolean =>
+    instance.children.flatMap(primitivesOf).some(({ probedNodes }) => probedNodes.has(node));
+  // The nodes of a bundle are listed only for the clones that are configured after it.
+  const isListed = ({ connection }: Node): boolean =>
+    connection?.replica === undefined || connection.index < instance.index;
+  const possible = nodes.filter(options.isSymmetric ? isListed : isProbed);
   const reasons = new Map<string, string[]>();
   for (const node of possible) {
     if (running.has(node) || !isNode(node)) continue;

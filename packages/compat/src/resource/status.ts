@@ -99,7 +99,7 @@ export function why(call: ResourceCall): CommandOutput {
     return { ...success(), xml: [element('reason', attributes, [checkElement(call, resource, node)])] };
   }
   const nameOf = (one: Instance): string => (one === resource ? call.name : one.id);
-  const decision = schedule(state.cib, { now: context.wall, timeZone: context.timeZone, explains: true });
+  const decision = schedule(state.cib, { now: context.wall, timeZone: context.timeZone });
   const where = node === undefined ? '' : ` on host ${node.name}`;
   return success(
     ...subjects.flatMap((one) => {

@@ -19,7 +19,7 @@ export function summarySection(decision: Decision): ReportSection {
     const [detail, attributes] = placesOf(change);
     const verb = `${change.change.charAt(0).toUpperCase()}${change.change.slice(1)}`.padEnd(8);
     const cause =
-      reason === undefined ? (blocked ? '  blocked' : '') : `  due to ${reason}${blocked ? ' (blocked)' : ''}`;
+      reason === undefined ? (blocked ? '  blocked' : '') : `  because ${reason}${blocked ? ' (blocked)' : ''}`;
     return [
       `${verb}   ${rsc.padEnd(widths.resource)}   ( ${detail.padStart(widths.detail)} )${cause}`,
       element('rsc_action', {

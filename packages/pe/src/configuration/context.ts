@@ -14,3 +14,8 @@ export interface ReadContext extends Context {
   /** Reports a part of the CIB that cannot be used as written. The rest of the cluster is still managed. */
   readonly reportError: (text: string) => void;
 }
+
+/** A node as rules see it. */
+export interface RuleNode {
+  readonly attributes: ReadonlyMap<string, string>;
+}

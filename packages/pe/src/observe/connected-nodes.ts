@@ -29,9 +29,9 @@ export function linkOf(observer: Observer, node: Node): Link {
   const { state, resetReason, isFenceable } =
     node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
   const settings = connection?.definition.settings;
-  const isHandsOff = [connection, launcher].some((subject) =>
-    copiesOf(observer, subject).some(({ node: host }) => host.isMaintenance || settings?.isManaged === false),
-  );
+  const hosts = [...copiesOf(observer, connection), ...copiesOf(observer, launcher)].map((copy) => copy.node);
+  const mayRunResources = node.status !== undefined && (hosts.length > 0 || observer.options.isFencingEnabled);
+  const isHandsOff = mayRunResources && (settings?.isManaged === false || hosts.some((host) => host.isMaintenance));
   const isRetired = connection?.isRemoved === true || settings?.targetRole === 'Stopped';
   const condition = {
     isOnline: state === 'connected',

@@ -2,9 +2,9 @@
 import type { OperationRecord } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
 import { secondsOf } from '../configuration/values.ts';
-import { findOperation } from '../operations/attributes.ts';
-import { changeSince } from '../operations/digests.ts';
-import { parametersOn } from '../operations/parameters.ts';
+import { findOperation } from '../configuration/operations.ts';
+import { changeSince } from '../configuration/digests.ts';
+import { parametersOn } from '../configuration/parameters.ts';
 import type { Node } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { wasFenced } from './node-conditions.ts';

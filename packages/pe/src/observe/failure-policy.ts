@@ -1,6 +1,6 @@
 /** What a failure leads to: the response, how long it lasts, and where the resource may no longer run. */
 import { type OperationRecord, whyNotFenced } from '@systole/cib';
-import { resolveOperation } from '../operations/attributes.ts';
+import { resolveOperation } from '../configuration/operations.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
 import type { Observer } from './observer.ts';
 import { execution, exit, isProbe, isSameOperation, verdictOf } from './records.ts';
@@ -38,6 +38,13 @@ export function judgeFailure(
   return why === undefined ? { response, record, reason } : { response: 'block', record, reason, whyNotFenced: why };
 }
 
+/** Whatever an expired failure may have left running gets an ordinary stop. */
+export const expiredFailure = ({ name }: Subject, record: OperationRecord): RecordedFailure => ({
+  response: 'restart',
+  record,
+  reason: `an earlier ${record.operation} of ${name} failed`,
+});
+
 function responseTo(observer: Observer, { definition }: Subject, node: Node, record: OperationRecord): Response {
   const { operation: name, intervalMs } = record;
   const { isFencingEnabled } = observer.options;
@@ -51,7 +58,7 @@ function responseTo(observer: Observer, { definition }: Subject, node: Node, rec
   if (definition.launcherId !== undefined) return 'restart-container';
   // A connection that was never established has left nothing running unobserved.
   const wasEstablished = definition.isConnection && name !== 'start' && !isProbe(record);
-  if (wasEstablished && definition.settings.isManaged) return 'reconnect';
+  if (wasEstablished) return definition.settings.isManaged ? 'reconnect' : 'restart';
   if (name !== 'stop') return 'restart';
   return isFencingEnabled ? 'fence' : 'block';
 }

@@ -9,7 +9,7 @@ import {
   type RecordedFailure,
 } from './cluster-state.ts';
 import { type Expiry, expiryOf } from './expiry.ts';
-import { isResolvedBy, judgeFailure, moreSevere } from './failure-policy.ts';
+import { expiredFailure, isResolvedBy, judgeFailure, moreSevere } from './failure-policy.ts';
 import type { Observer } from './observer.ts';
 import {
   chronological,
@@ -63,11 +63,12 @@ export function observeHistory(
   const current = currentRun(records);
   const isInFlight = (record: OperationRecord): boolean =>
     isPending(record) && (record.intervalMs === 0 || current.includes(record));
+  const role = events.reduce(nextRole, 'Unknown');
   return {
-    role: events.reduce(nextRole, 'Unknown'),
-    isKnown: events.some(({ type, record }) => (type === 'pending' ? activates(record) : type !== 'expired')),
+    role,
+    isKnown: isActiveRole(role) || isKnownStopped(events),
     failure: failures.length === 0 ? undefined : outstanding(subject, events),
-    failures: failures.length === 0 ? none : failures,
+    failures: failures.length === 0 ? none : failures.filter(({ record }) => !expiry.hasExpired(record)),
     warnings: recordsOf(isWarning),
     expired: recordsOf(({ type }) => type === 'expired'),
     current,
@@ -77,6 +78,14 @@ export function observeHistory(
 }
 
 const findsStopped = (record: OperationRecord): boolean => isProbe(record) && verdictOf(record) === exit.notRunning;
+
+/** An operation whose failure has expired may have started the resource, whatever was known before it. */
+function isKnownStopped(events: readonly Event[]): boolean {
+  const last = events.findLast(
+    ({ type, record }) => type !== 'pending' && (type !== 'expired' || record.intervalMs === 0),
+  );
+  return last !== undefined && last.type !== 'expired';
+}
 
 const activates = ({ operation }: OperationRecord): boolean => operation === 'start' || operation === 'promote';
 
@@ -90,6 +99,8 @@ function interpret(observer: Observer, subject: Subject, node: Node, record: Ope
   if (hasSucceeded(record) || isStoppedByHand) return { type: 'succeeded', record };
   const hasExpired = expiry.hasExpired(record);
   if (hasExpired && willBeChecked(observer, subject, node, record)) return { type: 'expired', record };
+  if (hasExpired && record.intervalMs === 0)
+    return { type: 'failed', record, failure: expiredFailure(subject, record) };
   // A container may be running although the tools to inspect it are missing.
   if (findsNothingInstalled(record) && !subject.isBundled) return { type: 'succeeded', record };
   return { type: 'failed', record, failure: judgeFailure(observer, subject, node, record) };
@@ -101,7 +112,7 @@ function willBeChecked(observer: Observer, subject: Subject, node: Node, record:
   const isReachable = node.isOnline && !node.isUnclean;
   if (intervalMs > 0) return isReachable;
   if (operation === 'migrate_to') return isClosed === true || !observer.options.isLive;
-  if (operation !== 'start' && operation !== 'stop') return true;
+  if (operation !== 'start' && operation !== 'stop' && operation !== 'migrate_from') return true;
   const isProbed = !subject.isRemoved && subject.definition.launcherId === undefined && !observer.restrictsProbes;
   return isProbed && isReachable && node.allowsProbes && !node.isShutdown && node.kind !== 'guest';
 }

@@ -6,7 +6,7 @@ import type { OperationRecord } from '@systole/cib';
 import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
 import { unknown } from './history.ts';
 import type { Observer } from './observer.ts';
-import { chronological, hasSucceeded, isPending, isProbe, transitionsBetween } from './records.ts';
+import { chronological, hasSucceeded, isPending, isProbe, isSimulated, transitionsBetween } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 type Correction = 'unchanged' | 'active' | 'failed' | 'leftover' | 'departing';
@@ -76,7 +76,8 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
     const since = here.slice(index + 1).filter(settles);
     const known = subject.histories.find(({ node }) => node === target);
     const there = chronological(known?.source.operations ?? none);
-    const newer = observer.options.isLive ? newerByOrder(departure, since, there) : newerByClock(departure, there);
+    const isTracked = observer.options.isLive && !isSimulated(departure);
+    const newer = isTracked ? newerByOrder(departure, since, there) : newerByClock(departure, there);
     const arrival = newer.findLast((one) => one.operation === 'migrate_from' && one.migrateSource === source.node.name);
     return {
       source,
@@ -97,9 +98,8 @@ const isSameTransition = (a: OperationRecord, b: OperationRecord): boolean => tr
 const newerByClock = (departure: OperationRecord, there: readonly OperationRecord[]): readonly OperationRecord[] =>
   there.filter((record) => {
     const seconds = (record.lastChange ?? Number.NaN) - (departure.lastChange ?? Number.NaN);
-    // The clocks of two nodes may differ, so transition numbers are better evidence. Simulated records have none.
-    const isNumbered = !departure.transitionKey?.includes(':-1:') && !record.transitionKey?.includes(':-1:');
-    const distance = (isNumbered ? transitionsBetween(record, departure) : undefined) ?? (seconds || 0);
+    // The clocks of two nodes may differ, so transition numbers are better evidence.
+    const distance = transitionsBetween(record, departure) ?? (seconds || 0);
     return record.operation === 'migrate_from' ? distance >= 0 || isPending(record) : distance > 0;
   });
 
@@ -117,7 +117,7 @@ function newerByOrder(
   // The DC requests these operations only after the target has reported.
   const hasMovedOn = since.some((one) =>
     one.operation === 'stop'
-      ? isSameTransition(one, departure)
+      ? hasSucceeded(departure) && isSameTransition(one, departure)
       : one.operation === 'start' || one.operation === 'migrate_from',
   );
   const latest = departure.isClosed === true || hasMovedOn ? there.findLast(settles) : undefined;

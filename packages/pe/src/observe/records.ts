@@ -86,11 +86,16 @@ export const roleAfter: ReadonlyMap<string, InstanceRole> = new Map([
 export const describesState = ({ operation, status }: OperationRecord): boolean =>
   status !== execution.cancelled && (operation === 'monitor' || operation === 'asyncmon' || roleAfter.has(operation));
 
+/** A simulated result belongs to no transition. */
+export const isSimulated = ({ transitionKey }: OperationRecord): boolean => transitionKey?.split(':')[1] === '-1';
+
 /** How many transitions after `b`'s was `a` requested? Undefined unless the same DC requested both. */
 export function transitionsBetween(a: OperationRecord, b: OperationRecord): number | undefined {
   const [, later, , dc] = a.transitionKey?.split(':') ?? [];
   const [, earlier, , otherDc] = b.transitionKey?.split(':') ?? [];
-  return dc !== undefined && dc === otherDc ? Number(later) - Number(earlier) : undefined;
+  return dc !== undefined && dc === otherDc && !isSimulated(a) && !isSimulated(b)
+    ? Number(later) - Number(earlier)
+    : undefined;
 }
 
 /** All runs of a recurring operation share a call id. If their times are equal too, the failure is assumed to be last. */

@@ -67,24 +67,30 @@ interface Evidence {
 }
 
 function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, evidence: Evidence): void {
-  const { options, subjects } = observer;
+  const { subjects } = observer;
   const connection = subjects.named(node.name);
   if (evidence.isCutOff) fail(connection, { reason: `an operation could not be sent to ${node.name}` });
+  const doubt =
+    evidence.doubt ?? (isUnseen(observer, node, link) ? 'it has not been seen since the cluster started' : undefined);
   // Reconnecting resolves a doubt about a detached node, so it alone is no reason for a reset.
-  const reason = evidence.fault ?? (link.state === 'detached' ? undefined : evidence.doubt);
-  if (node.kind === 'guest') {
-    const launcher = subjects.named(connection?.definition.launcherId);
-    node.needsRecovery = reason !== undefined && launcher?.definition.settings.isManaged === true;
-    const isAffected = evidence.doubt !== undefined || link.resetReason === undefined;
-    if (node.needsRecovery && reason !== undefined && isAffected) fail(launcher, { reason });
+  const reason = evidence.fault ?? (link.state === 'detached' ? undefined : doubt);
+  if (node.kind === 'remote') {
+    node.needsRecovery = reason !== undefined;
+    node.uncleanReason = reason ?? doubt;
     return;
   }
-  const isUnseen = node.status === undefined || (options.isLive && node.status.inCluster === undefined);
-  const fencesUnseen = options.isFencingEnabled && options.isStartupFencing && connection?.isRemoved === false;
-  const suspicion =
-    isUnseen && fencesUnseen && !node.isOnline ? 'it has not been seen since the cluster started' : undefined;
-  node.needsRecovery = reason !== undefined;
-  node.uncleanReason = reason ?? evidence.doubt ?? (wasFenced(node.status) ? undefined : suspicion);
+  const launcher = subjects.named(connection?.definition.launcherId);
+  if (reason === undefined || launcher?.definition.settings.isManaged !== true) return;
+  node.needsRecovery = true;
+  if (doubt !== undefined || link.resetReason === undefined) fail(launcher, { reason });
+}
+
+/** Whether `startup-fencing` applies to a remote node. */
+function isUnseen({ options, subjects }: Observer, { kind, name, status, isOnline }: Node, link: Link): boolean {
+  if (kind !== 'remote' || isOnline || !options.isFencingEnabled || !options.isStartupFencing) return false;
+  const isRetired = subjects.named(name)?.isRemoved !== false && link.state === 'detached';
+  if (isRetired || wasFenced(status)) return false;
+  return status === undefined || (options.isLive && status.inCluster === undefined);
 }
 
 /** Marks the copies of a resource as failed because of something that depends on it. */

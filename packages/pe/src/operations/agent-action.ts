@@ -4,9 +4,14 @@ import { containerHost } from '../configuration/bundles.ts';
 import { durationOf, wholeNumber } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
-import { findOperation, type OperationAttributes, type OperationName, resolveOperation } from './attributes.ts';
-import { type Parameters, passable } from './digests.ts';
-import { evaluate, parametersOn } from './parameters.ts';
+import {
+  findOperation,
+  type OperationAttributes,
+  type OperationName,
+  resolveOperation,
+} from '../configuration/operations.ts';
+import { type Parameters, passable } from '../configuration/digests.ts';
+import { evaluate, parametersOn } from '../configuration/parameters.ts';
 
 /** The observed state, and where each instance should run. */
 export interface Outlook {

@@ -3,7 +3,7 @@ import { operationDigest, type OperationRecord } from '@systole/cib';
 import { type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { isFailureRecord } from '../observe/records.ts';
 import { type Outlook, resourceParameters } from './agent-action.ts';
-import { changeSince } from './digests.ts';
+import { changeSince } from '../configuration/digests.ts';
 
 export interface ChangeContext extends Outlook {
   readonly mayBeMasked: boolean;

@@ -1,7 +1,7 @@
 /** Finds the fail counts and histories that no longer describe the resource. */
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { findOperation } from './attributes.ts';
+import { findOperation } from '../configuration/operations.ts';
 import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
 
 export interface Cleanup {

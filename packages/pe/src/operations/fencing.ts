@@ -4,8 +4,8 @@ import { secondsOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { type ChangeContext, definitionChange } from './changes.ts';
-import { defaultSecrets, isForFencer } from './digests.ts';
-import { parametersOn } from './parameters.ts';
+import { defaultSecrets, isForFencer } from '../configuration/digests.ts';
+import { parametersOn } from '../configuration/parameters.ts';
 
 const unfencingDevices = ({ primitives }: ClusterState): readonly PrimitiveInstance[] =>
   primitives.filter(

@@ -3,7 +3,7 @@ import type { OperationRecord } from '@systole/cib';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
-import { findOperation, type OperationName } from './attributes.ts';
+import { findOperation, type OperationName } from '../configuration/operations.ts';
 import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
 
 export interface MonitorChange extends OperationName {

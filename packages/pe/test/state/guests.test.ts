@@ -28,7 +28,7 @@ function decide(histories: string, settings: Settings, guest = withWeb, web = du
     ${guest === '' ? '' : `<node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>`}
     </status></cib>`);
   if (!imported.ok) throw new Error(imported.error.message);
-  return schedule(withClusterFacts(imported.value.cib), { now: noon, explains: true });
+  return schedule(withClusterFacts(imported.value.cib), { now: noon });
 }
 
 function actions(histories: string, settings: Settings = {}, guest = withWeb): readonly string[] {

@@ -18,6 +18,6 @@ test('a clone with clone-max=0 is reported as disabled', () => {
   expect(reportStatus(clusterState, { isComplete: true }).resources).toEqual([
     { rsc: 'web', role: 'Stopped', nodes: [], flags: ['disabled'], within: 'webs' },
   ]);
-  const [instance] = explain(schedule(clusterState.cib, { now: noon, explains: true }), 'webs')?.instances ?? [];
+  const [instance] = explain(schedule(clusterState.cib, { now: noon }), 'webs')?.instances ?? [];
   expect(instance?.sentence).toBe('web:0 will not run: webs is limited to 0 instances (clone-max)');
 });

@@ -83,7 +83,7 @@ describe('when a cluster cannot connect to remote nodes,', () => {
       <rsc_location id="l2" rsc="db"><rule id="l2r" score="-INFINITY"><expression id="l2e" attribute="#uname" operation="ne" value="r1"/></rule></rsc_location>`;
     const cib = cluster(remote + dummy('web') + dummy('db'), { constraints });
     expect(actionsOf(cib).filter((text) => /start/.test(text))).toEqual(['power_start_0 a', 'web_start_0 b']);
-    const decision = schedule(withClusterFacts(forbidding(cib)), { now: noon, explains: true });
+    const decision = schedule(withClusterFacts(forbidding(cib)), { now: noon });
     expect(decision.messages).toEqual([
       {
         level: 'error',

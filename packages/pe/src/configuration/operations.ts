@@ -1,8 +1,7 @@
 /** Resolves the attributes of an operation from its definition, related operations and `op_defaults`. */
 import { mergeSets, operationAttributes, optionValue, type OptionValue } from '@systole/cib';
-import type { Context } from '../configuration/context.ts';
-import type { ConfiguredOperation, PrimitiveDefinition } from '../configuration/definition.ts';
-import type { Node } from '../observe/cluster-state.ts';
+import type { Context, RuleNode } from './context.ts';
+import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
 import { mayHaveRule, parametersOn } from './parameters.ts';
 
 export interface OperationName {
@@ -40,7 +39,7 @@ export function resolveOperation(
   context: Context,
   definition: PrimitiveDefinition,
   operation: OperationName,
-  node: Node | undefined,
+  node: RuleNode | undefined,
 ): OperationAttributes {
   const configured = findOperation(definition, operation) ?? findOperation(definition, operation, true);
   const defaults = context.cib.configuration.operationDefaults;

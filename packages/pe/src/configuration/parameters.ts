@@ -1,21 +1,20 @@
 /** Evaluates a resource's parameters (instance attributes) for a node. */
 import { type AttributeSet, mergeSets } from '@systole/cib';
-import type { Context } from '../configuration/context.ts';
-import type { Definition } from '../configuration/definition.ts';
-import type { Node } from '../observe/cluster-state.ts';
+import type { Context, RuleNode } from './context.ts';
+import type { Definition } from './definition.ts';
 
 /** A resource's parameters by name. Without a node, rules on node attributes evaluate to false. */
 export const parametersOn = (
   context: Context,
   { definition }: { readonly definition: Definition },
-  node: Node | undefined,
+  node: RuleNode | undefined,
 ): ReadonlyMap<string, string> => evaluate(context, definition.parameterSets, node);
 
 /** Merges lists of sets. Earlier lists take precedence. */
 export function evaluate(
   { ruleContext }: Context,
   lists: readonly (readonly AttributeSet[])[],
-  node: Node | undefined,
+  node: RuleNode | undefined,
 ): Map<string, string> {
   const values = new Map<string, string>();
   for (const sets of lists) {

@@ -1,16 +1,15 @@
 /** Compares the digests in an operation's record with the parameters that the operation would have now. */
 import { compareVersionTexts, digestOf, digestWithout, operationDigest, type OperationRecord } from '@systole/cib';
-import type { Context } from '../configuration/context.ts';
-import type { PrimitiveDefinition } from '../configuration/definition.ts';
-import type { Node } from '../observe/cluster-state.ts';
-import { findOperation, resolveOperation } from './attributes.ts';
+import type { Context, RuleNode } from './context.ts';
+import type { PrimitiveDefinition } from './definition.ts';
+import { findOperation, resolveOperation } from './operations.ts';
 import { evaluate } from './parameters.ts';
 
 export type Parameters = Readonly<Record<string, string>>;
 
 export interface Comparison {
   readonly definition: PrimitiveDefinition;
-  readonly node: Node;
+  readonly node: RuleNode;
   /** The resource's parameters on the node. */
   readonly parameters: Parameters;
   /** The CIB comes from a report in which secrets may have been replaced. */
