@@ -37,7 +37,8 @@ interface Migration {
 
 const isDeparture = ({ operation }: OperationRecord): boolean => operation === 'migrate_to';
 
-const hasDeparture = ({ source }: History): boolean => source.operations.some(isDeparture);
+const hasDeparture = ({ source, observation }: History): boolean =>
+  observation.current.length > 0 && source.operations.some(isDeparture);
 
 /** The subject's histories, corrected for its migrations. */
 export function withMigrations(observer: Observer, subject: Subject): readonly History[] {

@@ -48,9 +48,11 @@ function covers({ source }: ConfiguredOperation, role: InstanceRole): boolean {
   return source.role === undefined ? role !== 'Promoted' && role !== 'Stopped' : source.role === role;
 }
 
-/** A failure record outlives the operation that it describes. */
-const isRunning = (record: OperationRecord): boolean =>
-  record.intervalMs > 0 && record.status !== execution.cancelled && !isFailureRecord(record);
+const isRunning = ({ intervalMs, status }: OperationRecord): boolean =>
+  intervalMs > 0 && status !== execution.cancelled;
+
+/** A failure record outlives its operation, so a cancellation based on it would be repeated in every transition. */
+const isCancellable = (record: OperationRecord): boolean => isRunning(record) && !isFailureRecord(record);
 
 /** A node cancels a resource's recurring operations when it changes its role. Their records may remain. */
 function runningRecords({ current }: Observation): readonly OperationRecord[] {
@@ -91,11 +93,14 @@ function changeOn(
 ): MonitorChange | undefined {
   const { name, intervalMs } = operation;
   const observation = historyOn(instance, node)?.observation;
-  const record =
-    observation &&
-    runningRecords(observation).findLast((one) => one.operation === name && one.intervalMs === intervalMs);
+  const records =
+    observation && runningRecords(observation).filter((one) => one.operation === name && one.intervalMs === intervalMs);
+  // A monitor that has failed from its first run has no other record.
+  const record = records?.findLast(isCancellable) ?? records?.at(-1);
   if (!covers(operation, role))
-    return record !== undefined && (operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
+    return record !== undefined &&
+      isCancellable(record) &&
+      (operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
       ? { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' }
       : undefined;
   const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });
@@ -118,7 +123,7 @@ function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance)
   const found: MonitorChange[] = [];
   for (const { node, observation } of instance.histories)
     for (const record of observation.current) {
-      if (!isRunning(record) || node.isShutdown) continue;
+      if (!isCancellable(record) || node.isShutdown) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');

@@ -1,0 +1,47 @@
+/** Histories in which the record of a failure is the only evidence, or is outdated. */
+import { expect, test } from 'vitest';
+import { execute, next, running } from '../support/running.ts';
+
+const web = 'primitive web ocf:test:web';
+
+test('a monitor that has failed from its first run is not started again in every transition', () => {
+  const cluster = running(`${web} op monitor interval=10s on-fail=ignore`);
+  cluster.editRecords('n1', 'web', ({ intervalMs }) =>
+    intervalMs > 0 ? { id: 'web_last_failure_0', exitCode: 1 } : {},
+  );
+  expect(next(cluster).actions).toEqual([]);
+});
+
+test('an expired failed start invalidates the probe that preceded it', () => {
+  const cluster = running(`${web} meta failure-timeout=1min`).editRecords('n2', 'web', () => ({ id: 'web_monitor_0' }));
+  cluster.inject({ results: ['web_start_0@n2=1'] }).now += 3_600_000;
+  expect(next(cluster).actions).toContain('monitor web n2');
+});
+
+test('the fail count of an on-fail=block operation expires only after the operation has succeeded again', () => {
+  const cluster = running(`${web} meta failure-timeout=1min op monitor interval=10s on-fail=block`);
+  cluster.inject({ results: ['web_monitor_10000@n1=1'] }).now += 3_600_000;
+  expect(next(cluster).actions).toEqual([]);
+  cluster.inject({ results: ['web_monitor_10000@n1=0'] });
+  expect(next(cluster).actions).toContain('clear_failcount web n1');
+});
+
+test('a migration that was resumed in a later transition is complete, even if its record is still open', () => {
+  const cluster = running(`${web} meta allow-migrate=true`).configure('location moved web inf: n2');
+  execute(cluster, 'migrate_to web n1', 'migrate_from web n2', 'stop web n1');
+  for (const node of ['n1', 'n2'])
+    cluster.editNode(node, ({ history }) => ({
+      history: history.map((one) => ({
+        ...one,
+        operations: one.operations.map(({ isClosed: _isClosed, ...record }) => ({
+          ...record,
+          transitionKey: `1:${record.operation === 'migrate_to' ? 3 : 5}:${record.exitCode}:dc`,
+        })),
+      })),
+    }));
+  expect(next(cluster).changes).toEqual([]);
+});
+
+test('a parameter that no agent can receive does not restart the resource', () => {
+  expect(next(running(`${web} params 1=first`)).actions).toEqual([]);
+});
