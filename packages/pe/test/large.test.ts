@@ -89,7 +89,7 @@ test('thousands of resources are all started, spread over the nodes', () => {
   );
   if (!imported.ok) throw new Error(imported.error.message);
   const { placement } = schedule(imported.value.cib, { now: noon });
-  const perNode = Map.groupBy(placement.places, ({ node }) => node?.name);
+  const perNode = Map.groupBy(placement.places, (place) => place?.node?.name);
   expect([...perNode].map(([name, places]) => [name, places.length])).toEqual([
     ['n0', count / 2],
     ['n1', count / 2],

@@ -3,7 +3,7 @@ import { evaluateRule, type Location, parseScore, type Role, type Rule, type Sco
 import { fail, ok } from '@systole/kernel';
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { ClusterState, Instance, Node } from '../observe/cluster-state.ts';
-import { parametersOn } from '../operations/parameters.ts';
+import { parametersOn } from '../configuration/parameters.ts';
 import { type References, type Resolved, setOf } from './references.ts';
 import type { LocationRelation } from './relations.ts';
 
@@ -13,11 +13,17 @@ export const activeElsewhereAttribute = '#active-elsewhere';
 interface Target {
   readonly resource: Instance;
   readonly role: Role | undefined;
+  /** The score of its resource set, which overrides the constraint's. */
+  readonly score?: Score | undefined;
   /** What `%0` to `%9` stand for, if a pattern selected the resource. */
   readonly submatches?: readonly (string | undefined)[];
 }
 
-export function readLocation(constraint: Location, references: References, state: ClusterState): Resolved<LocationRelation> {
+export function readLocation(
+  constraint: Location,
+  references: References,
+  state: ClusterState,
+): Resolved<LocationRelation> {
   const targets = targetsOf(constraint, references, state);
   if (!targets.ok) return targets;
   const relations: LocationRelation[] = [];
@@ -28,8 +34,8 @@ export function readLocation(constraint: Location, references: References, state
   };
   const node = state.nodeByName.get(constraint.node ?? '');
   if (node !== undefined) {
-    const scores = [{ node, score: constraint.score ?? 0 }];
-    for (const { resource, role } of targets.value) add(constraintId, resource, role, scores);
+    for (const { resource, role, score = constraint.score ?? 0 } of targets.value)
+      add(constraintId, resource, role, [{ node, score }]);
   }
   for (const given of constraint.rules) {
     const rule = given.idRef === undefined ? given : state.ruleContext.references.rule(given.idRef);
@@ -45,7 +51,11 @@ function targetsOf(constraint: Location, references: References, state: ClusterS
   if (pattern !== undefined) return matching(pattern, role, state.roots);
   const sets = references.resolve(constraint.sets ?? [setOf(constraint.resource ?? '')]);
   if (!sets.ok) return sets;
-  return ok(sets.value.flatMap((set) => set.members.map((resource) => ({ resource, role: set.role ?? role }))));
+  return ok(
+    sets.value.flatMap((set) =>
+      set.members.map((resource) => ({ resource, role: set.role ?? role, score: set.score })),
+    ),
+  );
 }
 
 function matching(pattern: string, role: Role | undefined, resources: readonly Instance[]): Resolved<Target> {

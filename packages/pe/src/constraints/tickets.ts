@@ -5,7 +5,11 @@ import type { ClusterState, Message } from '../observe/cluster-state.ts';
 import { type References, type Resolved, roleFilter, setOf } from './references.ts';
 import type { TicketRelation } from './relations.ts';
 
-export function readTicket(constraint: TicketDependency, references: References, state: ClusterState): Resolved<TicketRelation> {
+export function readTicket(
+  constraint: TicketDependency,
+  references: References,
+  state: ClusterState,
+): Resolved<TicketRelation> {
   const sets = references.resolve(constraint.sets ?? [setOf(constraint.resource ?? '')]);
   if (!sets.ok) return sets;
   const { id, ticket } = constraint;

@@ -23,7 +23,9 @@ export function contributionText(source: Source, node?: Node): string {
       return `not enough free capacity ${there} (${formatLacking(source.lacking)})`;
     case 'colocation': {
       const name = source.constraint.startsWith('#') ? 'implicit colocation' : `colocation ${source.constraint}`;
-      return source.direction === 'dependent' ? `${name} with ${source.other.id}` : `${name}: ${source.other.id} is colocated with it`;
+      return source.direction === 'dependent'
+        ? `${name} with ${source.other.id}`
+        : `${name}: ${source.other.id} is colocated with it`;
     }
     case 'node':
       return "the score in the node's definition";

@@ -49,7 +49,8 @@ function verdictOn({ clusterState, placement }: Decision, place: Place, node: No
   const { instance, scores, node: chosen } = place;
   const score = formatScore(scores.on(node));
   if (node === chosen) return `chosen, with score ${score}`;
-  if (placement.nodes[node.index]?.isAvailable !== true) return `not possible: ${node.name} ${whyUnavailable(node, placement.ticketFencing.has(node))}`;
+  if (placement.nodes[node.index]?.isAvailable !== true)
+    return `not possible: ${node.name} ${whyUnavailable(node, placement.ticketFencing.has(node))}`;
   if (!placement.isAllowed(instance, node))
     return `not allowed there${clusterState.options.isSymmetric ? '' : ': symmetric-cluster is false, and no constraint allows it'}`;
   const worst = scores.on(node) < 0 ? worstOn(place, node) : undefined;
@@ -67,7 +68,8 @@ function whyUnavailable(node: Node, hasLostTicket: boolean): string {
   if (node.isPending) return 'has not finished joining';
   if (!node.isOnline) return 'is offline';
   if (node.isShutdown) return 'is shutting down';
-  if (node.isStandby) return `is in standby${node.isStandbyByFailure ? ' because an operation with on-fail=standby failed' : ''}`;
+  if (node.isStandby)
+    return `is in standby${node.isStandbyByFailure ? ' because an operation with on-fail=standby failed' : ''}`;
   return node.isMaintenance ? 'is in maintenance' : 'will be disconnected, because its connection cannot run';
 }
 
@@ -90,7 +92,8 @@ const tieBreakers = {
 
 function whyThere(decision: Decision, place: Place, chosen: Node, available: readonly Node[]): string {
   const { instance, scores } = place;
-  if (!instance.isManaged || decision.placement.frozen.has(instance)) return ': it is unmanaged, so it stays on its current node';
+  if (!instance.isManaged || decision.placement.frozen.has(instance))
+    return ': it is unmanaged, so it stays on its current node';
   const rivals = available.filter((node) => node !== chosen && scores.on(node) >= 0);
   if (rivals.length === 0) {
     const partner = partnerOf(decision, place);
@@ -99,7 +102,8 @@ function whyThere(decision: Decision, place: Place, chosen: Node, available: rea
   const score = formatScore(scores.on(chosen));
   const next = Math.max(...rivals.map((node) => scores.on(node)));
   if (next < scores.on(chosen)) return `: its score there, ${score}, is the highest (next: ${formatScore(next)})`;
-  if (next > scores.on(chosen)) return ` with score ${score}: it is already there, and the better nodes go to other instances`;
+  if (next > scores.on(chosen))
+    return ` with score ${score}: it is already there, and the better nodes go to other instances`;
   const tie = instance.activeNodes.includes(chosen)
     ? 'it is already there and has no reason to move'
     : `ties go to ${tieBreakers[decision.clusterState.options.placementStrategy]}`;
@@ -123,8 +127,11 @@ function whyNowhere(decision: Decision, place: Place, available: readonly Node[]
   if (available.length === 0) return 'no node is available';
   const allowed = available.filter((node) => placement.isAllowed(instance, node));
   if (allowed.length === 0)
-    return instance.replica?.child === instance ? 'its container is not available' : 'with symmetric-cluster=false it needs a location constraint for an available node';
-  if (allowed.some((node) => scores.on(node) >= 0)) return 'the cluster does not start a resource that is unmanaged or blocked';
+    return instance.replica?.child === instance
+      ? 'its container is not available'
+      : 'with symmetric-cluster=false it needs a location constraint for an available node';
+  if (allowed.some((node) => scores.on(node) >= 0))
+    return 'the cluster does not start a resource that is unmanaged or blocked';
   const reasons = allowed.slice(0, listedNodesMax).flatMap((node) => {
     const worst = worstOn(place, node);
     return worst === undefined ? [] : `${node.name} (${contributionText(worst.source, node)})`;
@@ -146,7 +153,15 @@ function settingThatStops({ clusterState, placement }: Decision, { instance }: P
 
 /** A failure or a missing ticket that rules out every node is reported once. */
 function banEverywhere({ scores }: Place, nodes: readonly Node[]): string | undefined {
-  const [first = [], ...others] = nodes.map((node) => scores.contributionsOn(node).filter(({ score }) => score <= -INFINITY).map(({ source }) => source));
-  const common = first.find((source) => ['status', 'ticket', 'targetRole'].includes(source.type) && others.every((sources) => sources.includes(source)));
+  const [first = [], ...others] = nodes.map((node) =>
+    scores
+      .contributionsOn(node)
+      .filter(({ score }) => score <= -INFINITY)
+      .map(({ source }) => source),
+  );
+  const common = first.find(
+    (source) =>
+      ['status', 'ticket', 'targetRole'].includes(source.type) && others.every((sources) => sources.includes(source)),
+  );
   return common && contributionText(common);
 }

@@ -1,6 +1,6 @@
 /** Explains what a decision means for one resource. It only reads what the stages have recorded. */
 import { type Instance, primitivesOf } from '../observe/cluster-state.ts';
-import { type Change, summarize } from '../plan/summarize.ts';
+import { type Change, summarize } from './summarize.ts';
 import type { Decision } from '../schedule.ts';
 import { type ActionExplanation, explainActions } from './explain-actions.ts';
 import { explainNode, type NodeExplanation, placementSentence } from './explain-placement.ts';

@@ -1,5 +1,5 @@
 /** The choices made so far, and what they leave for the remaining resources. This is the stage's only mutable state. */
-import type { Score } from '@systole/cib';
+import { INFINITY, type Score } from '@systole/cib';
 import type { ClusterState, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import type { Place } from './placement.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -17,6 +17,8 @@ export class Board {
   readonly places: (Place | undefined)[];
   readonly slots: readonly Slot[];
   readonly promotionScores = new Map<Instance, Score>();
+  /** The resources whose turn has come. Those without a place are waiting for their primaries. */
+  readonly called = new Set<Instance>();
   readonly #loss: TicketLoss;
   #available: readonly Node[] | undefined;
 
@@ -42,6 +44,11 @@ export class Board {
   /** The available nodes without a negative score. */
   candidates(scores: ScoreSheet): readonly Node[] {
     return this.available.filter((node) => scores.on(node) >= 0);
+  }
+
+  /** The available nodes that are candidates, or that further scores could turn into candidates. */
+  unbanned(scores: ScoreSheet): readonly Node[] {
+    return this.available.filter((node) => scores.on(node) > -INFINITY);
   }
 
   hasCandidate(scores: ScoreSheet): boolean {

@@ -3,7 +3,7 @@ import { INFINITY } from '@systole/cib';
 import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Context } from './context.ts';
-import { isForPromotion, leadOf } from './links.ts';
+import { affectsNodes, leadOf } from './links.ts';
 import type { ScoreSheet, Shortage } from './score-sheet.ts';
 
 type Amounts = ReadonlyMap<string, number>;
@@ -14,7 +14,12 @@ export interface Fit {
   readonly roomiest?: Node | undefined;
 }
 
-export function fitCapacity(context: Context, instance: PrimitiveInstance, scores: ScoreSheet, collective: Instance | undefined): Fit {
+export function fitCapacity(
+  context: Context,
+  instance: PrimitiveInstance,
+  scores: ScoreSheet,
+  collective: Instance | undefined,
+): Fit {
   const { state, board } = context;
   if (state.options.placementStrategy === 'default') return { scores };
   const candidates = board.candidates(scores);
@@ -24,7 +29,10 @@ export function fitCapacity(context: Context, instance: PrimitiveInstance, score
       const found = shortages(needed, board.slot(node).free);
       if (found.length > 0) lacking.set(node, found);
     }
-    return scores.banning((node) => ({ type: 'utilization', lacking: lacking.get(node) ?? [] }), (node) => lacking.has(node));
+    return scores.banning(
+      (node) => ({ type: 'utilization', lacking: lacking.get(node) ?? [] }),
+      (node) => lacking.has(node),
+    );
   };
   if (candidates.length <= 1) return { scores: requiring(instance.utilization) };
   const together = requiring(jointNeeds(context, instance, collective));
@@ -49,12 +57,12 @@ function jointNeeds({ links, board }: Context, instance: PrimitiveInstance, coll
   for (const companion of companions) {
     const oneCopy = companion === collective ? [] : oneCopyOf(companion);
     if (oneCopy.some((part) => board.placeOf(part) !== undefined)) continue;
-    for (const { utilization } of oneCopy) for (const [name, amount] of utilization) total.set(name, (total.get(name) ?? 0) + amount);
+    for (const { utilization } of oneCopy)
+      for (const [name, amount] of utilization) total.set(name, (total.get(name) ?? 0) + amount);
     for (const link of [...links.fromDependents(companion), ...links.toPrimaries(companion)]) {
-      if (link.score < INFINITY || isForPromotion(link)) continue;
+      if (link.score < INFINITY || !affectsNodes(link)) continue;
       companions.add(leadOf(link.primary));
-      // A clone can do without this node, so no room is reserved for it.
-      if (link.dependent.kind !== 'clone') companions.add(leadOf(link.dependent));
+      companions.add(leadOf(link.dependent));
     }
   }
   return total;

@@ -1,52 +1,84 @@
 /** The second half of colocation: a primary chooses a node that also suits the resources that will follow it. */
-import { INFINITY, type Score } from '@systole/cib';
+import { addScores, INFINITY, type Score } from '@systole/cib';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { leadOf, type Link } from './links.ts';
-import { siteOf } from './primaries.ts';
+import { followerOf, affectsNodes, type Link } from './links.ts';
+import { followPrimaries, primaryCopies, siteOf } from './primaries.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
-/** A dependent counts once for each path that leads to it. The limit keeps a lattice of constraints from exploding. */
-const pathsMax = 8;
 /** How many links in a row, other than "must run with", can carry a preference. This keeps long chains linear. */
 const looseLinksMax = 16;
+/** With how many different weights one dependent can count. This keeps a lattice of advisory links polynomial. */
+const weightsMax = 8;
 
-interface Visit {
-  readonly link: Link;
-  /** The number of links between the primary and this one. */
-  readonly depth: number;
+/** A resource on the path from the primary to the dependent that is being heard. */
+interface Step {
+  readonly resource: Instance;
+  /** The links from its dependents that have not been followed yet, last first. */
+  readonly open: Link[];
+  /** The product of the scores on the path, each as a fraction of INFINITY. */
+  readonly weight: number;
   readonly looseLinks: number;
+  /** By node: its own wish, plus the granted wishes of everything behind it. */
+  readonly granted: Score[];
 }
 
 /**
  * Adds the preferences of the dependents behind `links`, and of theirs in turn. A primary never gives up running for
  * the sake of a dependent: one that would leave it no node is disregarded, along with everything behind it.
+ *
+ * A dependent counts once for each path that leads to it. Further paths reuse the sum that the first one found.
  */
-export function considerDependents(context: Context, primary: Instance, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
+export function considerDependents(
+  context: Context,
+  primary: Instance,
+  given: ScoreSheet,
+  links: readonly Link[],
+): ScoreSheet {
   if (links.length === 0) return given;
   let scores = given;
-  const path: Instance[] = [];
-  const visited = new Map<Instance, { count: number; depth: number }>();
-  const waiting = links.map((link): Visit => ({ link, depth: 0, looseLinks: 0 })).reverse();
-  for (let visit = waiting.pop(); visit !== undefined; visit = waiting.pop()) {
-    const { link, depth } = visit;
-    const dependent = leadOf(link.dependent);
-    const { count = 0, depth: lastDepth = depth } = visited.get(dependent) ?? {};
-    const isCycle = dependent === primary || (lastDepth < depth && path[lastDepth] === dependent);
-    if (isCycle || count >= pathsMax || !hasInfluence(link, depth === 0 ? primary : link.primary)) continue;
-    visited.set(dependent, { count: count + 1, depth });
-    path[depth] = dependent;
-
-    const source = { type: 'colocation', constraint: link.id, other: link.dependent, direction: 'primary' } as const;
-    const next = scores.plus(source, wishOf(context, link, scores));
+  const path: Step[] = [{ resource: primary, open: links.toReversed(), weight: 1, looseLinks: 0, granted: [] }];
+  const onPath = new Set([primary]);
+  const heard = new Map<Instance, readonly Step[]>();
+  for (let step = path.at(-1); step !== undefined; step = path.at(-1)) {
+    const link = step.open.pop();
+    if (link === undefined) {
+      path.pop();
+      onPath.delete(step.resource);
+      heard.set(step.resource, [...(heard.get(step.resource) ?? []), step]);
+      addInto(path.at(-1)?.granted ?? [], step.granted);
+      continue;
+    }
+    const resource = followerOf(link);
+    const earlier = heard.get(resource) ?? [];
+    if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
+    const weight = (step.weight * link.score) / INFINITY;
+    const repeated = earlier.find((one) => one.weight === weight);
+    const wish = repeated?.granted ?? wishOf(context, link, weight);
+    const next = withWish(scores, link, wish);
     if (!context.board.hasCandidate(next)) continue;
     scores = next;
-    const looseLinks = visit.looseLinks + Number(link.score < INFINITY);
-    if (looseLinks >= looseLinksMax) continue;
-    for (const further of context.links.fromDependents(dependent).toReversed()) waiting.push({ link: further, depth: depth + 1, looseLinks });
+    const looseLinks = step.looseLinks + Number(link.score < INFINITY);
+    const further = repeated === undefined && looseLinks < looseLinksMax ? context.links.fromDependents(resource) : [];
+    if (further.length === 0) {
+      addInto(step.granted, wish);
+    } else {
+      path.push({ resource, open: further.toReversed(), weight, looseLinks, granted: [...wish] });
+      onPath.add(resource);
+    }
   }
   return scores;
 }
+
+function addInto(totals: Score[], scores: readonly Score[]): void {
+  for (let at = 0; at < totals.length; at++) totals[at] = addScores(totals[at] ?? 0, scores[at] ?? 0);
+}
+
+const withWish = (scores: ScoreSheet, { id, dependent }: Link, wish: readonly Score[]): ScoreSheet =>
+  scores.plus(
+    { type: 'colocation', constraint: id, other: dependent, direction: 'primary' },
+    (node) => wish[node.index] ?? 0,
+  );
 
 function hasInfluence(link: Link, primary: Instance): boolean {
   if (primary.activeNodes.length === 0) return true;
@@ -56,19 +88,32 @@ function hasInfluence(link: Link, primary: Instance): boolean {
   return link.hasInfluence && !(isReplicaConnection && !primary.isFailed);
 }
 
-/** The dependent's scores, weighted by the link's. A dependent cannot open a node that the primary has ruled out. */
-function wishOf({ state, board, ownScores }: Context, link: Link, current: ScoreSheet): (node: Node) => Score {
-  const dependent = leadOf(link.dependent);
-  const theirs = board.placeOf(dependent)?.scores ?? ownScores(dependent);
+/** A dependent that is waiting for several primaries draws the later ones to where the earlier ones have gone. */
+function scoresSoFar({ board, links, ownScores }: Context, through: Link): ScoreSheet {
+  const dependent = followerOf(through);
+  const known = board.placeOf(dependent)?.scores;
+  if (known !== undefined || dependent.kind !== 'primitive' || !board.called.has(dependent))
+    return known ?? ownScores(dependent);
+  const primaries = links.toPrimaries(dependent).filter(affectsNodes);
+  const open = primaries.findIndex((link) => link === through || primaryCopies(board, link) === undefined);
+  return followPrimaries(board, ownScores(dependent), primaries.slice(0, Math.max(0, open)));
+}
+
+/** The dependent's scores, weighted by the links that lead to it. */
+function wishOf(context: Context, link: Link, weight: number): readonly Score[] {
+  const { state, board } = context;
+  const theirs = scoresSoFar(context, link);
   const theirScore = bestBySite(link, theirs, board.available);
   // A node that an anti-colocated dependent dislikes is no reason to move, unless that frees its only node.
-  const makesRoom = link.score < 0 && board.candidates(theirs).length === 1 && link.primary.stickiness < -link.score;
-  const wishes = state.nodes.map((node) => {
-    if (current.on(node) < 0 || !board.slot(node).isAvailable) return 0;
+  const makesRoom =
+    weight < 0 &&
+    state.nodes.filter((node) => theirs.on(node) >= 0).length === 1 &&
+    link.primary.stickiness < -weight * INFINITY;
+  return state.nodes.map((node) => {
+    if (!board.slot(node).isAvailable) return 0;
     const score = theirScore(node);
-    return link.score < 0 && score < 0 && !makesRoom ? 0 : weighted(score, link.score);
+    return weight < 0 && score < 0 && !makesRoom ? 0 : weighted(score, weight);
   });
-  return (node) => wishes[node.index] ?? 0;
 }
 
 function bestBySite(link: Link, scores: ScoreSheet, nodes: readonly Node[]): (node: Node) => Score {
@@ -77,9 +122,9 @@ function bestBySite(link: Link, scores: ScoreSheet, nodes: readonly Node[]): (no
   return (node) => Math.max(-INFINITY, ...(sites.get(siteOf(link, node)) ?? []).map((peer) => scores.on(peer)));
 }
 
-/** However weak the link, a preference still breaks a tie. */
-function weighted(score: Score, weight: Score): Score {
-  if (score === 0 || weight >= INFINITY) return score;
-  const exact = (score * weight) / INFINITY;
-  return Math.sign(exact) * Math.max(1, Math.round(Math.abs(exact)));
+/** However weak the link, it still breaks a tie, in its own direction. */
+export function weighted(score: Score, weight: number): Score {
+  if (score === 0) return 0;
+  const exact = score * weight;
+  return Math.sign(exact) * Math.round(Math.abs(exact)) || Math.sign(weight);
 }

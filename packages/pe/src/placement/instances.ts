@@ -1,10 +1,20 @@
 /** Distributes the instances of a clone, or the containers of a bundle, over the nodes. */
-import { INFINITY } from '@systole/cib';
-import { type BundleInstance, type CloneInstance, type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+
+import {
+  type BundleInstance,
+  type CloneInstance,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
 import type { Fit } from './capacity.ts';
 import type { Context } from './context.ts';
+import { considerDependents } from './dependents.ts';
+import { affectsNodes, pairsInstances } from './links.ts';
+import { followPrimaries } from './primaries.ts';
 import { assess, chooseNode, type Membership, placePrimitive } from './primitive.ts';
-import { agentScore } from './promotion-score.ts';
+import { promotionPreference } from './promotion-score.ts';
 import { descending } from './ranking.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
@@ -17,7 +27,11 @@ interface Applicant {
 }
 
 /** Running instances are seated first, where they are if possible. The others share the seats that remain. */
-export function placeInstances(context: Context, collective: CloneInstance | BundleInstance, instances: readonly Instance[]): void {
+export function placeInstances(
+  context: Context,
+  collective: CloneInstance | BundleInstance,
+  instances: readonly Instance[],
+): void {
   const seating = new Seating(context, collective);
   const applicants = instances.flatMap((instance): readonly Applicant[] => {
     const [lead, ...followers] = primitivesOf(instance);
@@ -37,14 +51,26 @@ class Seating {
   readonly #nodeMax: number;
   /** How many instances a node may keep before the others have had their turn. */
   readonly #evenShare: number;
+  /** Where the score of the whole is negative. An instance's stickiness does not make up for that. */
+  readonly #closed: readonly Node[];
+  /** The scores of the clone or bundle as a whole. */
+  readonly #shared: ScoreSheet;
   readonly #taken: number[];
   #left: number;
 
   constructor(context: Context, collective: CloneInstance | BundleInstance) {
     const { state, board, links, ownScores } = context;
-    const usable = board.candidates(ownScores(collective)).length;
+    const own = ownScores(collective);
+    const usable = board.candidates(own).length;
+    const disliked = board.unbanned(own).filter((node) => own.on(node) < 0);
     this.#context = context;
-    this.#membership = { collective, toPrimaries: links.toPrimaries(collective), fromDependents: links.fromDependents(collective) };
+    // An interleaved clone mirrors the clone that it must run with, whose choice has already considered the dependents.
+    const isMirror = links.toPrimaries(collective).some(pairsInstances);
+    const fromDependents = isMirror ? [] : links.fromDependents(collective);
+    const shared = considerDependents(context, collective, own, fromDependents);
+    this.#shared = followPrimaries(board, shared, links.toPrimaries(collective).filter(affectsNodes));
+    this.#closed = disliked.filter((node) => collective.kind === 'bundle' || shared.on(node) < 0);
+    this.#membership = { collective, toPrimaries: links.toPrimaries(collective), fromDependents };
     this.#nodeMax = collective.nodeMax;
     this.#evenShare = Math.max(1, Math.floor(collective.max / Math.max(1, usable)));
     this.#taken = state.nodes.map(() => 0);
@@ -56,10 +82,20 @@ class Seating {
     const { board, ownScores } = this.#context;
     const { instance, lead, home } = applicant;
     if (home === undefined) return [0];
+    // Where the whole clone is banned, the instance simply stops. A spare one can start elsewhere without waiting for that.
+    if (ownScores(this.#membership.collective).on(home) < 0 && ownScores(lead).on(home) < 0) return [-1];
     const canStay = board.slot(home).isAvailable && ownScores(lead).on(home) >= 0;
-    const promotion = instance.isPromotable ? Math.max(0, agentScore(board, instance, home) ?? 0) : 0;
-    const score = canStay ? this.#assess(applicant).scores.on(home) : -INFINITY;
-    return [1, -instance.activeNodes.length, Number(canStay), promotion, Number(!instance.isFailed), score];
+    const promotion = instance.isPromotable
+      ? Math.max(0, ...board.available.map((node) => promotionPreference(board, instance, node)))
+      : 0;
+    return [
+      1,
+      -instance.activeNodes.length,
+      Number(canStay),
+      promotion,
+      Number(!instance.isFailed),
+      this.#shared.on(home),
+    ];
   }
 
   /** An instance leaves only if all remaining instances fit on better nodes. Otherwise another would take its seat. */
@@ -73,7 +109,7 @@ class Seating {
     }
     if (!board.slot(home).isAvailable || this.#takenOn(home) >= this.#evenShare) return false;
     const ceded = new Set<Node>();
-    for (let betterSeats = 0; betterSeats < this.#left; ) {
+    for (let betterSeats = 0; betterSeats < this.#left;) {
       const { scores } = this.#assess(applicant, ceded);
       const better = board.candidates(scores).filter((node) => scores.on(node) > scores.on(home));
       for (const node of better) betterSeats += this.#nodeMax - this.#takenOn(node);
@@ -95,8 +131,14 @@ class Seating {
 
   #assess({ lead }: Applicant, ceded?: ReadonlySet<Node>): Fit {
     const { state, ownScores } = this.#context;
-    const isFull = state.nodes.map((node) => this.#left <= 0 || this.#takenOn(node) >= this.#nodeMax || ceded?.has(node));
-    const own = ownScores(lead).banning({ type: 'limit' }, (node) => isFull[node.index] === true);
+    const isFull = state.nodes.map(
+      (node) => this.#left <= 0 || this.#takenOn(node) >= this.#nodeMax || ceded?.has(node),
+    );
+
+    const reason = `${this.#membership.collective.id} has a negative score there`;
+    const own = ownScores(lead)
+      .banning({ type: 'status', reason }, (node) => this.#closed.includes(node))
+      .banning({ type: 'limit' }, (node) => isFull[node.index] === true);
     return assess(this.#context, lead, own, this.#membership);
   }
 

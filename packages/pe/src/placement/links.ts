@@ -2,22 +2,65 @@
 import { INFINITY, type Score } from '@systole/cib';
 import { adjacentPairs } from '../constraints/references.ts';
 import type { ColocationRelation } from '../constraints/relations.ts';
-import { type ClusterState, type GroupInstance, type Instance, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import {
+  type ClusterState,
+  type GroupInstance,
+  type Instance,
+  type PrimitiveInstance,
+} from '../observe/cluster-state.ts';
 import { enclosingNode } from './preferences.ts';
 
 export type Link = ColocationRelation;
 
 export const isMandatory = ({ score }: Link): boolean => Math.abs(score) >= INFINITY;
 
-/** The link decides which instance of the dependent is promoted, rather than where its instances run. */
-export const isForPromotion = ({ dependent, dependentRole }: Link): boolean =>
-  dependentRole === 'Promoted' && rolesHolder(dependent).isPromotable;
+const constrainsRole = ({ dependent, dependentRole }: Link): boolean =>
+  dependentRole !== undefined && rolesHolder(dependent).isPromotable;
+
+/**
+ * Whether the link has a say in where the dependent's instances run. A requirement of the promoted role, or one that
+ * names a single resource, must not confine all instances to the same node.
+ */
+export function affectsNodes(link: Link): boolean {
+  if (!constrainsRole(link)) return true;
+  if (!isReplicated(link.primary)) return false;
+  if (!isMandatory(link) || pairsInstances(link)) return true;
+  return link.dependentRole === 'Unpromoted' && (link.score > 0 || link.primaryRole !== undefined);
+}
+
+/** Whether the link has a say in which instance is promoted. It has none if every instance must satisfy it anyway. */
+export const affectsPromotion = (link: Link): boolean =>
+  constrainsRole(link) && (pairsInstances(link) || !isMandatory(link) || !affectsNodes(link));
+
+/** Each instance of the dependent needs an instance of the primary as its partner, in whatever role. */
+export const pairsInstances = ({ dependent, primary, primaryRole, score }: Link): boolean =>
+  score >= INFINITY &&
+  primaryRole === undefined &&
+  (primary.kind === 'bundle' ||
+    (primary.kind === 'clone' &&
+      dependent.kind === 'clone' &&
+      dependent.isInterleaved &&
+      dependent.nodeMax === primary.nodeMax));
+
+export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
 
 /** In a bundle, roles belong to the bundled primitive. */
-export const rolesHolder = (instance: Instance): Instance => (instance.kind === 'bundle' ? (instance.child ?? instance) : instance);
+export const rolesHolder = (instance: Instance): Instance =>
+  instance.kind === 'bundle' ? (instance.child ?? instance) : instance;
 
 /** The member that chooses a group's node; any other resource chooses for itself. */
-export const leadOf = (instance: Instance): Instance => (instance.kind === 'group' ? (instance.children[0] ?? instance) : instance);
+export const leadOf = (instance: Instance): Instance =>
+  instance.kind === 'group' ? (instance.children[0] ?? instance) : instance;
+
+/** A group's dependents extend its chain of members. */
+export const tailOf = (instance: Instance): Instance =>
+  instance.kind === 'group' && instance.isColocated ? (instance.children.at(-1) ?? instance) : leadOf(instance);
+
+/** Who chooses a node on behalf of the link's dependent. A link from a member to another resource moves its whole group. */
+export function followerOf({ dependent, primary }: Link): Instance {
+  const { parent } = dependent;
+  return leadOf(parent?.kind === 'group' && parent.isColocated && parent !== primary.parent ? parent : dependent);
+}
 
 const none: readonly Link[] = [];
 
@@ -29,7 +72,7 @@ export class Links {
   constructor(state: ClusterState, configured: readonly Link[]) {
     for (const link of [...configured, ...state.instances.flatMap(impliedBy)]) {
       for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
-      append(this.#fromDependents, leadOf(link.primary), link);
+      append(this.#fromDependents, tailOf(link.primary), link);
     }
     for (const list of this.#toPrimaries.values()) if (list.length > 1) list.sort(byPrecedence('primary'));
     for (const list of this.#fromDependents.values()) if (list.length > 1) list.sort(byPrecedence('dependent'));
@@ -54,9 +97,11 @@ function append(index: Map<Instance, Link[]>, key: Instance, link: Link): void {
 /** Members obey a group's link by following their predecessor, unless that is unmanaged and so obeys nothing. */
 function boundBy(link: Link): readonly Instance[] {
   const { dependent } = link;
-  if (dependent.kind !== 'group') return [dependent];
+  if (dependent.kind !== 'group') return followerOf(link) === dependent ? [dependent] : [followerOf(link), dependent];
   const { children, isColocated } = dependent;
-  return children.filter((_, index) => index === 0 || !isColocated || (isMandatory(link) && children[index - 1]?.isManaged === false));
+  return children.filter(
+    (_, index) => index === 0 || !isColocated || (isMandatory(link) && children[index - 1]?.isManaged === false),
+  );
 }
 
 /** A replica's connection can reach its container from any member, but it is best kept on the container's host. */
@@ -72,9 +117,17 @@ function impliedBy(instance: Instance): readonly Link[] {
 }
 
 const memberChain = ({ children }: GroupInstance): readonly Link[] =>
-  adjacentPairs(children).map(([earlier, later]) => implied('#group-members', later, earlier, INFINITY, later.isCritical));
+  adjacentPairs(children).map(([earlier, later]) =>
+    implied('#group-members', later, earlier, INFINITY, later.isCritical),
+  );
 
-const implied = (id: string, dependent: PrimitiveInstance, primary: Instance, score: Score, hasInfluence = true): Link => ({
+const implied = (
+  id: string,
+  dependent: PrimitiveInstance,
+  primary: Instance,
+  score: Score,
+  hasInfluence = true,
+): Link => ({
   id,
   dependent,
   dependentRole: undefined,
@@ -93,6 +146,7 @@ function complexity({ kind, isPromotable }: Instance): number {
 const byPrecedence =
   (side: 'primary' | 'dependent') =>
   (a: Link, b: Link): number =>
+    (side === 'primary' ? Number(isMandatory(b)) - Number(isMandatory(a)) : 0) ||
     b[side].priority - a[side].priority ||
     complexity(b[side]) - complexity(a[side]) ||
     Number(a[side].id > b[side].id) - Number(a[side].id < b[side].id);

@@ -18,8 +18,9 @@ export function place(state: ClusterState, constraints: Constraints): Placement 
   const board = new Board(state, loss);
   const links = new Links(state, constraints.colocations);
   const context: Context = { state, constraints, board, links, ownScores: preferences({ state, constraints, board }) };
-  for (const unit of placementSequence(context)) {
-    if (unit.kind === 'primitive') placePrimitive(context, unit);
+  for (const { unit, isReady } of placementSequence(context)) {
+    if (!isReady) board.called.add(unit);
+    else if (unit.kind === 'primitive') placePrimitive(context, unit);
     else if (unit.kind === 'clone') placeClone(context, unit);
     else placeBundle(context, unit);
   }
@@ -41,7 +42,11 @@ function placeClone(context: Context, clone: CloneInstance): void {
 /** The containers are distributed like clone instances, and the other parts of each replica follow. */
 function placeBundle(context: Context, bundle: BundleInstance): void {
   const { replicas, child: clone } = bundle;
-  placeInstances(context, bundle, replicas.map(({ container }) => container));
+  placeInstances(
+    context,
+    bundle,
+    replicas.map(({ container }) => container),
+  );
   for (const { container, ip, remote } of replicas) {
     if (ip !== undefined) placePrimitive(context, ip);
     if (remote !== undefined) placeReplicaConnection(context, remote, context.board.placeOf(container)?.node);
@@ -56,6 +61,9 @@ function placeReplicaConnection(context: Context, connection: PrimitiveInstance,
   const relay = host?.connection && context.board.placeOf(host.connection)?.node;
   let scores = context.ownScores(connection);
   if (host !== undefined && relay !== undefined)
-    scores = scores.banning({ type: 'status', reason: `it must run with the connection to ${host.name}` }, (node) => node !== relay);
+    scores = scores.banning(
+      { type: 'status', reason: `it must run with the connection to ${host.name}` },
+      (node) => node !== relay,
+    );
   placePrimitive(context, connection, scores);
 }

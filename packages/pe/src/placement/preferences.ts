@@ -1,9 +1,17 @@
 /** The scores that a resource has by itself, regardless of where other resources are placed. */
 import { describeLinkProblem, INFINITY, isAddressAgent, linkProblemPrefix, parseLinkProblem } from '@systole/cib';
 import type { Constraints } from '../constraints/relations.ts';
-import { cloneOf, type ClusterState, type Instance, type Node, type PrimitiveInstance, primitivesOf, topOf } from '../observe/cluster-state.ts';
+import {
+  cloneOf,
+  type ClusterState,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+  topOf,
+} from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
-import { agentScore } from './promotion-score.ts';
+import { promotionPreference } from './promotion-score.ts';
 import { inherited, isAllowed, isBundled, isExcluded, locationScore, locationsFor } from './scope.ts';
 import { ScoreSheet } from './score-sheet.ts';
 import { forbidsRunning } from './ticket-loss.ts';
@@ -36,7 +44,9 @@ export function preferences(inputs: Inputs): (instance: Instance) => ScoreSheet 
   };
   const byRules = (instance: Instance): ScoreSheet => (known[instance.index] ??= evaluate(instance));
   return (instance) =>
-    instance.kind === 'primitive' && isAddressAgent(instance.agent) ? linkProblems(instance, byRules, state, board) : byRules(instance);
+    instance.kind === 'primitive' && isAddressAgent(instance.agent)
+      ? linkProblems(instance, byRules, state, board)
+      : byRules(instance);
 }
 
 /** The first member of a group chooses for all of them, so the group's scores must count only there. */
@@ -64,7 +74,9 @@ function health(scores: ScoreSheet, instance: Instance, { state }: Inputs): Scor
 
 function tickets(scores: ScoreSheet, instance: Instance, { constraints }: Inputs): ScoreSheet {
   const missing = inherited(constraints.ticketsOf, instance).find(forbidsRunning);
-  return missing === undefined ? scores : scores.banning({ type: 'ticket', ticket: missing.ticket, constraint: missing.id });
+  return missing === undefined
+    ? scores
+    : scores.banning({ type: 'ticket', ticket: missing.ticket, constraint: missing.id });
 }
 
 function failureBans(given: ScoreSheet, instance: Instance): ScoreSheet {
@@ -78,12 +90,13 @@ function failureBans(given: ScoreSheet, instance: Instance): ScoreSheet {
 
 /** The instances of an anonymous clone are interchangeable, so a node that fails one is banned for the whole clone. */
 function failCounts(given: ScoreSheet, instance: Instance): ScoreSheet {
-  const sample = instance.kind === 'clone' ? instance.children[0] : instance.parent?.kind === 'group' ? instance.parent : instance;
+  const sample =
+    instance.kind === 'clone' ? instance.children[0] : instance.parent?.kind === 'group' ? instance.parent : instance;
   const subjects = instance.isUnique || sample === undefined ? [instance] : primitivesOf(sample);
   let scores = given;
   for (const subject of subjects) {
     const threshold = subject.migrationThreshold;
-    if (subject.kind !== 'primitive' || threshold === 0 || subject.hasIgnoredFailure) continue;
+    if (subject.kind !== 'primitive' || threshold === 0 || (subject.hasIgnoredFailure && subject.isUnique)) continue;
     for (const [node, count] of subject.failCounts)
       if (count >= threshold) scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
   }
@@ -105,7 +118,8 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: 
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */
 function longestServing(instance: PrimitiveInstance): Node | undefined {
-  if (!instance.allowsDuplicates || instance.migration !== undefined || cloneOf(instance) !== undefined) return undefined;
+  if (!instance.allowsDuplicates || instance.migration !== undefined || cloneOf(instance) !== undefined)
+    return undefined;
   const starts = instance.histories.flatMap(({ node, source }) => {
     if (!node.isOnline || node.isUnclean || !instance.activeNodes.includes(node)) return [];
     const [latest] = source.operations.filter(({ intervalMs }) => intervalMs === 0).sort((a, b) => b.callId - a.callId);
@@ -118,8 +132,8 @@ function longestServing(instance: PrimitiveInstance): Node | undefined {
 
 /** If there are fewer instances than nodes, they should run where they can be promoted. */
 function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state, board }: Inputs): ScoreSheet {
-  if (!instance.isPromotable || isBundled(instance)) return scores;
-  const published = state.nodes.map((node) => Math.max(0, agentScore(board, instance, node) ?? 0));
+  if (!instance.isPromotable || instance.parent?.kind !== 'clone' || isBundled(instance)) return scores;
+  const published = state.nodes.map((node) => promotionPreference(board, instance, node));
   return scores.plus({ type: 'promotion' }, (node) => published[node.index] ?? 0);
 }
 
@@ -127,7 +141,8 @@ function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state,
 function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
   const { isConnection, isFenceDevice, launched, replica } = instance;
   const hostsGuest = launched.some((inner) => inner.isConnection) && (replica === undefined || state.options.isLive);
-  if (isConnection || isFenceDevice || hostsGuest) return scores.banning({ type: 'remote' }, ({ kind }) => kind !== 'member');
+  if (isConnection || isFenceDevice || hostsGuest)
+    return scores.banning({ type: 'remote' }, ({ kind }) => kind !== 'member');
   const home = enclosingNode(instance);
   if (home === undefined) return scores;
   return scores.banning({ type: 'status', reason: `it must run inside ${home.name}` }, (node) => node !== home);
@@ -147,11 +162,17 @@ function shutdownLock(scores: ScoreSheet, { lock }: PrimitiveInstance): ScoreShe
  * A floating address leaves a node whose link is down only if another node can serve it. Otherwise the reboot of a
  * switch would stop every service.
  */
-function linkProblems(address: PrimitiveInstance, scoresOf: (instance: Instance) => ScoreSheet, state: ClusterState, board: Board): ScoreSheet {
+function linkProblems(
+  address: PrimitiveInstance,
+  scoresOf: (instance: Instance) => ScoreSheet,
+  state: ClusterState,
+  board: Board,
+): ScoreSheet {
   const attribute = linkProblemPrefix + address.configId;
   const problems = state.nodes.map((node) => parseLinkProblem(node.attributes.get(attribute)));
   const service = address.parent?.kind === 'group' ? address.parent.children : [address];
-  const canServe = (node: Node): boolean => problems[node.index] === undefined && service.every((member) => scoresOf(member).on(node) >= 0);
+  const canServe = (node: Node): boolean =>
+    problems[node.index] === undefined && service.every((member) => scoresOf(member).on(node) >= 0);
   const mustLeave = address.isFailed || address.allowsDuplicates || board.available.some(canServe);
   let scores = scoresOf(address);
   for (const node of state.nodes) {

@@ -1,53 +1,82 @@
 /** The first half of colocation: a dependent follows, or avoids, the primaries that have been placed. */
-import { INFINITY, type Score } from '@systole/cib';
+import { INFINITY } from '@systole/cib';
+import type { RoleFilter } from '../constraints/relations.ts';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
-import { leadOf, type Link, rolesHolder } from './links.ts';
+import { isMandatory, isReplicated, leadOf, type Link, rolesHolder } from './links.ts';
+import type { Place } from './placement.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
-/** Mandatory links always apply. An advisory one is dropped if it would leave the dependent without a node. */
 export function followPrimaries(board: Board, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
   let scores = given;
   for (const link of links) {
-    const hosts = primaryHosts(board, link);
-    if (hosts === undefined) continue;
-    const source: Source = { type: 'colocation', constraint: link.id, other: link.primary, direction: 'dependent' };
-    const next = scores.plus(source, linkScores(link, hosts));
-    if (Math.abs(link.score) >= INFINITY || board.hasCandidate(next)) scores = next;
+    const copies = primaryCopies(board, link);
+    if (copies !== undefined)
+      scores = isMandatory(link) ? obey(scores, link, copies) : heed(board, scores, link, copies);
   }
   return scores;
 }
 
-/** What a link adds to each node if its primary is on `hosts`. */
-export function linkScores(link: Link, hosts: readonly Node[]): (node: Node) => Score {
-  const { score } = link;
-  const isNear = nearness(link, hosts);
-  if (score >= INFINITY) return (node) => (isNear(node) ? 0 : -INFINITY);
-  return (node) => (isNear(node) ? score : 0);
+export const sourceOf = ({ id, primary }: Link): Source => ({
+  type: 'colocation',
+  constraint: id,
+  other: primary,
+  direction: 'dependent',
+});
+
+function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  const isNear = nearness(link, copies);
+  if (link.score < 0) return scores.banning(sourceOf(link), isNear);
+  const role = requiredRole(link);
+  // A clone serves only the nodes that it runs on, whatever `node-attribute` says.
+  const isServed =
+    isReplicated(link.primary) && role === undefined ? nearness({ ...link, nodeAttribute: '#uname' }, copies) : isNear;
+  const confined = scores.banning(sourceOf(link), (node) => !isServed(node));
+  if (role === undefined) return confined;
+  // Among several instances in the role, the dependent prefers the best one, such as the most recent replica.
+  return confined.plus(sourceOf(link), (node) =>
+    Math.max(0, copies.find((copy) => copy.node === node)?.scores.on(node) ?? 0),
+  );
+}
+
+/** Each copy attracts or repels, and a missing one counts against all nodes, but never against the last candidate. */
+function heed(board: Board, given: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  let scores = given;
+  for (const copy of copies) {
+    const isNear = nearness(link, [copy]);
+    const next = scores.plus(sourceOf(link), (node) => {
+      if (copy.node === undefined) return Math.min(0, -link.score);
+      return isNear(node) ? link.score : 0;
+    });
+    if (board.hasCandidate(next)) scores = next;
+  }
+  return scores;
 }
 
 /** Nodes with the same site count as one location for the link. */
 export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | undefined =>
   nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
 
-export function nearness(link: Link, hosts: readonly Node[]): (node: Node) => boolean {
-  const sites = hosts.map((host) => siteOf(link, host));
+export function nearness(link: Link, copies: readonly Place[]): (node: Node) => boolean {
+  const sites = copies.flatMap(({ node }) => (node === undefined ? [] : [siteOf(link, node)]));
   return (node) => sites.includes(siteOf(link, node));
 }
 
-/** Where the primary will run in the link's role. Undefined if that is still open, which happens only in a cycle. */
-export function primaryHosts(board: Board, link: Link): readonly Node[] | undefined {
-  const { primary } = link;
-  const role = rolesHolder(primary).isPromotable ? link.primaryRole : undefined;
-  const hosts: Node[] = [];
-  for (const { located, served } of witnesses(primary, link)) {
+const requiredRole = ({ primary, primaryRole }: Link): RoleFilter =>
+  rolesHolder(primary).isPromotable ? primaryRole : undefined;
+
+/** The places of the primary's copies in the link's role. Undefined if the primary has not been placed yet. */
+export function primaryCopies(board: Board, link: Link): readonly Place[] | undefined {
+  const role = requiredRole(link);
+  const copies: Place[] = [];
+  for (const { located, served } of witnesses(link.primary, link)) {
     const place = board.placeOf(located);
     if (place === undefined) return undefined;
-    const isLost = located.isBlocked && (primary.kind === 'clone' || primary.kind === 'bundle');
-    if (place.node === undefined || isLost) continue;
-    if (role === undefined || board.placeOf(served)?.nextRole === role) hosts.push(place.node);
+    // A blocked instance provides no service, but it may still be running, so it still repels.
+    if (located.isBlocked && isReplicated(link.primary) && link.score > 0) continue;
+    if (role === undefined || board.placeOf(served)?.nextRole === role) copies.push(place);
   }
-  return hosts;
+  return copies;
 }
 
 /** For each copy of a resource, the primitive that shows its node and the one that shows its role. */
@@ -56,7 +85,8 @@ function witnesses(resource: Instance, link: Link): readonly { located: Instance
     case 'primitive':
       return [{ located: resource, served: resource }];
     case 'group': {
-      if (!resource.isColocated || resource.children.length === 0) return resource.children.flatMap((member) => witnesses(member, link));
+      if (!resource.isColocated || resource.children.length === 0)
+        return resource.children.flatMap((member) => witnesses(member, link));
       // The last member runs only if all members do.
       const last = link.score >= INFINITY ? resource.children.at(-1) : undefined;
       return witnesses(last ?? leadOf(resource), link);

@@ -1,9 +1,16 @@
 /** Chooses the node of one primitive. */
-import { cloneOf, type ClusterState, type Instance, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import {
+  cloneOf,
+  type ClusterState,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+} from '../observe/cluster-state.ts';
+import type { Board } from './board.ts';
 import { compareCapacity, type Fit, fitCapacity } from './capacity.ts';
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
-import { isForPromotion, isMandatory, type Link } from './links.ts';
+import { affectsNodes, isMandatory, type Link } from './links.ts';
 import { followPrimaries } from './primaries.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
@@ -22,16 +29,21 @@ export function placePrimitive(context: Context, instance: PrimitiveInstance, ow
 /** Completes the instance's own scores. Requirements come before preferences, which must not use up the last node. */
 export function assess(context: Context, instance: PrimitiveInstance, own: ScoreSheet, membership?: Membership): Fit {
   const { state, board, links } = context;
-  const primaries = [...links.toPrimaries(instance), ...(membership?.toPrimaries ?? [])].filter((link) => !isForPromotion(link));
+  const primaries = [...links.toPrimaries(instance), ...(membership?.toPrimaries ?? [])].filter(affectsNodes);
   const dependents = [...links.fromDependents(instance), ...(membership?.fromDependents ?? [])];
   let scores = confined(state, instance, own);
   for (const isSelected of [isMandatory, isAdvisory]) {
     scores = followPrimaries(board, scores, primaries.filter(isSelected));
-    // Only the head of a mandatory chain has a choice, so the chain is walked once.
-    const hasChoice = dependents.length > 0 && board.candidates(scores).length > (primaries.length > 0 ? 1 : 0);
-    if (hasChoice) scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
+    if (dependents.length > 0 && !(primaries.length > 0 && isSettled(board, scores)))
+      scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
   }
   return fitCapacity(context, instance, scores, membership?.collective);
+}
+
+/** Dependents cannot change the outcome. Skipping them means that only the head of a mandatory chain walks it. */
+function isSettled(board: Board, scores: ScoreSheet): boolean {
+  const open = board.unbanned(scores);
+  return open.length <= 1 && open.every((node) => scores.on(node) >= 0);
 }
 
 const isAdvisory = (link: Link): boolean => !isMandatory(link);
@@ -45,7 +57,10 @@ function confined(state: ClusterState, instance: PrimitiveInstance, scores: Scor
   return scores.banning({ type: 'status', reason }, (node) => !instance.activeNodes.includes(node));
 }
 
-function whyStopped({ options }: ClusterState, { isRemoved, targetRole, roleLimit }: PrimitiveInstance): Source | undefined {
+function whyStopped(
+  { options }: ClusterState,
+  { isRemoved, targetRole, roleLimit }: PrimitiveInstance,
+): Source | undefined {
   if (isRemoved) return { type: 'status', reason: 'it is no longer configured' };
   if (targetRole === 'Stopped' || roleLimit?.role === 'Stopped') return { type: 'targetRole' };
   return options.stopsAll ? { type: 'status', reason: 'stop-all-resources is set' } : undefined;
@@ -53,7 +68,8 @@ function whyStopped({ options }: ClusterState, { isRemoved, targetRole, roleLimi
 
 function isHeldWithoutQuorum({ hasQuorum, options }: ClusterState, instance: PrimitiveInstance): boolean {
   if (hasQuorum || instance.requires === 'nothing' || instance.isFenceDevice || instance.isConnection) return false;
-  const keepsRunning = options.noQuorumPolicy === 'freeze' || (options.noQuorumPolicy === 'demote' && instance.isPromotable);
+  const keepsRunning =
+    options.noQuorumPolicy === 'freeze' || (options.noQuorumPolicy === 'demote' && instance.isPromotable);
   return keepsRunning && instance.activeNodes.some(({ isOnline }) => isOnline);
 }
 
@@ -67,7 +83,11 @@ export function chooseNode(context: Context, instance: PrimitiveInstance, { scor
   if (tied.length <= 1) return tied[0];
   // Without any positive score, spreading the load matters more than staying. Unique instances exist to be spread.
   const prefersToStay = top > 0 && !(instance.isUnique && cloneOf(instance) !== undefined);
-  const favourites = [instance.isConnection ? instance.migration?.target : undefined, roomiest, prefersToStay ? current : undefined];
+  const favourites = [
+    instance.isConnection ? instance.migration?.target : undefined,
+    roomiest,
+    prefersToStay ? current : undefined,
+  ];
   return (
     favourites.find((node) => node !== undefined && tied.includes(node)) ??
     tied.reduce((best, node) => (compareEquals(context, node, best, current) < 0 ? node : best))
@@ -75,7 +95,7 @@ export function chooseNode(context: Context, instance: PrimitiveInstance, { scor
 }
 
 /** Orders nodes with equal scores according to `placement-strategy`. */
-function compareEquals({ state, board }: Context, a: Node, b: Node, current: Node | undefined): number {
+export function compareEquals({ state, board }: Context, a: Node, b: Node, current: Node | undefined): number {
   const strategy = state.options.placementStrategy;
   const byName = a.name < b.name ? -1 : 1;
   if (strategy === 'minimal') return byName;

@@ -9,10 +9,21 @@ export function agentScore(board: Board, instance: Instance, node: Node): Score 
   let total: Score | undefined;
   for (const primitive of primitivesOf(instance)) {
     const { attributes } = usesHostAttributes(primitive) ? hostOf(board, node) : node;
-    const text = attributes.get(`master-${primitive.historyId}`) ?? (primitive.isUnique ? undefined : attributes.get(`master-${primitive.configId}`));
+    const text =
+      attributes.get(`master-${primitive.historyId}`) ??
+      (primitive.isUnique ? undefined : attributes.get(`master-${primitive.configId}`));
     if (text !== undefined && isCurrent(primitive, node)) total = addScores(total ?? 0, parseScore(text) ?? 0);
   }
   return total;
+}
+
+/** How much a node's promotion score attracts an instance. Where another instance runs, the score is about that one. */
+export function promotionPreference(board: Board, instance: Instance, node: Node): Score {
+  const isOccupied =
+    instance.activeNodes.length > 0 &&
+    !instance.activeNodes.includes(node) &&
+    cloneOf(instance)?.activeNodes.includes(node) === true;
+  return isOccupied ? 0 : Math.max(0, agentScore(board, instance, node) ?? 0);
 }
 
 /** The node that will host a guest node; any other node is its own host. */

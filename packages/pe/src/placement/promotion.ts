@@ -3,8 +3,8 @@ import { addScores, INFINITY, type Score } from '@systole/cib';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
-import { isForPromotion, leadOf, type Link } from './links.ts';
-import { nearness, primaryHosts } from './primaries.ts';
+import { affectsPromotion, leadOf, type Link, pairsInstances } from './links.ts';
+import { nearness, primaryCopies } from './primaries.ts';
 import { agentScore, hostOf } from './promotion-score.ts';
 import { descending } from './ranking.ts';
 import { inherited, locationScore } from './scope.ts';
@@ -22,19 +22,29 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
   const candidates = clone.children.flatMap((instance): readonly Candidate[] => {
     const node = board.placeOf(leadOf(instance))?.node;
-    return node === undefined ? [] : [{ instance, node, host: clone.parent === undefined ? node : hostOf(board, node) }];
+    return node === undefined
+      ? []
+      : [{ instance, node, host: clone.parent === undefined ? node : hostOf(board, node) }];
   });
   scoreCandidates(context, clone, candidates);
   const scoreOf = ({ instance }: Candidate): Score => board.promotionScores.get(instance) ?? -INFINITY;
   const isPinned = ({ instance }: Candidate): boolean => board.isPinned(leadOf(instance));
-  const chosen = candidates.filter((one) => isPinned(one) && one.instance.role === 'Promoted');
+  const pinned = candidates.filter((one) => isPinned(one) && one.instance.role === 'Promoted');
+  const chosen = [...pinned];
   const ranked = descending(
     candidates.filter((one) => !isPinned(one) && scoreOf(one) >= 0),
-    (one) => [scoreOf(one), rank(one.instance.role), Number(one.instance.activeNodes.includes(one.node)), agentScore(board, one.instance, one.node) ?? 0, Number(!one.instance.isFailed)],
+    (one) => [
+      scoreOf(one),
+      rank(one.instance.role),
+      Number(one.instance.activeNodes.includes(one.node)),
+      agentScore(board, one.instance, one.node) ?? 0,
+      Number(!one.instance.isFailed),
+    ],
   );
-  const stuck = stuckPromoted(context, clone);
+  // An instance that has failed and cannot be demoted prevents new promotions, but is no reason to demote a healthy one.
+  const failed = context.state.options.isLive ? pinned.filter(({ instance }) => instance.isFailed).length : 0;
   for (const candidate of ranked) {
-    const limit = clone.promotedMax - (isIncumbent(candidate) ? 0 : stuck);
+    const limit = clone.promotedMax + (isIncumbent(candidate) ? failed : 0);
     if (chosen.length >= limit) continue;
     if (chosen.filter(({ node }) => node === candidate.node).length < clone.promotedNodeMax) chosen.push(candidate);
   }
@@ -44,27 +54,33 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
 
-/** Counts the failed instances that may still be promoted and that the cluster may not demote. */
-function stuckPromoted({ state, board }: Context, { children }: CloneInstance): number {
-  if (!state.options.isLive) return 0;
-  return children.filter((child) => primitivesOf(child).some((part) => part.role === 'Promoted' && part.isFailed && board.isPinned(part))).length;
-}
+/** For a node that the dependents reject: a promoted instance without them is better than none. */
+const lastResortScore = 1;
 
 /** A candidate's fitness decides whether it can be promoted. The appeal of its node only ranks those that can. */
 function scoreCandidates(context: Context, clone: CloneInstance, candidates: readonly Candidate[]): void {
   const { state, board, links, ownScores } = context;
   const owner = clone.parent ?? clone;
-  const primaries = [...new Set([owner, clone])].flatMap((one) => links.toPrimaries(one)).filter(isForPromotion);
+  const primaries = [...new Set([owner, clone])].flatMap((one) => links.toPrimaries(one)).filter(affectsPromotion);
   const scored = candidates.map((candidate) => ({ ...candidate, fitness: fitnessOf(context, candidate, primaries) }));
   const best = new Map<Node, Score>();
   for (const { host, fitness } of scored) if (fitness >= (best.get(host) ?? 0)) best.set(host, fitness);
-  const own = owner === clone ? ownScores(clone) : ScoreSheet.blank(state.nodes);
-  const start = own.plus({ type: 'promotion' }, (node) => best.get(node) ?? -INFINITY);
-  const dependents = links.fromDependents(owner).filter(({ primaryRole }) => primaryRole !== 'Unpromoted');
-  const appeal = considerDependents(context, owner, start, dependents);
+  const dependents = links.fromDependents(owner);
+  const blank = ScoreSheet.blank(state.nodes);
+  const forRunning = owner === clone ? considerDependents(context, clone, ownScores(clone), dependents) : blank;
+  const start = blank.plus({ type: 'promotion' }, (node) =>
+    addScores(Math.max(0, forRunning.on(node)), best.get(node) ?? 0),
+  );
+  const appeal = considerDependents(
+    context,
+    owner,
+    start,
+    dependents.filter(({ primaryRole }) => primaryRole === 'Promoted'),
+  );
   for (const { instance, host, fitness } of scored) {
-    const score = fitness < 0 ? fitness : Math.max(0, addScores(appeal.on(host), fitness - (best.get(host) ?? 0)));
-    board.promotionScores.set(instance, score);
+    const ranking = addScores(appeal.on(host), fitness - (best.get(host) ?? 0));
+    const eligible = ranking < 0 ? lastResortScore : ranking;
+    board.promotionScores.set(instance, fitness < 0 ? fitness : eligible);
   }
 }
 
@@ -82,17 +98,28 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
     score = addScores(score, locationScore(location, node) ?? onHost ?? 0);
   }
   for (const link of primaries) {
-    const hosts = primaryHosts(board, link);
-    if (hosts === undefined) continue;
-    if (nearness(link, hosts)(host)) score = addScores(score, link.score);
-    else if (link.score >= INFINITY) return -INFINITY;
+    const copies = primaryCopies(board, link);
+    if (copies !== undefined) score = addScores(score, linkEffect(link, candidate, nearness(link, copies)(host)));
   }
   return score;
+}
+
+function linkEffect(link: Link, candidate: Candidate, isNear: boolean): Score {
+  const { dependentRole, primary, primaryRole, score } = link;
+  if (dependentRole === 'Unpromoted') return isNear ? -score : 0;
+  if (score < INFINITY) return isNear ? score : 0;
+  if (primary.kind !== 'clone' || primaryRole !== undefined || pairsInstances(link))
+    return isNear ? INFINITY : -INFINITY;
+  // A clone may run everywhere, so it only permits a promotion. Releases up to 0.4.0 ignored such a constraint, and an
+  // upgrade must not demote what they promoted.
+  return isNear || isIncumbent(candidate) ? 0 : -INFINITY;
 }
 
 function isBarred({ state, constraints }: Context, { instance }: Candidate): boolean {
   if (inherited(constraints.ticketsOf, instance).some(forbidsPromotion)) return true;
   const policy = state.hasQuorum || instance.requires === 'nothing' ? undefined : state.options.noQuorumPolicy;
   if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted')) return true;
-  return primitivesOf(instance).some(({ targetRole, roleLimit }) => targetRole === 'Unpromoted' || roleLimit?.role === 'Unpromoted');
+  return primitivesOf(instance).some(
+    ({ targetRole, roleLimit }) => targetRole === 'Unpromoted' || roleLimit?.role === 'Unpromoted',
+  );
 }

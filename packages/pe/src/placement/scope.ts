@@ -45,7 +45,8 @@ export function isAllowed(state: ClusterState, constraints: Constraints, instanc
   const replica = node.connection?.replica;
   if (replica !== undefined) return replica.child === instance || replica.child?.parent === instance;
   if (isBundled(instance)) return false;
-  if (state.options.isSymmetric || (instance.kind === 'primitive' && instance.connectedNode?.kind === 'guest')) return true;
+  if (state.options.isSymmetric || (instance.kind === 'primitive' && instance.connectedNode?.kind === 'guest'))
+    return true;
   return locationsFor(constraints, instance).some((location) => locationScore(location, node) !== undefined);
 }
 

@@ -20,7 +20,12 @@ export type Source =
   | { readonly type: 'ticket'; readonly ticket: string; readonly constraint: string }
   | { readonly type: 'utilization'; readonly lacking: readonly Shortage[] }
   /** `direction` is the side of the resource that receives the score. */
-  | { readonly type: 'colocation'; readonly constraint: string; readonly other: Instance; readonly direction: 'dependent' | 'primary' }
+  | {
+      readonly type: 'colocation';
+      readonly constraint: string;
+      readonly other: Instance;
+      readonly direction: 'dependent' | 'primary';
+    }
   | { readonly type: 'node' | 'stickiness' | 'health' | 'promotion' }
   | { readonly type: 'notAllowed' | 'exclusiveDiscovery' | 'remote' | 'lock' | 'targetRole' | 'limit' };
 
@@ -48,7 +53,11 @@ export class ScoreSheet {
   }
 
   static blank(nodes: readonly Node[]): ScoreSheet {
-    return new ScoreSheet(nodes, nodes.map(() => 0), undefined);
+    return new ScoreSheet(
+      nodes,
+      nodes.map(() => 0),
+      undefined,
+    );
   }
 
   on(node: Node): Score {
@@ -63,7 +72,9 @@ export class ScoreSheet {
       totals ??= this.#totals.slice();
       totals[node.index] = addScores(this.on(node), score);
     }
-    return totals === undefined ? this : new ScoreSheet(this.#nodes, totals, { source, scoreOn, previous: this.#latest });
+    return totals === undefined
+      ? this
+      : new ScoreSheet(this.#nodes, totals, { source, scoreOn, previous: this.#latest });
   }
 
   plusOn(only: Node, source: Source, score: Score): ScoreSheet {
@@ -80,7 +91,8 @@ export class ScoreSheet {
     const found: Contribution[] = [];
     for (let term = this.#latest; term !== undefined; term = term.previous) {
       const score = term.scoreOn(node);
-      if (score !== 0) found.push({ score, source: typeof term.source === 'function' ? term.source(node) : term.source });
+      if (score !== 0)
+        found.push({ score, source: typeof term.source === 'function' ? term.source(node) : term.source });
     }
     return found.toReversed();
   }

@@ -2,24 +2,53 @@
 import { INFINITY, type Score } from '@systole/cib';
 import { type GroupInstance, type Instance, topOf } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { isMandatory, leadOf } from './links.ts';
+import { weighted } from './dependents.ts';
+import { tailOf } from './links.ts';
+import { sourceOf } from './primaries.ts';
+import { compareEquals } from './primitive.ts';
+import type { ScoreSheet } from './score-sheet.ts';
 
 /** What is placed in one step. The members of a group are placed one by one. */
 export type Unit = Exclude<Instance, GroupInstance>;
 
-export function placementSequence(context: Context): readonly Unit[] {
+/** Each unit has two turns: in the first it calls for its primaries, and in the second, after theirs, it chooses. */
+interface Turn {
+  readonly unit: Unit;
+  readonly isReady: boolean;
+}
+
+export function placementSequence(context: Context): readonly Turn[] {
   const { roots, options } = context.state;
   const ranked = options.placementStrategy === 'default' ? roots : byClaimToCapacity(context);
   // Connections decide which remote and guest nodes the other resources can use.
   const connections = ranked.filter((root) => root.kind === 'primitive' && root.isConnection);
-  const waiting = [...connections, ...ranked].flatMap(unitsOf).map((unit) => ({ unit, isReady: false })).reverse();
+  return primariesFirst(context, [...connections, ...ranked]);
+}
+
+function primariesFirst(context: Context, roots: readonly Instance[]): readonly Turn[] {
+  const waiting = roots
+    .flatMap(unitsOf)
+    .map((unit) => ({ unit, isReady: false }))
+    .reverse();
   const seen = new Set<Unit>();
-  const sequence: Unit[] = [];
+
+  const sequence: Turn[] = [];
+  /** For each group, the members that are waiting for their primaries. The earliest member is last. */
+  const waitingMembers = new Map<Instance, Unit[]>();
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
     const { unit, isReady } = next;
-    if (isReady) sequence.push(unit);
-    if (seen.has(unit)) continue;
+    const members = (unit.parent && waitingMembers.get(unit.parent)) ?? [];
+    if (isReady) {
+      members.pop();
+      sequence.push(next);
+      continue;
+    }
+    // A cycle is cut at the link that closes it, but never inside a group: no member overtakes an earlier one.
+    if (seen.has(unit) || (members.at(-1)?.index ?? unit.index) < unit.index) continue;
     seen.add(unit);
+    sequence.push(next);
+    members.push(unit);
+    if (unit.parent !== undefined) waitingMembers.set(unit.parent, members);
     waiting.push({ unit, isReady: true });
     for (const primary of primariesOf(context, unit).toReversed()) waiting.push({ unit: primary, isReady: false });
   }
@@ -33,24 +62,45 @@ function unitsOf(instance: Instance): readonly Unit[] {
 }
 
 function primariesOf({ links }: Context, unit: Unit): readonly Unit[] {
-  return [unit, ...unit.children]
-    .flatMap((part) => links.toPrimaries(part))
-    .sort((a, b) => Number(isMandatory(b)) - Number(isMandatory(a)))
-    .flatMap(({ primary }) => unitsOf(primary));
+  return [unit, ...unit.children].flatMap((part) => links.toPrimaries(part)).flatMap(({ primary }) => unitsOf(primary));
+}
+
+/** Estimates scores before anything is placed: a dependent will go where its primaries want to be. */
+function expectedScores(context: Context): (resource: Instance) => ScoreSheet {
+  const { state, board, links, ownScores } = context;
+  const known = new Map<Instance, ScoreSheet>();
+  const scoresOf = (resource: Instance): ScoreSheet => known.get(tailOf(resource)) ?? ownScores(resource);
+  for (const { unit, isReady } of primariesFirst(context, state.roots)) {
+    if (!isReady) continue;
+    let scores = ownScores(unit);
+    for (const link of links.toPrimaries(unit)) {
+      const theirs = scoresOf(link.primary);
+      const next = scores.plus(sourceOf(link), (node) => {
+        const score = board.slot(node).isAvailable ? theirs.on(node) : -INFINITY;
+        return link.score < 0 && score < 0 ? 0 : weighted(score, link.score / INFINITY);
+      });
+      if (board.hasCandidate(next)) scores = next;
+    }
+    known.set(unit, scores);
+  }
+  return scoresOf;
 }
 
 /** Among equal priorities, running resources claim capacity first, so that a newcomer does not displace them. */
-function byClaimToCapacity({ state, ownScores }: Context): readonly Instance[] {
+function byClaimToCapacity(context: Context): readonly Instance[] {
+  const { state, board } = context;
+  const scoresOf = expectedScores(context);
+  const nodes = board.available.toSorted((a, b) => compareEquals(context, a, b, undefined));
   const claims = state.roots.map((root) => {
-    const scores = ownScores(leadOf(root));
+    const scores = scoresOf(root);
     const [current] = root.activeNodes;
-    const atHome: Score = current === undefined ? -INFINITY - 1 : scores.on(current);
+    const atHome: Score = current === undefined ? -INFINITY : scores.on(current);
     return { root, scores, atHome };
   });
   claims.sort((a, b) => {
     const order = b.root.priority - a.root.priority || b.atHome - a.atHome;
     if (order !== 0) return order;
-    const node = state.nodes.find((each) => a.scores.on(each) !== b.scores.on(each));
+    const node = nodes.find((each) => a.scores.on(each) !== b.scores.on(each));
     return node === undefined ? 0 : b.scores.on(node) - a.scores.on(node);
   });
   return claims.map(({ root }) => root);

@@ -7,7 +7,8 @@ const isMissing = ({ isGranted, isStandby }: TicketRelation): boolean => !isGran
 export const forbidsRunning = (relation: TicketRelation): boolean =>
   isMissing(relation) && (relation.role !== 'Promoted' || relation.lossPolicy === 'stop');
 
-export const forbidsPromotion = (relation: TicketRelation): boolean => isMissing(relation) && relation.role === 'Promoted';
+export const forbidsPromotion = (relation: TicketRelation): boolean =>
+  isMissing(relation) && relation.role === 'Promoted';
 
 export interface TicketLoss {
   readonly ticketFencing: ReadonlyMap<Node, string>;
@@ -24,7 +25,8 @@ export function ticketLoss({ tickets }: Constraints): TicketLoss {
       for (const copy of primitive.copies) {
         if (role !== undefined && copy.role !== role) continue;
         if (lossPolicy === 'freeze') frozen.add(primitive);
-        if (lossPolicy === 'fence') ticketFencing.set(copy.node, `ticket ${ticket} was revoked, and ${primitive.id} has loss-policy=fence`);
+        if (lossPolicy === 'fence')
+          ticketFencing.set(copy.node, `ticket ${ticket} was revoked, and ${primitive.id} has loss-policy=fence`);
       }
     }
   }

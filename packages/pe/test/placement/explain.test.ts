@@ -11,7 +11,7 @@ test('every score of a resource is the sum of its contributions', () => {
       '<rsc_location id="l" rsc="web" node="a" score="7"/><rsc_colocation id="k" rsc="web" with-rsc="db" score="20"/>',
     running: ['web@a'],
   });
-  const decision = schedule(cib, { now: noon, explains: true });
+  const decision = schedule(cib, { now: noon });
   const onA = (id: string) => {
     const node = explain(decision, id, 'a')?.instances[0]?.nodes[0];
     return [node?.score, node?.contributions.map(({ type, score }) => `${type} ${score}`).toSorted()];

@@ -1,3 +1,4 @@
+import { scoreRows } from '@systole/pe';
 import { byCodeUnit } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { dummy, meta, placed } from '../support/cluster.ts';
@@ -12,6 +13,7 @@ const at = (rsc: string, node: string, score: string, more = ''): string =>
   `<rsc_location id="l-${rsc}-${node}" rsc="${rsc}" node="${node}" score="${score}" ${more}/>`;
 const nodesOf = ({ placement }: ReturnType<typeof placed>, configId: string): readonly (string | undefined)[] =>
   placement.places
+    .filter((place) => place !== undefined)
     .filter(({ instance }) => instance.configId === configId && !instance.isRemoved)
     .map(({ node }) => node?.name);
 
@@ -64,7 +66,8 @@ const promotable = (values: Readonly<Record<string, string | number>> = {}): str
   `<clone id="pool">${meta('pool', { promotable: 'true', ...values })}<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`;
 const promotedNodes = ({ placement }: ReturnType<typeof placed>): readonly (string | undefined)[] =>
   placement.places
-    .filter(({ nextRole, instance }) => nextRole === 'Promoted' && instance.kind === 'primitive')
+    .filter((place) => place !== undefined)
+    .filter(({ nextRole }) => nextRole === 'Promoted')
     .map(({ node }) => node?.name);
 
 describe('a promotable clone', () => {
@@ -74,7 +77,7 @@ describe('a promotable clone', () => {
     const cluster = placed({ resources: promotable(), running, attributes: ['a master-db=5', 'b master-db=10'] });
     expect(promotedNodes(cluster)).toEqual(['b']);
     expect(
-      cluster.placement.scores
+      scoreRows(cluster.decision)
         .filter(({ stage }) => stage === 'promotion')
         .map(({ node, score }) => `${node} ${score}`)
         .toSorted(),

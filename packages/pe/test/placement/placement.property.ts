@@ -15,7 +15,9 @@ function cibOf(seed: number, isRich: boolean): Cib {
 const placeAll = (cib: Cib): Decision => schedule(cib, { now: noon });
 
 const brief = (placement: Decision['placement']): readonly string[] =>
-  placement.places.map(({ instance, node, nextRole }) => `${instance.id} ${node?.name} ${nextRole}`);
+  placement.places
+    .filter((place) => place !== undefined)
+    .map(({ instance, node, nextRole }) => `${instance.id} ${node?.name} ${nextRole}`);
 
 const seeds = fc.integer({ min: 0, max: 1_000_000 });
 const runs = { numRuns: 60 };
@@ -65,8 +67,8 @@ describe('in every cluster', () => {
   test('a clone respects clone-node-max and promoted-max', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
-        const { placement } = placeAll(cibOf(seed, isRich));
-        for (const { instance: clone } of placement.places) {
+        const { placement, clusterState } = placeAll(cibOf(seed, isRich));
+        for (const clone of clusterState.instances) {
           if (clone.kind !== 'clone') continue;
           const counts = new Map<string, number>();
           let promoted = 0;

@@ -1,3 +1,4 @@
+import { scoreRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { dummy, meta, noon, placed } from '../support/cluster.ts';
 import { decided } from '../support/decided.ts';
@@ -49,13 +50,13 @@ describe('a resource is placed', () => {
   });
 
   test('in an opt-in cluster only where a constraint allows it', () => {
-    const { nodeOf, placement } = placed({
+    const { nodeOf, decision } = placed({
       options: { 'symmetric-cluster': 'false' },
       resources: dummy('web') + dummy('db'),
       constraints: '<rsc_location id="l" rsc="web" node="b" score="0"/>',
     });
     expect([nodeOf('web'), nodeOf('db')]).toEqual(['b', undefined]);
-    expect(placement.scores.map(({ rsc, node }) => `${rsc} ${node}`)).toEqual(['web b']);
+    expect(scoreRows(decision).map(({ rsc, node }) => `${rsc} ${node}`)).toEqual(['web b']);
   });
 });
 

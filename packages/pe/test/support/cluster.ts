@@ -1,10 +1,10 @@
 /** Builds small test clusters from configuration XML, which is the most compact way to write them. */
 import { type Cib, importCib } from '@systole/cib';
-import { type ClusterState, type Decision, readClusterState } from '@systole/pe';
+import { type ClusterState, type Decision, readClusterState, scoreRows } from '@systole/pe';
 import { schedule } from './checked.ts';
 
 type Placement = Decision['placement'];
-type Place = Placement['places'][number];
+type Place = NonNullable<Placement['places'][number]>;
 
 export interface ClusterParts {
   /** Node names (`name!` is offline, `name?` is in standby) or complete `<node>` elements. */
@@ -58,7 +58,7 @@ export function placed(parts: ClusterParts, edit?: (xml: string) => string): Pla
   const decision = schedule(cibOf(parts, edit), { now: noon });
   const { placement } = decision;
   const placeOf = (id: string): Place => {
-    const found = placement.places.find(({ instance }) => instance.id === id);
+    const found = placement.places.find((place) => place?.instance.id === id);
     if (found === undefined) throw new Error(`no instance ${id}`);
     return found;
   };
@@ -68,7 +68,7 @@ export function placed(parts: ClusterParts, edit?: (xml: string) => string): Pla
     placeOf,
     nodeOf: (id) => placeOf(id).node?.name,
     scoreOf: (id, node) =>
-      placement.scores.findLast((row) => row.stage === 'primitive' && row.rsc === id && row.node === node)?.score,
+      scoreRows(decision).findLast((row) => row.stage === 'primitive' && row.rsc === id && row.node === node)?.score,
   };
 }
 
