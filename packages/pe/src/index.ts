@@ -22,7 +22,7 @@ export { ticketDependents, ticketUses } from './constraints/ticket-dependents.ts
 export type { ActionExplanation } from './explain/explain-actions.ts';
 export { explain } from './explain/explain.ts';
 export { type Decision, schedule } from './schedule.ts';
-export { type Change, summarize } from './plan/summarize.ts';
+export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';
 export { currentNode, isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';

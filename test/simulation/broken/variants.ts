@@ -635,7 +635,7 @@ export const variants: readonly Variant[] = [
     find: 'isAnonymous && !wasUnique(history)',
     replace: 'isAnonymous',
     seeds: 300,
-    took: 11,
+    took: 22,
     with: reconfigured,
   },
   {

@@ -82,7 +82,7 @@ function addressAt(first: string | undefined, offset: number): string | undefine
   if (prefix === undefined) return undefined;
   const position = Math.min(Number(host), 254) - 1 + offset;
   const third = Number(subnet) + Math.floor(position / 254);
-  return third > 255 ? undefined : `${prefix}.${third}.${(position % 254) + 1}`;
+  return third > Math.max(254, Number(subnet)) ? undefined : `${prefix}.${third}.${(position % 254) + 1}`;
 }
 
 const addressResource = ({ id, network = {} }: Bundle, ip: string): Primitive =>

@@ -3,8 +3,8 @@ import { formatScore } from '@systole/cib';
 import { scoreRows } from '../explain/scores.ts';
 import type { Decision } from '../schedule.ts';
 import type { StatusReport } from '../report/status-report.ts';
-import type { Change } from '../plan/summarize.ts';
-import { summarize } from '../plan/summarize.ts';
+import type { Change } from '../explain/summarize.ts';
+import { summarize } from '../explain/summarize.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 
 export interface SimulateResult {

@@ -20,9 +20,10 @@ test('an expired failed start invalidates the probe that preceded it', () => {
 
 test('the fail count of an on-fail=block operation expires only after the operation has succeeded again', () => {
   const cluster = running(`${web} meta failure-timeout=1min op monitor interval=10s on-fail=block`);
-  cluster.inject({ results: ['web_monitor_10000@n1=1'] }).now += 3_600_000;
+  const monitor = next(cluster.erase('n1')).find('monitor/10000 web n1');
+  cluster.settle().complete(monitor, 1).now += 3_600_000;
   expect(next(cluster).actions).toEqual([]);
-  cluster.inject({ results: ['web_monitor_10000@n1=0'] });
+  cluster.complete(monitor);
   expect(next(cluster).actions).toContain('clear_failcount web n1');
 });
 
