@@ -10,7 +10,7 @@ import { readClusterState } from './observe/read-cluster-state.ts';
 import { place } from './placement/place.ts';
 import type { Placement } from './placement/placement.ts';
 import { type Plan, planTransition } from './plan/plan.ts';
-import { situationOf } from './plan/situation.ts';
+import { situationOf } from './plan/decide/situation.ts';
 
 export interface ScheduleOptions {
   /** Milliseconds since the Unix epoch. */

@@ -1,7 +1,7 @@
 /** Explains each action of an instance: what it is for, what caused it, and what it waits for. */
 import type { Transition } from '../graph/transition.ts';
 import type { Instance, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { describeCause } from '../plan/cause.ts';
+import { describeCause } from '../plan/decide/cause.ts';
 import type { Outcome, Verdict } from '../plan/decide/outcomes.ts';
 import type { ResourceStep } from '../plan/steps/step.ts';
 import type { Decision } from '../schedule.ts';

@@ -5,13 +5,13 @@ import type { TransitionAction } from '../graph/transition.ts';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { agentAction, type DraftAction } from '../operations/agent-action.ts';
 import { fenceAction } from '../operations/fencing.ts';
-import { participles } from './cause.ts';
+import { participles } from './decide/cause.ts';
 import type { Decisions } from './decide/outcomes.ts';
 import { usesOldConnection } from './sequence/remote-nodes.ts';
 import type { Steps } from './steps/list-steps.ts';
 import { fenceOperation } from './steps/node-steps.ts';
 import type { NodeStep, ResourceStep, Step } from './steps/step.ts';
-import { isActivation, verbs } from './verbs.ts';
+import { isActivation, verbs } from './decide/verbs.ts';
 
 const empty = {};
 

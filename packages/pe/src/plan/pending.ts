@@ -5,13 +5,13 @@
 import type { Action, OperationRecord } from '@systole/cib';
 import type { PendingDependents } from '../graph/transition.ts';
 import type { Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { operationTimeoutMs } from '../operations/attributes.ts';
+import { operationTimeoutMs } from '../configuration/operations.ts';
 import type { Decisions } from './decide/outcomes.ts';
 import { runningDigests } from './decide/renames.ts';
-import { lineage } from './lists.ts';
+import { lineage } from './decide/lists.ts';
 import type { Steps } from './steps/list-steps.ts';
 import type { Step } from './steps/step.ts';
-import { verbs } from './verbs.ts';
+import { verbs } from './decide/verbs.ts';
 
 interface InFlight {
   readonly instance: PrimitiveInstance;
@@ -116,7 +116,7 @@ const rivalsForTarget: Waiters = ({ instance, record }, steps, { state, constrai
 const relativesOfRemoved: Waiters = ({ instance, node, record }, steps) => {
   if (!instance.isRemoved || instance.parent !== undefined) return [];
   const stops = record.operation === 'start' ? steps.on(node, 'stop').filter((stop) => stop.instance.isRemoved) : [];
-  const isUnidentified = runningDigests(instance).includes(undefined);
+  const isUnidentified = instance.copies.length === 0 || runningDigests(instance).includes(undefined);
   return isUnidentified ? [...stops, ...steps.ofResources.filter(({ task }) => task === 'start')] : stops;
 };
 

@@ -5,7 +5,7 @@ import { actionOf, maintenanceActions } from './actions.ts';
 import { decide, type Decisions } from './decide/outcomes.ts';
 import { pendingDependents } from './pending.ts';
 import { sequence } from './sequence/sequence.ts';
-import type { Situation } from './situation.ts';
+import type { Situation } from './decide/situation.ts';
 import { listSteps } from './steps/list-steps.ts';
 import type { Step } from './steps/step.ts';
 

@@ -2,8 +2,8 @@
 import { type Action, INFINITY } from '@systole/cib';
 import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
 import { type Instance, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
-import type { Situation } from '../situation.ts';
-import { isActivation } from '../verbs.ts';
+import type { Situation } from './situation.ts';
+import { isActivation } from './verbs.ts';
 import { type Dependency, dependency, type Strength } from './dependency.ts';
 
 export function configuredDependencies(situation: Situation): readonly Dependency[] {

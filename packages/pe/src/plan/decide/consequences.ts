@@ -7,10 +7,10 @@
  */
 import type { Action } from '@systole/cib';
 import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
-import type { Cause } from '../cause.ts';
-import { lineage } from '../lists.ts';
-import type { Situation } from '../situation.ts';
-import { isActivation, opposite, type VerbTable, verbTable } from '../verbs.ts';
+import type { Cause } from './cause.ts';
+import { lineage } from './lists.ts';
+import type { Situation } from './situation.ts';
+import { isActivation, opposite, type VerbTable, verbTable } from './verbs.ts';
 import { hostOf, isReplicated, unitsOf } from './configured-dependencies.ts';
 import type { Dependencies, Dependency } from './dependency.ts';
 import type { Intent } from './intents.ts';

@@ -2,8 +2,8 @@
 import { type Action, copiedMachineAttribute } from '@systole/cib';
 import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { definitionChange } from '../../operations/changes.ts';
-import type { Cause } from '../cause.ts';
-import type { Situation } from '../situation.ts';
+import type { Cause } from './cause.ts';
+import type { Situation } from './situation.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
 import { awaitsUnfencing } from './unfencing.ts';
 import type { Unknowns } from './unknowns.ts';

@@ -2,7 +2,7 @@
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 
 import { isInService } from '../../operations/changes.ts';
-import type { Situation } from '../situation.ts';
+import type { Situation } from './situation.ts';
 import type { Unknowns } from './unknowns.ts';
 
 export type Access =
@@ -35,7 +35,7 @@ export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
 function isConnected({ isOnline, isPending, connection }: Node): boolean {
   if (!isOnline || isPending) return false;
   if (connection === undefined) return true;
-  return connection.migration === undefined && connection.activeNodes.every((host) => host.isOnline && !host.isUnclean);
+  return connection.migration === undefined && connection.activeNodes.some((host) => host.isOnline && !host.isUnclean);
 }
 
 const willConnect = ({ targetOf }: Situation, { connection }: Node): boolean =>

@@ -1,7 +1,7 @@
 /** What prevents an operation of an instance, regardless of other resources. */
 import type { Action } from '@systole/cib';
 import { cloneOf, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
-import type { Cause } from '../cause.ts';
+import type { Cause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
 
 export interface Obstacle {

@@ -2,8 +2,8 @@
 import type { Action } from '@systole/cib';
 import { invariant } from '@systole/kernel';
 import type { Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import type { Cause } from '../cause.ts';
-import type { Situation } from '../situation.ts';
+import type { Cause } from './cause.ts';
+import type { Situation } from './situation.ts';
 import { configuredDependencies } from './configured-dependencies.ts';
 import { type Consequences, deriveConsequences } from './consequences.ts';
 import { type Dependencies, indexDependencies } from './dependency.ts';
@@ -53,10 +53,7 @@ function revisedAccess({ accessOf, outcomeOf }: Decisions, node: Node): Access |
   const launcher = node.connection?.launcher;
   if (launcher === undefined || launcher.copies.length === 0) return undefined;
   const { type } = accessOf(node);
-  if (!runs(outcomeOf(launcher).stop)) {
-    const losesHost = launcher.activeNodes.every((host) => accessOf(host).type === 'fenced');
-    return type === 'fenced' && !losesHost ? { type: 'unreachable' } : undefined;
-  }
+  if (!runs(outcomeOf(launcher).stop)) return type === 'fenced' ? { type: 'unreachable' } : undefined;
   // The stops in a disconnected guest would wait for a connection that comes only after the machine has stopped.
   const isStranded = type === 'connecting' && node.running.length > 0;
   return isStranded ? { type: 'fenced', reason: 'it is not connected, and its machine must stop' } : undefined;

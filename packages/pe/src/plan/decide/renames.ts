@@ -2,8 +2,8 @@
 import { resourceIdOf } from '@systole/cib';
 import type { ClusterState, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { startDigest } from '../../operations/changes.ts';
-import { append } from '../lists.ts';
-import type { Situation } from '../situation.ts';
+import { append } from './lists.ts';
+import type { Situation } from './situation.ts';
 import { type Dependency, dependency } from './dependency.ts';
 
 export interface Rename {

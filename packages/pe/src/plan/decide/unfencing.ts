@@ -1,7 +1,7 @@
 /** Decides which nodes must have their access to shared storage restored. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { whyUnfence } from '../../operations/fencing.ts';
-import type { Situation } from '../situation.ts';
+import type { Situation } from './situation.ts';
 import type { AccessOf } from './node-access.ts';
 import type { Unknowns } from './unknowns.ts';
 

@@ -1,6 +1,6 @@
 /** Finds the nodes on which a resource could be running without the cluster's knowledge. */
 import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
-import type { Situation } from '../situation.ts';
+import type { Situation } from './situation.ts';
 
 /** For each node, the instances whose state there is unknown. Nodes without any are omitted. */
 export type Unknowns = ReadonlyMap<Node, readonly PrimitiveInstance[]>;

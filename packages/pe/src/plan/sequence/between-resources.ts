@@ -8,7 +8,7 @@ import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import type { ResourceStep, Step, Task } from '../steps/step.ts';
-import { isActivation } from '../verbs.ts';
+import { isActivation } from '../decide/verbs.ts';
 import type { Rule, Sequencer } from './sequencer.ts';
 
 export const orderDependencies: Rule = (sequencer, steps, { dependencies, outcomeOf }) => {

@@ -4,7 +4,7 @@ import { cloneOf, type Instance, primitivesOf } from '../../observe/cluster-stat
 
 import { isPoweredOff } from '../steps/probes.ts';
 import { barrier, type Step } from '../steps/step.ts';
-import { isActivation, verbTable } from '../verbs.ts';
+import { isActivation, verbTable } from '../decide/verbs.ts';
 import type { Rule } from './sequencer.ts';
 
 /** A start or promotion could create a second copy. */

@@ -6,7 +6,7 @@ import type { Firmness } from '../decide/dependency.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import { barrier, type ResourceStep, type Step } from '../steps/step.ts';
-import { verbTable } from '../verbs.ts';
+import { verbTable } from '../decide/verbs.ts';
 
 /** Indexes of two steps: the first must finish before the second begins. */
 export type Edge = readonly [number, number];

@@ -1,7 +1,7 @@
 /** The steps that change an instance's role or location, and the monitors that follow from them. */
 import type { InstanceRole, Node } from '../../observe/cluster-state.ts';
 import { type MonitorChange, monitorChanges } from '../../operations/monitors.ts';
-import { describeCause } from '../cause.ts';
+import { describeCause } from '../decide/cause.ts';
 import { type Decisions, type Outcome, runs, type Verdict } from '../decide/outcomes.ts';
 import type { ResourceStep, Task } from './step.ts';
 

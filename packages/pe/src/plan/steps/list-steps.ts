@@ -2,7 +2,7 @@
 import { type CloneInstance, cloneOf, type Instance, type Node } from '../../observe/cluster-state.ts';
 import { cleanups } from '../../operations/cleanups.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
-import { append } from '../lists.ts';
+import { append } from '../decide/lists.ts';
 import { isReachable, lifecycleSteps } from './lifecycle.ts';
 import { nodeSteps } from './node-steps.ts';
 import { notificationSteps, notificationVariables } from './notifications.ts';

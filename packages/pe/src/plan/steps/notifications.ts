@@ -2,9 +2,10 @@
 import type { Action } from '@systole/cib';
 import { by, byCodeUnit } from '@systole/kernel';
 import { type CloneInstance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
-import { participles } from '../cause.ts';
+import { advertisedNodes } from '../../placement/scope.ts';
+import { participles } from '../decide/cause.ts';
 import type { Decisions } from '../decide/outcomes.ts';
-import { verbs } from '../verbs.ts';
+import { verbs } from '../decide/verbs.ts';
 import { isReachable } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 
@@ -57,7 +58,7 @@ export function notificationVariables(
   clone: CloneInstance,
   operations: readonly ResourceStep[],
 ): Readonly<Record<string, string>> {
-  const { state, placement } = decisions;
+  const { state, constraints } = decisions;
   const active = copiesOf(clone);
   const promoted = active.filter(({ instance }) => instance.role === 'Promoted');
   const unpromoted = active.filter(({ instance }) => instance.role === 'Unpromoted');
@@ -72,9 +73,7 @@ export function notificationVariables(
   const inactive = primitivesOf(clone).filter(({ copies }) => copies.length === 0);
   const variables: Record<string, string> = {
     notify_inactive_resource: listText(inactive.map(({ id }) => id).toSorted(byCodeUnit)),
-    notify_available_uname: listText(
-      state.nodes.filter((node) => placement.isAllowed(clone, node)).map(({ name }) => name),
-    ),
+    notify_available_uname: listText(advertisedNodes(state, constraints, clone).map(({ name }) => name)),
     notify_all_uname: listText(state.nodes.map(({ name }) => name)),
   };
   if (clone.meta.get('container-attribute-target') === 'host')

@@ -1,7 +1,7 @@
 /** The probes that can run in this transition. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
-import { append } from '../lists.ts';
+import { append } from '../decide/lists.ts';
 import { isReachable } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 

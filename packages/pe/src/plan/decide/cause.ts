@@ -1,6 +1,6 @@
 /** Why an operation is needed or impossible, as data, and the wording that operators see. */
 import type { Action } from '@systole/cib';
-import type { Instance, Node } from '../observe/cluster-state.ts';
+import type { Instance, Node } from '../../observe/cluster-state.ts';
 
 const texts = {
   placement: 'it was placed there',

@@ -1,6 +1,6 @@
 /** The four operations that change an instance's role, and a table that is indexed by them. */
 import type { Action } from '@systole/cib';
-import type { Instance } from '../observe/cluster-state.ts';
+import type { Instance } from '../../observe/cluster-state.ts';
 
 /** In the order in which one resource performs them. */
 export const verbs: readonly Action[] = ['demote', 'stop', 'start', 'promote'];

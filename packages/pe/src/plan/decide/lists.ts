@@ -1,5 +1,5 @@
 /** List helpers for the planning stage. */
-import type { Instance } from '../observe/cluster-state.ts';
+import type { Instance } from '../../observe/cluster-state.ts';
 
 export function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
   const list = lists.get(key);

@@ -2,10 +2,10 @@
 import { defined } from '@systole/kernel';
 import { type InstanceRole, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
 import type { Decision } from '../schedule.ts';
-import { describeCause } from './cause.ts';
-import { type Outcome, runs, type Verdict } from './decide/outcomes.ts';
-import { runsOn } from './steps/lifecycle.ts';
-import { fenceOperation } from './steps/node-steps.ts';
+import { describeCause } from '../plan/decide/cause.ts';
+import { type Outcome, runs, type Verdict } from '../plan/decide/outcomes.ts';
+import { runsOn } from '../plan/steps/lifecycle.ts';
+import { fenceOperation } from '../plan/steps/node-steps.ts';
 
 /** Field names follow the `systole-simulate/1` format. */
 export interface Change {

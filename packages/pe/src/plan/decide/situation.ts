@@ -1,7 +1,7 @@
 /** What the planning stage starts from: the observed state, the constraints and the desired state. */
-import type { Constraints } from '../constraints/relations.ts';
-import type { ClusterState, InstanceRole, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import type { Placement } from '../placement/placement.ts';
+import type { Constraints } from '../../constraints/relations.ts';
+import type { ClusterState, InstanceRole, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import type { Placement } from '../../placement/placement.ts';
 
 export interface Situation {
   readonly state: ClusterState;
