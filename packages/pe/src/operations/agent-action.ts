@@ -11,7 +11,7 @@ import {
   resolveOperation,
 } from '../configuration/operations.ts';
 import { type Parameters, passable } from '../configuration/digests.ts';
-import { evaluate, parametersOn } from '../configuration/parameters.ts';
+import { evaluate, mayHaveRule, parametersOn } from '../configuration/parameters.ts';
 
 /** The observed state, and where each instance should run. */
 export interface Outlook {
@@ -38,7 +38,25 @@ export function resourceParameters({ state, targetOf }: Outlook, instance: Primi
 const agentText = ({ class: standard, provider, type }: AgentName): string =>
   provider === undefined ? `${standard}:${type}` : `${standard}:${provider}:${type}`;
 
-export function agentAction(
+/** Probes are the most numerous actions. Unless rules are involved, those of one instance differ only in their node. */
+const modelProbes = new WeakMap<PrimitiveInstance, DraftAction>();
+
+export function agentAction(outlook: Outlook, instance: PrimitiveInstance, operation: OperationName, node: Node): DraftAction {
+  if (operation.name !== 'monitor' || operation.intervalMs > 0) return buildAction(outlook, instance, operation, node);
+  let model = modelProbes.get(instance);
+  if (model === undefined) {
+    model = buildAction(outlook, instance, operation, node);
+    if (!mayDependOnNode(outlook.state, instance)) modelProbes.set(instance, model);
+  }
+  return Object.assign({}, model, { node: node.name, nodeId: node.id, meta: { ...model.meta } });
+}
+
+const mayDependOnNode = ({ cib }: ClusterState, { definition }: PrimitiveInstance): boolean =>
+  cib.configuration.operationDefaults.some(mayHaveRule) ||
+  definition.parameterSets.some((sets) => sets.some(mayHaveRule)) ||
+  definition.operations.some(({ source }) => source.meta.some(mayHaveRule) || source.parameters.some(mayHaveRule));
+
+function buildAction(
   outlook: Outlook,
   instance: PrimitiveInstance,
   operation: OperationName,
@@ -48,6 +66,7 @@ export function agentAction(
   const { name, intervalMs } = operation;
   const { id, historyId, isUnique } = instance;
   const attributes = resolveOperation(state, instance.definition, operation, node);
+  const recordedMs = recordedTimeoutMs(instance, name);
   const suffix = `_${name}_${intervalMs}`;
   const action: DraftAction = {
     kind: 'rsc',
@@ -57,13 +76,14 @@ export function agentAction(
     nodeId: node.id,
     resource: isUnique || instance.isRemoved ? historyId : instance.configId,
     agent: agentText(instance.agent),
-    timeoutMs: recordedTimeoutMs(instance, name) ?? attributes.timeoutMs,
+    timeoutMs: recordedMs ?? attributes.timeoutMs,
     parameters: passable(resourceParameters(outlook, instance, node)),
     meta: operationMeta(state, attributes, intervalMs),
   };
   addResourceMeta(state, instance, action.meta);
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
+  if (recordedMs !== undefined) action.meta['name'] = name;
   if (intervalMs > 0) action.intervalMs = intervalMs;
   const role = attributes.values.get('role');
   if (role !== undefined) action.role = role;

@@ -1,5 +1,4 @@
 /** Distributes the instances of a clone, or the containers of a bundle, over the nodes. */
-
 import {
   type BundleInstance,
   type CloneInstance,
@@ -8,7 +7,7 @@ import {
   type PrimitiveInstance,
   primitivesOf,
 } from '../observe/cluster-state.ts';
-import type { Fit } from './capacity.ts';
+
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
 import { affectsNodes, pairsInstances } from './links.ts';
@@ -70,7 +69,7 @@ class Seating {
     const shared = considerDependents(context, collective, own, fromDependents);
     this.#shared = followPrimaries(board, shared, links.toPrimaries(collective).filter(affectsNodes));
     this.#closed = disliked.filter((node) => collective.kind === 'bundle' || shared.on(node) < 0);
-    this.#membership = { collective, toPrimaries: links.toPrimaries(collective), fromDependents };
+    this.#membership = { collective, toPrimaries: links.toPrimaries(collective), fromDependents: shared === own ? [] : fromDependents };
     this.#nodeMax = collective.nodeMax;
     this.#evenShare = Math.max(1, Math.floor(collective.max / Math.max(1, usable)));
     this.#taken = state.nodes.map(() => 0);
@@ -108,38 +107,48 @@ class Seating {
       return true;
     }
     if (!board.slot(home).isAvailable || this.#takenOn(home) >= this.#evenShare) return false;
-    const ceded = new Set<Node>();
-    for (let betterSeats = 0; betterSeats < this.#left;) {
-      const { scores } = this.#assess(applicant, ceded);
-      const better = board.candidates(scores).filter((node) => scores.on(node) > scores.on(home));
-      for (const node of better) betterSeats += this.#nodeMax - this.#takenOn(node);
-      if (scores.on(home) >= 0 && betterSeats < this.#left) {
-        this.#seat(applicant, home, scores);
-        return true;
-      }
-      if (better.length === 0) break;
-      // Dependents may object to this node only for as long as the better ones are free.
-      for (const node of better) ceded.add(node);
+    const scores = this.#ifHomeIsNeeded(applicant, home) ?? this.#ifHomeIsAmongBest(applicant, home);
+    if (scores !== undefined) this.#seat(applicant, home, scores);
+    return scores !== undefined;
+  }
+
+  /** The usual case: the other nodes have too few seats, so preferences need not be weighed. */
+  #ifHomeIsNeeded({ lead }: Applicant, home: Node): ScoreSheet | undefined {
+    const { scores } = assess(this.#context, lead, this.#withinLimits(lead), { ...this.#membership, fromDependents: [] });
+    const others = this.#context.board.unbanned(scores).filter((node) => node !== home);
+    return scores.on(home) >= 0 && this.#freeSeats(others) < this.#left ? scores : undefined;
+  }
+
+  /** Dependents may object to a node only while better ones are free, so those are ceded to other instances in turn. */
+  #ifHomeIsAmongBest({ lead }: Applicant, home: Node): ScoreSheet | undefined {
+    const ceded: Node[] = [];
+    for (;;) {
+      const { scores } = assess(this.#context, lead, this.#withinLimits(lead, ceded), this.#membership);
+      const better = this.#context.board.candidates(scores).filter((node) => scores.on(node) > scores.on(home));
+      ceded.push(...better);
+      if (this.#freeSeats(ceded) >= this.#left) return undefined;
+      if (scores.on(home) >= 0) return scores;
+      if (better.length === 0) return undefined;
     }
-    return false;
   }
 
   seatAnywhere(applicant: Applicant): void {
-    const fit = this.#assess(applicant);
+    const fit = assess(this.#context, applicant.lead, this.#withinLimits(applicant.lead), this.#membership);
     this.#seat(applicant, chooseNode(this.#context, applicant.lead, fit), fit.scores);
   }
 
-  #assess({ lead }: Applicant, ceded?: ReadonlySet<Node>): Fit {
+  #withinLimits(lead: PrimitiveInstance, ceded: readonly Node[] = []): ScoreSheet {
     const { state, ownScores } = this.#context;
-    const isFull = state.nodes.map(
-      (node) => this.#left <= 0 || this.#takenOn(node) >= this.#nodeMax || ceded?.has(node),
-    );
-
+    const isFull = state.nodes.map((node) => this.#left <= 0 || this.#takenOn(node) >= this.#nodeMax);
+    for (const { index } of ceded) isFull[index] = true;
+    const scores = ownScores(lead).banning({ type: 'limit' }, (node) => isFull[node.index] === true);
+    if (this.#closed.length === 0) return scores;
     const reason = `${this.#membership.collective.id} has a negative score there`;
-    const own = ownScores(lead)
-      .banning({ type: 'status', reason }, (node) => this.#closed.includes(node))
-      .banning({ type: 'limit' }, (node) => isFull[node.index] === true);
-    return assess(this.#context, lead, own, this.#membership);
+    return scores.banning({ type: 'status', reason }, (node) => this.#closed.includes(node));
+  }
+
+  #freeSeats(nodes: readonly Node[]): number {
+    return nodes.reduce((sum, node) => sum + this.#nodeMax - this.#takenOn(node), 0);
   }
 
   #seat({ lead, followers }: Applicant, node: Node | undefined, scores: ScoreSheet): void {

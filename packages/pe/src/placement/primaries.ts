@@ -30,7 +30,7 @@ function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSh
   const role = requiredRole(link);
   // A clone serves only the nodes that it runs on, whatever `node-attribute` says.
   const isServed =
-    isReplicated(link.primary) && role === undefined ? nearness({ ...link, nodeAttribute: '#uname' }, copies) : isNear;
+    link.nodeAttribute !== '#uname' && isReplicated(link.primary) && role === undefined ? nearness({ ...link, nodeAttribute: '#uname' }, copies) : isNear;
   const confined = scores.banning(sourceOf(link), (node) => !isServed(node));
   if (role === undefined) return confined;
   // Among several instances in the role, the dependent prefers the best one, such as the most recent replica.
@@ -58,8 +58,9 @@ export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | und
   nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
 
 export function nearness(link: Link, copies: readonly Place[]): (node: Node) => boolean {
-  const sites = copies.flatMap(({ node }) => (node === undefined ? [] : [siteOf(link, node)]));
-  return (node) => sites.includes(siteOf(link, node));
+  const sites = new Set<Node | string | undefined>();
+  for (const { node } of copies) if (node !== undefined) sites.add(siteOf(link, node));
+  return (node) => sites.has(siteOf(link, node));
 }
 
 const requiredRole = ({ primary, primaryRole }: Link): RoleFilter =>

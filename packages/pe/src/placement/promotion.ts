@@ -115,7 +115,9 @@ function linkEffect(link: Link, candidate: Candidate, isNear: boolean): Score {
   return isNear || isIncumbent(candidate) ? 0 : -INFINITY;
 }
 
-function isBarred({ state, constraints }: Context, { instance }: Candidate): boolean {
+function isBarred({ state, constraints, board }: Context, { instance }: Candidate): boolean {
+ // A group is promoted as a whole.
+ if (instance.children.some((member) => board.placeOf(member)?.node === undefined)) return true;
   if (inherited(constraints.ticketsOf, instance).some(forbidsPromotion)) return true;
   const policy = state.hasQuorum || instance.requires === 'nothing' ? undefined : state.options.noQuorumPolicy;
   if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted')) return true;

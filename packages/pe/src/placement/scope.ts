@@ -50,6 +50,16 @@ export function isAllowed(state: ClusterState, constraints: Constraints, instanc
   return locationsFor(constraints, instance).some((location) => locationScore(location, node) !== undefined);
 }
 
+/** The nodes that notifications report as available to a clone. For a bundled clone, they include possible hosts. */
+export function advertisedNodes(state: ClusterState, constraints: Constraints, clone: Instance): readonly Node[] {
+  const locations = locationsFor(constraints, clone);
+  return state.nodes.filter((node) => {
+    if (node.connection?.replica !== undefined) return isAllowed(state, constraints, clone, node);
+    if (locations.some((location) => locationScore(location, node) !== undefined)) return true;
+    return state.options.isSymmetric && !isExcluded(locations, node);
+  });
+}
+
 /** Whether `resource-discovery=exclusive` confines the resource to other nodes. */
 export function isExcluded(locations: readonly LocationRelation[], node: Node): boolean {
   const exclusive = locations.filter(({ discovery }) => discovery === 'exclusive');
