@@ -180,12 +180,12 @@ function stoppedItems(
   named: (label: string, names: readonly string[]) => readonly Item[],
 ): readonly Item[] {
   const running = new Set(instance.activeNodes);
-  const { nodes, options } = facts.state;
+  const { cib, nodes, options } = facts.state;
   const isProbed = (node: Node): boolean =>
     instance.children.flatMap(primitivesOf).some(({ probedNodes }) => probedNodes.has(node));
-  // The nodes of a bundle are listed only for the clones that are configured after it.
-  const isListed = ({ connection }: Node): boolean =>
-    connection?.replica === undefined || connection.index < instance.index;
+  // The nodes of a bundle are listed only if the nodes section names them.
+  const isListed = ({ connection, id }: Node): boolean =>
+    connection?.replica === undefined || cib.configuration.nodes.some((node) => node.id === id);
   const possible = nodes.filter(options.isSymmetric ? isListed : isProbed);
   const reasons = new Map<string, string[]>();
   for (const node of possible) {

@@ -1,6 +1,12 @@
 /** Summarizes a plan as the changes that an operator would name, such as a move or a recovery. */
 import { defined } from '@systole/kernel';
-import { type InstanceRole, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+import {
+  type InstanceRole,
+  type Node,
+  type Instance,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
 import type { Decision } from '../schedule.ts';
 import { describeCause } from '../plan/decide/cause.ts';
 import { type Outcome, runs, type Verdict } from '../plan/decide/outcomes.ts';
@@ -44,13 +50,20 @@ export function summarize(decision: Decision): readonly Change[] {
   );
   // An interleaved instance without a partner is not waiting for anything: it has no place on that node.
   const listed = clusterState.roots
-    .flatMap(primitivesOf)
+    .flatMap(inDisplayOrder)
     .filter((one) => one.copies.length > 0 || plan.outcomeOf(one).start?.obstacle?.type !== 'partnerless');
   return [...fencing, ...listed.flatMap((one) => changesOf(decision, one))];
 }
 
+/** A bundle is listed replica by replica, each in the order in which its parts start. */
+function inDisplayOrder(root: Instance): readonly PrimitiveInstance[] {
+  if (root.kind !== 'bundle') return primitivesOf(root);
+  const parts = root.replicas.flatMap(({ ip, container, remote, child }) => [ip, container, remote, child]);
+  return [...new Set([...parts.filter((part) => part !== undefined), ...primitivesOf(root)])];
+}
+
 /** One change, or none. Only the stop of an instance with several copies has one for each. */
-export function changesOf({ plan }: Decision, instance: PrimitiveInstance): readonly Change[] {
+function changesOf({ plan }: Decision, instance: PrimitiveInstance): readonly Change[] {
   const outcome = plan.outcomeOf(instance);
   const { stop, start, target } = outcome;
   if (stop !== undefined && !runs(start)) {

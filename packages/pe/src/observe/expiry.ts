@@ -9,7 +9,7 @@ import type { Node } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
-import { chronological, execution, hasSucceeded, isFailureRecord, isPending, isSameOperation } from './records.ts';
+import { execution, hasSucceeded, isFailureRecord, isPending } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 export interface Expiry {
@@ -40,7 +40,7 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
   if (timeout === 0) return never;
   const { count, lastFailure } = totalOf(failCountsOf(node, name, definition.settings.isUnique));
   if (count > 0) {
-    if (lastFailure === 0 || records.some((record) => awaitsOperator(subject, record, records))) return never;
+    if (lastFailure === 0 || records.some((record) => awaitsOperator(subject, record))) return never;
     observer.recheckAt(lastFailure + timeout + 1, `the failures of ${name} expire`);
     if (observer.now <= lastFailure + timeout) return never;
   }
@@ -57,15 +57,10 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
   };
 }
 
-function awaitsOperator({ definition }: Subject, record: OperationRecord, all: readonly OperationRecord[]): boolean {
+function awaitsOperator({ definition }: Subject, record: OperationRecord): boolean {
   const { operation: name, intervalMs } = record;
   const onFail = findOperation(definition, { name, intervalMs })?.source.onFail;
-  if (onFail?.toLowerCase() !== 'block' || isPending(record) || hasSucceeded(record)) return false;
-  const ordered = chronological(all);
-  const since = ordered.slice(ordered.indexOf(record)).filter(hasSucceeded);
-  return !since.some(
-    (later) => isSameOperation(later, record) || later.operation === 'stop' || later.operation === 'start',
-  );
+  return onFail?.toLowerCase() === 'block' && !isPending(record) && !hasSucceeded(record);
 }
 
 /** The failure of a connection is the only evidence that its node must be fenced. */

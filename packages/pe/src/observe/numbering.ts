@@ -53,14 +53,16 @@ export function numberHistories(
 
   for (const node of nodes) {
     const here = byNode.map((histories) => histories.get(node) ?? []);
-    const copies = here.map((histories) => histories.filter(occupies));
+    const copies = here.map((histories) =>
+      histories.some(occupies) ? histories.slice(histories.findIndex(occupies)) : [],
+    );
     const count = Math.max(...copies.map(({ length }) => length));
     const isReplaced = replacesLostCopies && node.kind !== 'guest' && (node.isUnclean || !node.isOnline);
     const number = reserved.get(node.name) ?? lowestFree(isReplaced, count > 0);
     const partner = partners.get(node);
     if (partner !== undefined) reserved.set(partner.name, number);
     for (const histories of here) for (const history of histories) numbers.set(history, number);
-    // Old releases could record several copies on one node. All but the first are surplus.
+    // Old releases could record several histories on one node. Those after the first active one are surplus.
     for (let extra = 1; extra < count; extra++) {
       const next = lowestFree(true, true);
       for (const history of copies.flatMap((histories) => histories[extra] ?? [])) numbers.set(history, next);

@@ -3,11 +3,19 @@
  * a primitive, one instance of a unique clone, or all instances of an anonymous clone. A history that matches nothing
  * belongs to a removed resource, which gets a definition of its own so that it can be stopped.
  */
-import { compareVersionTexts, isRemoteAgent, machineName, type ResourceHistory, resourceIdOf } from '@systole/cib';
+import {
+  compareVersionTexts,
+  isRemoteAgent,
+  machineName,
+  type ResourceHistory,
+  resourceIdOf,
+  stopTimeoutName,
+} from '@systole/cib';
 import type { Context } from '../configuration/context.ts';
 import type { CloneDefinition, Definition, PrimitiveDefinition } from '../configuration/definition.ts';
 import { connectionAgent, implicitPrimitive } from '../configuration/implicit.ts';
 import { definePrimitive, topLevel } from '../configuration/primitives.ts';
+import { wholeNumber } from '../configuration/values.ts';
 import type { History } from './cluster-state.ts';
 import { chronological, describesState, exit, hasSucceeded } from './records.ts';
 
@@ -25,6 +33,8 @@ export class Subjects {
   readonly #context: Context;
   readonly #configured = new Map<string, Subject>();
   readonly #removed = new Map<string, Subject>();
+
+  #histories: ReadonlyMap<string, readonly ResourceHistory[]> | undefined;
 
   constructor(context: Context, definitions: readonly Definition[]) {
     this.#context = context;
@@ -79,11 +89,10 @@ export class Subjects {
   #addRemovedConnections(): void {
     const { nodes } = this.#context.cib.status;
     for (const { history } of nodes) for (const one of history) if (isRemoteAgent(one.agent)) this.of(one);
-    const isActiveSomewhere = (id: string): boolean =>
-      nodes.some(({ history }) => history.some((one) => one.id === id && mayBeActive(one)));
+
     for (const { id, name = id, other, history } of nodes) {
       const container = other?.[machineName];
-      if (container !== undefined && history.some(mayBeActive) && isActiveSomewhere(container))
+      if (container !== undefined && history.some(mayBeActive) && this.#historiesOf(container).some(mayBeActive))
         this.of({ id: name, agent: connectionAgent, container, operations: [] });
     }
   }
@@ -98,17 +107,40 @@ export class Subjects {
       maintenance: inherited?.get('maintenance'),
       container: isRemoteAgent(agent) ? this.#machineOf(name) : history.container,
     };
-    const definition = definePrimitive(this.#context, implicitPrimitive(name, agent, { meta }), agent, topLevel);
+    const operations = this.#recordedOperations(name);
+    const definition = definePrimitive(
+      this.#context,
+      implicitPrimitive(name, agent, { meta, operations }),
+      agent,
+      topLevel,
+    );
     const subject = { name, definition, clone: undefined, isBundled: false, isRemoved: true, histories: [] };
     this.#removed.set(name, subject);
     return subject;
   }
 
+  #historiesOf(name: string): readonly ResourceHistory[] {
+    this.#histories ??= Map.groupBy(
+      this.#context.cib.status.nodes.flatMap(({ history }) => history),
+      ({ id }) => id,
+    );
+    return this.#histories.get(name) ?? [];
+  }
+
+  /** A removed resource is stopped with the timeout that was recorded when it started. */
+  #recordedOperations(resource: string): readonly { readonly name: string; readonly timeout: string }[] {
+    const timeoutMs = this.#historiesOf(resource)
+      .flatMap(({ operations }) => operations)
+      .reduce((longest, { other }) => Math.max(longest, wholeNumber(other?.[stopTimeoutName]) ?? 0), 0);
+    return timeoutMs === 0 ? [] : ['stop', 'demote'].map((name) => ({ name, timeout: `${timeoutMs}ms` }));
+  }
+
   #machineOf(guest: string): string | undefined {
     const { nodes } = this.#context.cib.status;
-    const mentions = nodes
-      .flatMap(({ history }) => history.filter(({ id }) => id === guest))
-      .flatMap(({ container, operations }) => [container, ...operations.map(({ other }) => other?.[machineName])]);
+    const mentions = this.#historiesOf(guest).flatMap(({ container, operations }) => [
+      container,
+      ...operations.map(({ other }) => other?.[machineName]),
+    ]);
     return mentions.find(Boolean) ?? nodes.find(({ id, name = id }) => name === guest)?.other?.[machineName];
   }
 }

@@ -1,7 +1,7 @@
 /** Builds the action for one operation of a resource, with everything that its agent receives. */
-import { type AgentName, parseDateTime, replicaMeta, stopTimeoutName } from '@systole/cib';
+import { type AgentName, parseDateTime, replicaMeta } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
-import { durationOf, wholeNumber } from '../configuration/values.ts';
+import { durationOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import {
@@ -41,7 +41,12 @@ const agentText = ({ class: standard, provider, type }: AgentName): string =>
 /** Probes are the most numerous actions. Unless rules are involved, those of one instance differ only in their node. */
 const modelProbes = new WeakMap<PrimitiveInstance, DraftAction>();
 
-export function agentAction(outlook: Outlook, instance: PrimitiveInstance, operation: OperationName, node: Node): DraftAction {
+export function agentAction(
+  outlook: Outlook,
+  instance: PrimitiveInstance,
+  operation: OperationName,
+  node: Node,
+): DraftAction {
   if (operation.name !== 'monitor' || operation.intervalMs > 0) return buildAction(outlook, instance, operation, node);
   let model = modelProbes.get(instance);
   if (model === undefined) {
@@ -56,17 +61,12 @@ const mayDependOnNode = ({ cib }: ClusterState, { definition }: PrimitiveInstanc
   definition.parameterSets.some((sets) => sets.some(mayHaveRule)) ||
   definition.operations.some(({ source }) => source.meta.some(mayHaveRule) || source.parameters.some(mayHaveRule));
 
-function buildAction(
-  outlook: Outlook,
-  instance: PrimitiveInstance,
-  operation: OperationName,
-  node: Node,
-): DraftAction {
+function buildAction(outlook: Outlook, instance: PrimitiveInstance, operation: OperationName, node: Node): DraftAction {
   const { state } = outlook;
   const { name, intervalMs } = operation;
   const { id, historyId, isUnique } = instance;
   const attributes = resolveOperation(state, instance.definition, operation, node);
-  const recordedMs = recordedTimeoutMs(instance, name);
+
   const suffix = `_${name}_${intervalMs}`;
   const action: DraftAction = {
     kind: 'rsc',
@@ -76,14 +76,13 @@ function buildAction(
     nodeId: node.id,
     resource: isUnique || instance.isRemoved ? historyId : instance.configId,
     agent: agentText(instance.agent),
-    timeoutMs: recordedMs ?? attributes.timeoutMs,
+    timeoutMs: attributes.timeoutMs,
     parameters: passable(resourceParameters(outlook, instance, node)),
     meta: operationMeta(state, attributes, intervalMs),
   };
   addResourceMeta(state, instance, action.meta);
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
-  if (recordedMs !== undefined) action.meta['name'] = name;
   if (intervalMs > 0) action.intervalMs = intervalMs;
   const role = attributes.values.get('role');
   if (role !== undefined) action.role = role;
@@ -99,13 +98,6 @@ function buildAction(
 }
 
 const stop: OperationName = { name: 'stop', intervalMs: 0 };
-
-/** A removed resource has no definition, so it is stopped with the timeout that was recorded when it started. */
-function recordedTimeoutMs({ isRemoved, operations, histories }: PrimitiveInstance, name: string): number | undefined {
-  if (!isRemoved || operations.length > 0 || (name !== 'stop' && name !== 'demote')) return undefined;
-  const records = histories.flatMap(({ source }) => source.operations);
-  return records.map(({ other }) => wholeNumber(other?.[stopTimeoutName]) ?? 0).find((timeoutMs) => timeoutMs > 0);
-}
 
 /** These have their own fields in an action, or cannot be part of the name of an environment variable. */
 const notPassed = /^(?:timeout|interval|role|id)$|[#:]/;

@@ -1,4 +1,6 @@
 /** Finds the fail counts and histories that no longer describe the resource. */
+import type { OperationRecord } from '@systole/cib';
+import { isFailureRecord } from '../observe/records.ts';
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
@@ -23,7 +25,7 @@ export function cleanups(context: ChangeContext): readonly Cleanup[] {
     const isGone = isUnconfigured(instance);
     if (isGone && managesResources)
       for (const node of instance.failCounts.keys())
-        if (!node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
+        if (node.isOnline && !node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {
       const { node } = history;
       if (!isGone || !instance.failCounts.has(node)) add('clear_failcount', node, whyClear(context, instance, history));
@@ -43,14 +45,19 @@ function whyClear(
   { node, observation: { current, clearReason } }: History,
 ): string | undefined {
   if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
+  const hasMonitorChanged = (record: OperationRecord): boolean => {
+    const configured = findOperation(
+      instance.definition,
+      { name: record.operation, intervalMs: record.intervalMs },
+      true,
+    );
+    return (
+      configured !== undefined && (!configured.isEnabled || changeOf(context, instance, node, record) !== undefined)
+    );
+  };
   const hasChanged =
     definitionChange(context, instance, node) !== undefined ||
-    current.some(
-      (record) =>
-        record.intervalMs > 0 &&
-        (findOperation(instance.definition, { ...record, name: record.operation }) === undefined ||
-          changeOf(context, instance, node, record) !== undefined),
-    );
+    current.some((record) => record.intervalMs > 0 && !isFailureRecord(record) && hasMonitorChanged(record));
   return hasChanged ? 'its definition has changed' : undefined;
 }
 

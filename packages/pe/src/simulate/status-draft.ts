@@ -103,7 +103,9 @@ export class StatusDraft {
       lastChange: this.#time,
       ...result.details,
     };
-    const added = hasFailed ? [record, { ...record, id: `${resource}_last_failure_0` }] : [record];
+    const failure = { ...record, id: `${resource}_last_failure_0` };
+    // A failed monitor keeps the record of its last success.
+    const added = hasFailed ? (intervalMs > 0 ? [failure] : [record, failure]) : [record];
     const { histories } = this.#entry(node);
     const history = histories.get(resource) ?? { id: resource, agent, operations: [] };
     const kept = history.operations.filter((old) => old.callId >= 0 && added.every((one) => one.id !== old.id));

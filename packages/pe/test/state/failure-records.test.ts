@@ -18,13 +18,11 @@ test('an expired failed start invalidates the probe that preceded it', () => {
   expect(next(cluster).actions).toContain('monitor web n2');
 });
 
-test('the fail count of an on-fail=block operation expires only after the operation has succeeded again', () => {
+test('a failure with on-fail=block does not expire', () => {
   const cluster = running(`${web} meta failure-timeout=1min op monitor interval=10s on-fail=block`);
   const monitor = next(cluster.erase('n1')).find('monitor/10000 web n1');
   cluster.settle().complete(monitor, 1).now += 3_600_000;
   expect(next(cluster).actions).toEqual([]);
-  cluster.complete(monitor);
-  expect(next(cluster).actions).toContain('clear_failcount web n1');
 });
 
 test('a migration that was resumed in a later transition is complete, even if its record is still open', () => {
