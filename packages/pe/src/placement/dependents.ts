@@ -122,6 +122,12 @@ function bestBySite(link: Link, scores: ScoreSheet, nodes: readonly Node[]): (no
   return (node) => Math.max(-INFINITY, ...(sites.get(siteOf(link, node)) ?? []).map((peer) => scores.on(peer)));
 }
 
+/** How much the resource's primaries like a node. It breaks ties, because they are likely to keep running there. */
+export const likingOfPrimaries = ({ links, ownScores }: Context, resource: Instance, node: Node): Score =>
+  links
+    .toPrimaries(resource)
+    .reduce((sum, { primary, score }) => addScores(sum, weighted(ownScores(primary).on(node), score / INFINITY)), 0);
+
 /** However weak the link, it still breaks a tie, in its own direction. */
 export function weighted(score: Score, weight: number): Score {
   if (score === 0) return 0;

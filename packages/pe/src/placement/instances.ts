@@ -9,7 +9,7 @@ import {
 } from '../observe/cluster-state.ts';
 
 import type { Context } from './context.ts';
-import { considerDependents } from './dependents.ts';
+import { considerDependents, likingOfPrimaries } from './dependents.ts';
 import { affectsNodes, pairsInstances } from './links.ts';
 import { followPrimaries } from './primaries.ts';
 import { assess, chooseNode, type Membership, placePrimitive } from './primitive.ts';
@@ -69,7 +69,11 @@ class Seating {
     const shared = considerDependents(context, collective, own, fromDependents);
     this.#shared = followPrimaries(board, shared, links.toPrimaries(collective).filter(affectsNodes));
     this.#closed = disliked.filter((node) => collective.kind === 'bundle' || shared.on(node) < 0);
-    this.#membership = { collective, toPrimaries: links.toPrimaries(collective), fromDependents: shared === own ? [] : fromDependents };
+    this.#membership = {
+      collective,
+      toPrimaries: links.toPrimaries(collective),
+      fromDependents: shared === own ? [] : fromDependents,
+    };
     this.#nodeMax = collective.nodeMax;
     this.#evenShare = Math.max(1, Math.floor(collective.max / Math.max(1, usable)));
     this.#taken = state.nodes.map(() => 0);
@@ -94,6 +98,7 @@ class Seating {
       promotion,
       Number(!instance.isFailed),
       this.#shared.on(home),
+      likingOfPrimaries(this.#context, this.#membership.collective, home),
     ];
   }
 
@@ -107,14 +112,19 @@ class Seating {
       return true;
     }
     if (!board.slot(home).isAvailable || this.#takenOn(home) >= this.#evenShare) return false;
-    const scores = this.#ifHomeIsNeeded(applicant, home) ?? this.#ifHomeIsAmongBest(applicant, home);
+    // The complete scores of a promotable instance also guide the resources that are colocated with its role.
+    const needed = instance.isPromotable ? undefined : this.#ifHomeIsNeeded(applicant, home);
+    const scores = needed ?? this.#ifHomeIsAmongBest(applicant, home);
     if (scores !== undefined) this.#seat(applicant, home, scores);
     return scores !== undefined;
   }
 
   /** The usual case: the other nodes have too few seats, so preferences need not be weighed. */
   #ifHomeIsNeeded({ lead }: Applicant, home: Node): ScoreSheet | undefined {
-    const { scores } = assess(this.#context, lead, this.#withinLimits(lead), { ...this.#membership, fromDependents: [] });
+    const { scores } = assess(this.#context, lead, this.#withinLimits(lead), {
+      ...this.#membership,
+      fromDependents: [],
+    });
     const others = this.#context.board.unbanned(scores).filter((node) => node !== home);
     return scores.on(home) >= 0 && this.#freeSeats(others) < this.#left ? scores : undefined;
   }

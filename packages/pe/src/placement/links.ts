@@ -22,7 +22,9 @@ const constrainsRole = ({ dependent, dependentRole }: Link): boolean =>
  * names a single resource, must not confine all instances to the same node.
  */
 export function affectsNodes(link: Link): boolean {
-  if (!constrainsRole(link)) return true;
+  // Only promotable resources have these roles, so a link that asks for one in any other never applies.
+  if (link.primaryRole !== undefined && !rolesHolder(link.primary).isPromotable) return false;
+  if (!constrainsRole(link)) return link.dependentRole === undefined;
   if (!isReplicated(link.primary)) return false;
   if (!isMandatory(link) || pairsInstances(link)) return true;
   return link.dependentRole === 'Unpromoted' && (link.score > 0 || link.primaryRole !== undefined);
@@ -70,7 +72,10 @@ export class Links {
   readonly #fromDependents = new Map<Instance, Link[]>();
 
   constructor(state: ClusterState, configured: readonly Link[]) {
-    for (const link of [...configured, ...state.instances.flatMap(impliedBy)]) {
+    for (const link of [
+      ...configured,
+      ...state.instances.flatMap((instance) => impliedBy(instance, state.options.isLive)),
+    ]) {
       for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
       append(this.#fromDependents, tailOf(link.primary), link);
     }
@@ -104,16 +109,18 @@ function boundBy(link: Link): readonly Instance[] {
   );
 }
 
-/** A replica's connection can reach its container from any member, but it is best kept on the container's host. */
+/** In a Pacemaker CIB, a replica's connection only prefers the container's host. Systole always connects locally. */
 const replicaConnectionScore = 10_000;
 
-function impliedBy(instance: Instance): readonly Link[] {
+function impliedBy(instance: Instance, isLive: boolean): readonly Link[] {
   if (instance.kind === 'group') return instance.isColocated ? memberChain(instance) : none;
   if (instance.kind !== 'primitive') return none;
   const { replica, launcher } = instance;
   if (replica?.ip === instance) return [implied('#replica-address', instance, replica.container, INFINITY)];
   if (launcher === undefined || replica?.child === instance || enclosingNode(instance) !== undefined) return none;
-  return [implied('#launcher', instance, launcher, replica === undefined ? INFINITY : replicaConnectionScore)];
+  return [
+    implied('#launcher', instance, launcher, replica === undefined || isLive ? INFINITY : replicaConnectionScore),
+  ];
 }
 
 const memberChain = ({ children }: GroupInstance): readonly Link[] =>

@@ -5,6 +5,7 @@ import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import { isMandatory, isReplicated, leadOf, type Link, rolesHolder } from './links.ts';
 import type { Place } from './placement.ts';
+import { descending } from './ranking.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
 export function followPrimaries(board: Board, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
@@ -30,7 +31,9 @@ function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSh
   const role = requiredRole(link);
   // A clone serves only the nodes that it runs on, whatever `node-attribute` says.
   const isServed =
-    link.nodeAttribute !== '#uname' && isReplicated(link.primary) && role === undefined ? nearness({ ...link, nodeAttribute: '#uname' }, copies) : isNear;
+    link.nodeAttribute !== '#uname' && isReplicated(link.primary) && role === undefined
+      ? nearness({ ...link, nodeAttribute: '#uname' }, copies)
+      : isNear;
   const confined = scores.banning(sourceOf(link), (node) => !isServed(node));
   if (role === undefined) return confined;
   // Among several instances in the role, the dependent prefers the best one, such as the most recent replica.
@@ -42,7 +45,12 @@ function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSh
 /** Each copy attracts or repels, and a missing one counts against all nodes, but never against the last candidate. */
 function heed(board: Board, given: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
   let scores = given;
-  for (const copy of copies) {
+  const importanceOf = ({ instance }: Place): readonly number[] => [
+    board.promotionScores.get(instance) ?? -INFINITY,
+    instance.activeNodes.length,
+    Number(!instance.isFailed),
+  ];
+  for (const copy of link.score < 0 ? descending(copies, importanceOf) : copies) {
     const isNear = nearness(link, [copy]);
     const next = scores.plus(sourceOf(link), (node) => {
       if (copy.node === undefined) return Math.min(0, -link.score);

@@ -76,7 +76,8 @@ function isHeldWithoutQuorum({ hasQuorum, options }: ClusterState, instance: Pri
 /** The available node with the highest score that is not negative. */
 export function chooseNode(context: Context, instance: PrimitiveInstance, { scores, roomiest }: Fit): Node | undefined {
   const { board } = context;
-  const current = instance.migration?.source ?? instance.activeNodes[0];
+  const { migration, activeNodes } = instance;
+  const current = migration?.source ?? activeNodes.find((node) => node.isOnline && !node.isUnclean) ?? activeNodes[0];
   if (board.isPinned(instance)) return current;
   const top = board.available.reduce((best, node) => Math.max(best, scores.on(node)), 0);
   const tied = board.available.filter((node) => scores.on(node) === top);

@@ -19,10 +19,7 @@ export function agentScore(board: Board, instance: Instance, node: Node): Score 
 
 /** How much a node's promotion score attracts an instance. Where another instance runs, the score is about that one. */
 export function promotionPreference(board: Board, instance: Instance, node: Node): Score {
-  const isOccupied =
-    instance.activeNodes.length > 0 &&
-    !instance.activeNodes.includes(node) &&
-    cloneOf(instance)?.activeNodes.includes(node) === true;
+  const isOccupied = !instance.activeNodes.includes(node) && cloneOf(instance)?.activeNodes.includes(node) === true;
   return isOccupied ? 0 : Math.max(0, agentScore(board, instance, node) ?? 0);
 }
 
@@ -38,6 +35,7 @@ export function hostOf(board: Board, node: Node): Node {
  */
 function isCurrent(primitive: PrimitiveInstance, node: Node): boolean {
   if (primitive.probedNodes.has(node) || primitive.activeNodes.includes(node)) return true;
-  if (primitive.histories.length > 0) return false;
-  return node.kind === 'guest' || cloneOf(primitive)?.role !== 'Promoted';
+  if (node.kind === 'guest') return primitive.histories.length === 0;
+  const isKnown = primitive.histories.some((history) => primitive.probedNodes.has(history.node));
+  return !isKnown && cloneOf(primitive)?.role !== 'Promoted';
 }

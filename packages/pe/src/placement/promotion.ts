@@ -2,7 +2,7 @@
 import { addScores, INFINITY, type Score } from '@systole/cib';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { considerDependents } from './dependents.ts';
+import { considerDependents, likingOfPrimaries } from './dependents.ts';
 import { affectsPromotion, leadOf, type Link, pairsInstances } from './links.ts';
 import { nearness, primaryCopies } from './primaries.ts';
 import { agentScore, hostOf } from './promotion-score.ts';
@@ -39,6 +39,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
       Number(one.instance.activeNodes.includes(one.node)),
       agentScore(board, one.instance, one.node) ?? 0,
       Number(!one.instance.isFailed),
+      likingOfPrimaries(context, clone, one.host),
     ],
   );
   // An instance that has failed and cannot be demoted prevents new promotions, but is no reason to demote a healthy one.
@@ -115,9 +116,12 @@ function linkEffect(link: Link, candidate: Candidate, isNear: boolean): Score {
   return isNear || isIncumbent(candidate) ? 0 : -INFINITY;
 }
 
-function isBarred({ state, constraints, board }: Context, { instance }: Candidate): boolean {
- // A group is promoted as a whole.
- if (instance.children.some((member) => board.placeOf(member)?.node === undefined)) return true;
+function isBarred({ state, constraints, board }: Context, { instance, node }: Candidate): boolean {
+  // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
+  const launcher = node.connection?.launcher;
+  if (launcher !== undefined && board.placeOf(launcher)?.node === undefined) return true;
+  // A group is promoted as a whole.
+  if (instance.children.some((member) => board.placeOf(member)?.node === undefined)) return true;
   if (inherited(constraints.ticketsOf, instance).some(forbidsPromotion)) return true;
   const policy = state.hasQuorum || instance.requires === 'nothing' ? undefined : state.options.noQuorumPolicy;
   if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted')) return true;

@@ -90,7 +90,10 @@ function expectedScores(context: Context): (resource: Instance) => ScoreSheet {
 function byClaimToCapacity(context: Context): readonly Instance[] {
   const { state, board } = context;
   const scoresOf = expectedScores(context);
-  const nodes = board.available.toSorted((a, b) => compareEquals(context, a, b, undefined));
+  const nodes = [
+    ...board.available.toSorted((a, b) => compareEquals(context, a, b, undefined)),
+    ...state.nodes.filter((node) => !board.slot(node).isAvailable),
+  ];
   const claims = state.roots.map((root) => {
     const scores = scoresOf(root);
     const [current] = root.activeNodes;
