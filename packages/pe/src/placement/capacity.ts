@@ -53,7 +53,7 @@ function shortages(needs: Amounts, capacity: Amounts): readonly Shortage[] {
 /** The utilization of everything that is not placed yet and must share a node with the instance. */
 function jointNeeds({ links, board }: Context, instance: PrimitiveInstance, collective: Instance | undefined): Amounts {
   const total = new Map<string, number>();
-  const companions = new Set<Instance>(collective === undefined ? [instance] : [instance, collective]);
+  const companions = new Set<Instance>(collective?.kind === 'clone' ? [instance, collective] : [instance]);
   for (const companion of companions) {
     const oneCopy = companion === collective ? [] : oneCopyOf(companion);
     if (oneCopy.some((part) => board.placeOf(part) !== undefined)) continue;

@@ -4,9 +4,10 @@ import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { followerOf, affectsNodes, type Link } from './links.ts';
 import { followPrimaries, primaryCopies, siteOf } from './primaries.ts';
+import { isReplicaConnection } from './scope.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
-/** How many links in a row, other than "must run with", can carry a preference. This keeps long chains linear. */
+/** How many links in a row, other than "must share the node", can carry a preference. This keeps long chains linear. */
 const looseLinksMax = 16;
 /** With how many different weights one dependent can count. This keeps a lattice of advisory links polynomial. */
 const weightsMax = 8;
@@ -58,7 +59,7 @@ export function considerDependents(
     const next = withWish(scores, link, wish);
     if (!context.board.hasCandidate(next)) continue;
     scores = next;
-    const looseLinks = step.looseLinks + Number(link.score < INFINITY);
+    const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
     const further = repeated === undefined && looseLinks < looseLinksMax ? context.links.fromDependents(resource) : [];
     if (further.length === 0) {
       addInto(step.granted, wish);
@@ -83,9 +84,7 @@ const withWish = (scores: ScoreSheet, { id, dependent }: Link, wish: readonly Sc
 function hasInfluence(link: Link, primary: Instance): boolean {
   if (primary.activeNodes.length === 0) return true;
   // Moving a guest for the sake of its connection would restart everything in it.
-  const { dependent } = link;
-  const isReplicaConnection = dependent.kind === 'primitive' && dependent.replica?.remote === dependent;
-  return link.hasInfluence && !(isReplicaConnection && !primary.isFailed);
+  return link.hasInfluence && (primary.isFailed || !isReplicaConnection(link.dependent));
 }
 
 /** A dependent that is waiting for several primaries draws the later ones to where the earlier ones have gone. */
@@ -128,7 +127,10 @@ export const likingOfPrimaries = ({ links, ownScores }: Context, resource: Insta
     .toPrimaries(resource)
     .reduce((sum, { primary, score }) => addScores(sum, weighted(ownScores(primary).on(node), score / INFINITY)), 0);
 
-/** However weak the link, it still breaks a tie, in its own direction. */
+/**
+ * However weak the link, it still breaks a tie. It does so in the link's own direction, even for a dislike, because
+ * earlier releases did, and a tie that fell the other way would move resources during an upgrade.
+ */
 export function weighted(score: Score, weight: number): Score {
   if (score === 0) return 0;
   const exact = score * weight;

@@ -14,6 +14,10 @@ export type Link = ColocationRelation;
 
 export const isMandatory = ({ score }: Link): boolean => Math.abs(score) >= INFINITY;
 
+/** Only promotable resources have roles, so a link that asks for one in any other never applies. */
+const lacksPrimaryRole = ({ primary, primaryRole }: Link): boolean =>
+  primaryRole !== undefined && !rolesHolder(primary).isPromotable;
+
 const constrainsRole = ({ dependent, dependentRole }: Link): boolean =>
   dependentRole !== undefined && rolesHolder(dependent).isPromotable;
 
@@ -22,8 +26,7 @@ const constrainsRole = ({ dependent, dependentRole }: Link): boolean =>
  * names a single resource, must not confine all instances to the same node.
  */
 export function affectsNodes(link: Link): boolean {
-  // Only promotable resources have these roles, so a link that asks for one in any other never applies.
-  if (link.primaryRole !== undefined && !rolesHolder(link.primary).isPromotable) return false;
+  if (lacksPrimaryRole(link)) return false;
   if (!constrainsRole(link)) return link.dependentRole === undefined;
   if (!isReplicated(link.primary)) return false;
   if (!isMandatory(link) || pairsInstances(link)) return true;
@@ -32,7 +35,9 @@ export function affectsNodes(link: Link): boolean {
 
 /** Whether the link has a say in which instance is promoted. It has none if every instance must satisfy it anyway. */
 export const affectsPromotion = (link: Link): boolean =>
-  constrainsRole(link) && (pairsInstances(link) || !isMandatory(link) || !affectsNodes(link));
+  constrainsRole(link) &&
+  !lacksPrimaryRole(link) &&
+  (pairsInstances(link) || !isMandatory(link) || !affectsNodes(link));
 
 /** Each instance of the dependent needs an instance of the primary as its partner, in whatever role. */
 export const pairsInstances = ({ dependent, primary, primaryRole, score }: Link): boolean =>

@@ -12,7 +12,15 @@ import {
 } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import { promotionPreference } from './promotion-score.ts';
-import { inherited, isAllowed, isBundled, isExcluded, locationScore, locationsFor } from './scope.ts';
+import {
+  inherited,
+  isAllowed,
+  isBundled,
+  isExcluded,
+  isReplicaConnection,
+  locationScore,
+  locationsFor,
+} from './scope.ts';
 import { ScoreSheet } from './score-sheet.ts';
 import { forbidsRunning } from './ticket-loss.ts';
 
@@ -67,7 +75,7 @@ function locations(given: ScoreSheet, instance: Instance, { constraints }: Input
 }
 
 function health(scores: ScoreSheet, instance: Instance, { state }: Inputs): ScoreSheet {
-  if (state.options.healthStrategy === 'none' || followsGroup(instance)) return scores;
+  if (state.options.healthStrategy === 'none' || followsGroup(instance) || isReplicaConnection(instance)) return scores;
   const floor = topOf(instance, true).allowsUnhealthyNodes ? 0 : -INFINITY;
   return scores.plus({ type: 'health' }, (node) => Math.max(floor, node.healthScore));
 }
@@ -89,14 +97,18 @@ function failureBans(given: ScoreSheet, instance: Instance): ScoreSheet {
 }
 
 /** The instances of an anonymous clone are interchangeable, so a node that fails one is banned for the whole clone. */
+function sharingFailures(instance: Instance): readonly PrimitiveInstance[] {
+  const clone = instance.kind === 'clone' ? instance : cloneOf(instance);
+  if (clone === undefined || clone.isUnique) return instance.kind === 'primitive' ? [instance] : [];
+  if (instance === clone) return clone.children.slice(0, 1).flatMap(primitivesOf);
+  return primitivesOf(instance.parent?.kind === 'group' ? instance.parent : instance);
+}
+
 function failCounts(given: ScoreSheet, instance: Instance): ScoreSheet {
-  const sample =
-    instance.kind === 'clone' ? instance.children[0] : instance.parent?.kind === 'group' ? instance.parent : instance;
-  const subjects = instance.isUnique || sample === undefined ? [instance] : primitivesOf(sample);
   let scores = given;
-  for (const subject of subjects) {
+  for (const subject of sharingFailures(instance)) {
     const threshold = subject.migrationThreshold;
-    if (subject.kind !== 'primitive' || threshold === 0 || (subject.hasIgnoredFailure && subject.isUnique)) continue;
+    if (threshold === 0 || (subject.hasIgnoredFailure && subject.isUnique)) continue;
     for (const [node, count] of subject.failCounts)
       if (count >= threshold) scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
   }

@@ -1,9 +1,9 @@
 /** The first half of colocation: a dependent follows, or avoids, the primaries that have been placed. */
 import { INFINITY } from '@systole/cib';
-import type { RoleFilter } from '../constraints/relations.ts';
+
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
-import { isMandatory, isReplicated, leadOf, type Link, rolesHolder } from './links.ts';
+import { isMandatory, isReplicated, leadOf, type Link } from './links.ts';
 import type { Place } from './placement.ts';
 import { descending } from './ranking.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
@@ -28,7 +28,7 @@ export const sourceOf = ({ id, primary }: Link): Source => ({
 function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
   const isNear = nearness(link, copies);
   if (link.score < 0) return scores.banning(sourceOf(link), isNear);
-  const role = requiredRole(link);
+  const role = link.primaryRole;
   // A clone serves only the nodes that it runs on, whatever `node-attribute` says.
   const isServed =
     link.nodeAttribute !== '#uname' && isReplicated(link.primary) && role === undefined
@@ -71,12 +71,9 @@ export function nearness(link: Link, copies: readonly Place[]): (node: Node) => 
   return (node) => sites.has(siteOf(link, node));
 }
 
-const requiredRole = ({ primary, primaryRole }: Link): RoleFilter =>
-  rolesHolder(primary).isPromotable ? primaryRole : undefined;
-
 /** The places of the primary's copies in the link's role. Undefined if the primary has not been placed yet. */
 export function primaryCopies(board: Board, link: Link): readonly Place[] | undefined {
-  const role = requiredRole(link);
+  const role = link.primaryRole;
   const copies: Place[] = [];
   for (const { located, served } of witnesses(link.primary, link)) {
     const place = board.placeOf(located);

@@ -34,7 +34,10 @@ export function hostOf(board: Board, node: Node): Node {
  * of which nothing else is known, but it must not displace a promoted instance.
  */
 function isCurrent(primitive: PrimitiveInstance, node: Node): boolean {
-  if (primitive.probedNodes.has(node) || primitive.activeNodes.includes(node)) return true;
+  if (primitive.activeNodes.includes(node)) return true;
+  // A guest that has been stopped has lost whatever its last score described.
+  const isOutdated = node.kind === 'guest' && !node.isOnline && !usesHostAttributes(primitive);
+  if (primitive.probedNodes.has(node) && !isOutdated) return true;
   if (node.kind === 'guest') return primitive.histories.length === 0;
   const isKnown = primitive.histories.some((history) => primitive.probedNodes.has(history.node));
   return !isKnown && cloneOf(primitive)?.role !== 'Promoted';

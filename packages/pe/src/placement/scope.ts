@@ -18,7 +18,7 @@ export function isBundled(instance: Instance): boolean {
   return top.kind === 'clone' && top.parent !== undefined;
 }
 
-const isReplicaConnection = (instance: Instance): boolean =>
+export const isReplicaConnection = (instance: Instance): boolean =>
   instance.kind === 'primitive' && instance.replica?.remote === instance;
 
 /** A bundle's locations choose hosts, so they do not apply to what runs in its containers or connects to them. */

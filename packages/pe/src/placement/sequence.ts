@@ -29,7 +29,7 @@ function primariesFirst(context: Context, roots: readonly Instance[]): readonly 
   const waiting = roots
     .flatMap(unitsOf)
     .map((unit) => ({ unit, isReady: false }))
-    .reverse();
+    .toReversed();
   const seen = new Set<Unit>();
 
   const sequence: Turn[] = [];
