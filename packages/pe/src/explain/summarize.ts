@@ -7,11 +7,11 @@ import {
   type PrimitiveInstance,
   primitivesOf,
 } from '../observe/cluster-state.ts';
-import type { Decision } from '../schedule.ts';
 import { describeCause } from '../plan/decide/cause.ts';
 import { type Outcome, runs, type Verdict } from '../plan/decide/outcomes.ts';
 import { runsOn } from '../plan/steps/lifecycle.ts';
 import { fenceOperation } from '../plan/steps/node-steps.ts';
+import type { Decision } from '../schedule.ts';
 
 /** Field names follow the `systole-simulate/1` format. */
 export interface Change {
@@ -72,7 +72,7 @@ function changesOf({ plan }: Decision, instance: PrimitiveInstance): readonly Ch
       row(
         instance,
         'stop',
-        { cause, obstacle: runsOn(plan, stop, node) ? undefined : stop.obstacle },
+        { cause, obstacle: runsOn(plan, stop, node) ? undefined : (stop.obstacle ?? { type: 'unreachable', node }) },
         { from: node, fromRole: instance.role },
       ),
     );

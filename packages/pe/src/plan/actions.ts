@@ -7,11 +7,11 @@ import { agentAction, type DraftAction } from '../operations/agent-action.ts';
 import { fenceAction } from '../operations/fencing.ts';
 import { participles } from './decide/cause.ts';
 import type { Decisions } from './decide/outcomes.ts';
+import { isActivation, verbs } from './decide/verbs.ts';
 import { usesOldConnection } from './sequence/remote-nodes.ts';
 import type { Steps } from './steps/list-steps.ts';
 import { fenceOperation } from './steps/node-steps.ts';
 import type { NodeStep, ResourceStep, Step } from './steps/step.ts';
-import { isActivation, verbs } from './decide/verbs.ts';
 
 const empty = {};
 

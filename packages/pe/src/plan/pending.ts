@@ -3,15 +3,15 @@
  * `docs/design/decisions/0021-planning-around-pending-operations.md`.
  */
 import type { Action, OperationRecord } from '@systole/cib';
+import { operationTimeoutMs } from '../configuration/operations.ts';
 import type { PendingDependents } from '../graph/transition.ts';
 import type { Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { operationTimeoutMs } from '../configuration/operations.ts';
+import { lineage } from './decide/lists.ts';
 import type { Decisions } from './decide/outcomes.ts';
 import { runningDigests } from './decide/renames.ts';
-import { lineage } from './decide/lists.ts';
+import { verbs } from './decide/verbs.ts';
 import type { Steps } from './steps/list-steps.ts';
 import type { Step } from './steps/step.ts';
-import { verbs } from './decide/verbs.ts';
 
 interface InFlight {
   readonly instance: PrimitiveInstance;
@@ -84,6 +84,12 @@ const onProvidedNode: Waiters = ({ instance }, steps) =>
         ),
   );
 
+/** A resource that moves to such a node keeps running until the node is ready for it. */
+const movesToProvidedNode: Waiters = ({ instance: { connectedNode } }, steps) =>
+  connectedNode === undefined
+    ? []
+    : steps.on(connectedNode, 'start').flatMap(({ instance }) => steps.of(instance, 'stop', 'migrate_to'));
+
 /** Whatever would cut off the healthy remote or guest node on which the operation runs. */
 const interruptions: Waiters = ({ node }, steps, { accessOf }) =>
   [node.connection, node.connection?.launcher].flatMap((provider) =>
@@ -120,4 +126,11 @@ const relativesOfRemoved: Waiters = ({ instance, node, record }, steps) => {
   return isUnidentified ? [...stops, ...steps.ofResources.filter(({ task }) => task === 'start')] : stops;
 };
 
-const waiters: readonly Waiters[] = [dependents, onProvidedNode, interruptions, rivalsForTarget, relativesOfRemoved];
+const waiters: readonly Waiters[] = [
+  dependents,
+  onProvidedNode,
+  movesToProvidedNode,
+  interruptions,
+  rivalsForTarget,
+  relativesOfRemoved,
+];

@@ -2,14 +2,14 @@
 import type { Transition } from '../graph/transition.ts';
 import type { Message } from '../observe/cluster-state.ts';
 import { actionOf, maintenanceActions } from './actions.ts';
-import { decide, type Decisions } from './decide/outcomes.ts';
+import { decide, type Outcomes } from './decide/outcomes.ts';
+import type { Situation } from './decide/situation.ts';
 import { pendingDependents } from './pending.ts';
 import { sequence } from './sequence/sequence.ts';
-import type { Situation } from './decide/situation.ts';
 import { listSteps } from './steps/list-steps.ts';
 import type { Step } from './steps/step.ts';
 
-export interface Plan extends Decisions {
+export interface Plan extends Outcomes {
   /** `steps[i]` is what `graph.actions[i]` performs. */
   readonly steps: readonly Step[];
   readonly graph: Omit<Transition, 'settings'>;
@@ -23,5 +23,13 @@ export function planTransition(situation: Situation): Plan {
   const actions = steps.map((step) => actionOf(decisions, listed, step));
   actions.push(...maintenanceActions(situation.state));
   const pending = situation.state.options.isLive ? pendingDependents(decisions, listed, steps) : [];
-  return { ...decisions, steps, messages, graph: { actions, orderings, ...(pending.length > 0 && { pending }) } };
+  const { accessOf, outcomeOf } = decisions;
+  return {
+    ...situation,
+    accessOf,
+    outcomeOf,
+    steps,
+    messages,
+    graph: { actions, orderings, ...(pending.length > 0 && { pending }) },
+  };
 }

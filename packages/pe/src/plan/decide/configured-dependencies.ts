@@ -2,9 +2,9 @@
 import { type Action, INFINITY } from '@systole/cib';
 import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
 import { type Instance, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
+import { type Dependency, dependency, type Strength } from './dependency.ts';
 import type { Situation } from './situation.ts';
 import { isActivation } from './verbs.ts';
-import { type Dependency, dependency, type Strength } from './dependency.ts';
 
 export function configuredDependencies(situation: Situation): readonly Dependency[] {
   const { orders, colocations } = situation.constraints;
@@ -23,8 +23,10 @@ function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAc
   return node?.connection?.launcher === outer;
 }
 
-function strengthOf({ kind, isSymmetric, isInverse, quorum }: OrderRelation): Strength {
-  if (kind !== 'mandatory') return 'none';
+function strengthOf({ kind, isSymmetric, isInverse, quorum, first }: OrderRelation): Strength {
+  // `clone-min` is a requirement of the clone, whatever the kind of the constraint.
+  const hasCloneMin = quorum !== undefined && first[0]?.parent?.kind === 'clone';
+  if (kind !== 'mandatory') return hasCloneMin ? 'precondition' : 'none';
   if (!isSymmetric || isInverse) return 'precondition';
   return quorum === undefined ? 'lifetime' : 'presence';
 }
@@ -36,8 +38,15 @@ const isInterleaved = (instance: Instance): boolean =>
     ? instance.isInterleaved
     : instance.kind === 'bundle' && instance.meta.get('interleave') === 'true';
 
+/** Working configurations give a cloned group a `clone-min` above its `promoted-max`, which promotions could never reach. */
+function quorumOf({ quorum, first: [unit], firstAction }: OrderRelation): number | undefined {
+  const clone = unit?.kind === 'group' && firstAction === 'promote' ? unit.parent : undefined;
+  return quorum !== undefined && clone?.kind === 'clone' ? Math.min(quorum, clone.promotedMax) : quorum;
+}
+
 function fromOrder(situation: Situation, order: OrderRelation): readonly Dependency[] {
-  const { first, firstAction, then, thenAction, quorum, isInverse } = order;
+  const { first, firstAction, then, thenAction, isInverse } = order;
+  const quorum = quorumOf(order);
   const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
   if (first[0] !== undefined && (quorum ?? 0) > first.length)
     return [{ ...whole, defect: { type: 'lacks', other: topOf(first[0], false), verb: firstAction } }];
@@ -69,7 +78,7 @@ function perNode(situation: Situation, pair: Dependency, first: Instance, then: 
 }
 
 /** The parts of a clone or bundle that perform an operation independently of each other. */
-export function unitsOf(parent: Instance, verb: Action): readonly Instance[] {
+function unitsOf(parent: Instance, verb: Action): readonly Instance[] {
   if (parent.kind !== 'bundle') return parent.children;
   const changesRole = verb === 'promote' || verb === 'demote';
   return parent.replicas.map(({ container, child }) => (changesRole ? (child ?? container) : container));

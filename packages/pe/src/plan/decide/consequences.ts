@@ -8,13 +8,13 @@
 import type { Action } from '@systole/cib';
 import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
-import { lineage } from './lists.ts';
-import type { Situation } from './situation.ts';
-import { isActivation, opposite, type VerbTable, verbTable } from './verbs.ts';
-import { hostOf, isReplicated, unitsOf } from './configured-dependencies.ts';
+import { hostOf, isReplicated } from './configured-dependencies.ts';
 import type { Dependencies, Dependency } from './dependency.ts';
 import type { Intent } from './intents.ts';
+import { lineage } from './lists.ts';
 import type { Obstacle } from './obstacles.ts';
+import type { Situation } from './situation.ts';
+import { isActivation, opposite, type VerbTable, verbTable } from './verbs.ts';
 
 export interface Consequences {
   readonly needed: VerbTable<Cause>;
@@ -59,6 +59,7 @@ class Derivation {
     this.#spreadUnmet();
     for (const [instance, verb] of this.#newlyNeeded) {
       const obstacle = this.#prevented[verb].get(instance);
+      // An instance that loses its partner disrupts its own dependents as a restart would.
       const isWithdrawn = obstacle?.type === 'partnerless' && instance.copies.length > 0;
       if (obstacle === undefined || isWithdrawn) this.#restartDependents(instance, verb);
       this.#spreadUnmet();
@@ -117,7 +118,7 @@ class Derivation {
     const needsAll = !isReplicated(parent) || !isActivation(verb) || (part.kind === 'clone' && verb === 'promote');
     if (!needsAll && parent.kind === 'bundle' && (part.kind !== 'primitive' || part.replica?.container !== part))
       return;
-    const limit = needsAll ? 1 : unitsOf(parent, verb).length;
+    const limit = needsAll ? 1 : (parent.kind === 'bundle' ? parent.replicas : parent.children).length;
     if (increment(this.#unmetParts[verb], parent) !== limit) return;
     if (cause !== undefined) this.#prevented[verb].set(parent, cause);
     this.#newlyUnmet.push([parent, verb]);
@@ -155,6 +156,7 @@ class Derivation {
   ): readonly PrimitiveInstance[] {
     const usesLocalInstance = isReplicated(prerequisite) && !isReplicated(dependent);
     return primitivesOf(dependent).filter((instance) => {
+      // A replica's address is not part of the service, so it stays up.
       if (instance.replica?.ip === instance && instance !== dependent) return false;
       // A live migration needs its prerequisite on both nodes at once, but all stops of that precede all its starts.
       if (this.#mayMigrate(instance))

@@ -1,11 +1,11 @@
 /** The dependencies that follow from the structure of groups, clones and bundles, and from remote and guest nodes. */
 import type { Action } from '@systole/cib';
 import type { GroupInstance, Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import { neighbors } from './lists.ts';
-import { opposite } from './verbs.ts';
 import { type Dependency, dependency, type Firmness } from './dependency.ts';
 import type { Survey } from './intents.ts';
+import { neighbors } from './lists.ts';
 import { inactiveAmong } from './obstacles.ts';
+import { opposite } from './verbs.ts';
 
 export function impliedDependencies(survey: Survey): readonly Dependency[] {
   const { state, targetOf } = survey;

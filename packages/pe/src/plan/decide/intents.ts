@@ -3,8 +3,9 @@ import { type Action, copiedMachineAttribute } from '@systole/cib';
 import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { definitionChange } from '../../operations/changes.ts';
 import type { Cause } from './cause.ts';
-import type { Situation } from './situation.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
+import { runningDigests } from './renames.ts';
+import type { Situation } from './situation.ts';
 import { awaitsUnfencing } from './unfencing.ts';
 import type { Unknowns } from './unknowns.ts';
 
@@ -91,8 +92,10 @@ function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Caus
   // The copy was started for a role that the resource no longer has.
   if (!instance.isPromotable && copy.role !== 'Started') return { type: 'definition' };
   if (unfencing.has(node) && awaitsUnfencing(instance)) return { type: 'unfencing', node };
-  // A connection that moves is opened again with its current parameters anyway.
-  if (instance.isConnection && node !== survey.targetOf(instance)) return undefined;
+  // A connection that moves is opened with its current parameters, and a missing digest is no evidence against a
+  // migration.
+  const isMoving = node !== survey.targetOf(instance);
+  if (isMoving && (instance.isConnection || runningDigests(instance).includes(undefined))) return undefined;
   const change = definitionChange(survey, instance, node);
   if (change === undefined) return undefined;
   return change === 'reload' && pending?.operation !== 'start' ? 'reload' : { type: 'definition' };

@@ -1,6 +1,5 @@
 /** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-
 import { isInService } from '../../operations/changes.ts';
 import type { Situation } from './situation.ts';
 import type { Unknowns } from './unknowns.ts';
@@ -46,6 +45,8 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   if (ticketLoss !== undefined) return ticketLoss;
   const unclean = node.uncleanReason ?? 'its state is unknown';
   if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
+  const isAbandoned = node.connection?.isFailed === true && node.running.length === 0 && !willConnect(situation, node);
+  if (node.kind === 'guest' && isAbandoned) return undefined;
   if (node.needsRecovery || (node.isUnclean && (node.isOnline || node.connection?.isFailed === true))) return unclean;
   // Reconnecting reveals the node's state, and is less disruptive than fencing it.
   if (isConnected(node) || willConnect(situation, node)) return undefined;

@@ -61,6 +61,8 @@ const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boole
 
 function whyNoStop({ accessOf, manages }: Survey, instance: PrimitiveInstance): Cause | undefined {
   if (instance.isBlocked) return { type: 'blocked' };
+  // The operator has accepted a second copy, so one that cannot be reached is left behind.
+  if (instance.allowsDuplicates && instance.requires === 'nothing' && !instance.isPromotable) return undefined;
   const node = instance.activeNodes.find((one) => accessOf(one).type === 'unreachable');
   return node === undefined || !manages(instance) ? undefined : { type: 'unreachable', node };
 }

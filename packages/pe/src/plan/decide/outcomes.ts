@@ -3,7 +3,6 @@ import type { Action } from '@systole/cib';
 import { invariant } from '@systole/kernel';
 import type { Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
-import type { Situation } from './situation.ts';
 import { configuredDependencies } from './configured-dependencies.ts';
 import { type Consequences, deriveConsequences } from './consequences.ts';
 import { type Dependencies, indexDependencies } from './dependency.ts';
@@ -12,6 +11,7 @@ import { type Intent, intentOf, type Survey } from './intents.ts';
 import { type Access, type AccessOf, nodeAccess } from './node-access.ts';
 import { findObstacles } from './obstacles.ts';
 import { findRenames, type Rename, renameDependency } from './renames.ts';
+import type { Situation } from './situation.ts';
 import { nodesToUnfence } from './unfencing.ts';
 import { findUnknowns, type Unknowns } from './unknowns.ts';
 
@@ -31,10 +31,16 @@ export interface Outcome extends Readonly<Record<Action, Verdict | undefined>> {
   readonly reloads: boolean;
 }
 
-export interface Decisions extends Survey {
+/** What was decided for each node and instance. */
+export interface Outcomes extends Situation {
+  readonly accessOf: AccessOf;
+  readonly outcomeOf: (instance: PrimitiveInstance) => Outcome;
+}
+
+/** The outcomes, with the larger structures that are needed only until the steps have been ordered. */
+export interface Decisions extends Survey, Outcomes {
   readonly dependencies: Dependencies;
   readonly renames: readonly Rename[];
-  readonly outcomeOf: (instance: PrimitiveInstance) => Outcome;
 }
 
 export const runs = (verdict: Verdict | undefined): boolean => verdict !== undefined && verdict.obstacle === undefined;

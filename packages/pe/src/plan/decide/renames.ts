@@ -2,9 +2,9 @@
 import { resourceIdOf } from '@systole/cib';
 import type { ClusterState, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { startDigest } from '../../operations/changes.ts';
+import { type Dependency, dependency } from './dependency.ts';
 import { append } from './lists.ts';
 import type { Situation } from './situation.ts';
-import { type Dependency, dependency } from './dependency.ts';
 
 export interface Rename {
   readonly before: readonly PrimitiveInstance[];

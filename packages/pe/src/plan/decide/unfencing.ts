@@ -1,8 +1,8 @@
 /** Decides which nodes must have their access to shared storage restored. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { whyUnfence } from '../../operations/fencing.ts';
-import type { Situation } from './situation.ts';
 import type { AccessOf } from './node-access.ts';
+import type { Situation } from './situation.ts';
 import type { Unknowns } from './unknowns.ts';
 
 export const awaitsUnfencing = ({ requires, isFenceDevice }: PrimitiveInstance): boolean =>

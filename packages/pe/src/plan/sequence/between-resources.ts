@@ -6,39 +6,36 @@ import type { Instance } from '../../observe/cluster-state.ts';
 import { isReplicated } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
+import { isActivation } from '../decide/verbs.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import type { ResourceStep, Step, Task } from '../steps/step.ts';
-import { isActivation } from '../decide/verbs.ts';
 import type { Rule, Sequencer } from './sequencer.ts';
 
-export const orderDependencies: Rule = (sequencer, steps, { dependencies, outcomeOf }) => {
+export const orderDependencies: Rule = (sequencer, steps, { dependencies }) => {
   for (const dependency of dependencies.all) {
     const { first, firstVerb, then, thenVerb, order, strength } = dependency;
-    // A dependent that restarts because a clone loses an instance comes back only when that instance is gone.
-    if (order !== undefined && strength === 'lifetime' && firstVerb === 'start')
-      sequencer.order(
-        first
-          .filter(isReplicated)
-          .flatMap((one) => steps.of(one, 'stop'))
-          .filter(({ instance }) => outcomeOf(instance).start !== undefined),
-        then.flatMap((one) => steps.of(one, thenVerb)),
-        'advisory',
-      );
     if (order === undefined || !first.some((one) => steps.of(one, firstVerb).length > 0)) continue;
-    // The stop after a migration only cleans up, so an optional ordering does not wait for it.
-    const isCleanup = (one: Instance): boolean =>
-      firstVerb === 'stop' &&
-      strength === 'none' &&
-      order === 'configured' &&
-      one.kind === 'primitive' &&
-      steps.of(one, 'migrate_from').length > 0;
-    const ends = first.flatMap((one) => (isCleanup(one) ? [] : sequencer.end(one, firstVerb)));
-    sequencer.order(
-      ends,
-      then.flatMap((one) => sequencer.beginning(one, thenVerb)),
-      order,
-    );
+    // The stop after a migration only cleans up, so an optional constraint does not wait for it.
+    const skipsCleanup = firstVerb === 'stop' && strength === 'none' && order === 'configured';
+    const awaited = skipsCleanup ? first.filter((one) => !migrates(steps, one)) : first;
+    const ends = awaited.flatMap((one) => sequencer.end(one, firstVerb));
+    const beginnings = then.flatMap((one) => sequencer.beginning(one, thenVerb));
+    sequencer.order(ends, beginnings, order);
     orderMigrations(sequencer, steps, dependency);
+  }
+};
+
+const migrates = (steps: Steps, resource: Instance): boolean =>
+  resource.kind === 'primitive' && steps.of(resource, 'migrate_from').length > 0;
+
+/** A dependent that restarts because a clone loses an instance comes back only when that instance is gone. */
+export const orderWithdrawals: Rule = (sequencer, steps, { dependencies, outcomeOf }) => {
+  const isWithdrawn = ({ instance }: ResourceStep): boolean => outcomeOf(instance).start?.obstacle !== undefined;
+  for (const [clone, dependents] of dependencies.after.start) {
+    const stops = isReplicated(clone) ? steps.of(clone, 'stop').filter(isWithdrawn) : [];
+    if (stops.length === 0) continue;
+    for (const { then, thenVerb, strength } of dependents)
+      if (strength === 'lifetime') for (const one of then) sequencer.order(stops, steps.of(one, thenVerb), 'advisory');
   }
 };
 

@@ -52,7 +52,7 @@ export const fenceBeforeActivating: Rule = (sequencer, steps, { state, placement
     if (task !== 'start' && task !== 'promote' && task !== 'migrate_to' && task !== 'migrate_from') continue;
     if (requiresFencing(instance)) sequencer.order(allFenced, [step]);
     else if (task === 'start' && instance.requires === 'quorum') {
-      // Fencing a guest may need this very connection, to stop a machine on the remote node.
+      // No machine runs in a guest, and fencing a guest on a remote node needs the connection to that node.
       const ignoresGuests =
         (instance.launched.length > 0 && instance.replica === undefined) ||
         (state.options.isLive && instance.connectedNode?.kind === 'remote');

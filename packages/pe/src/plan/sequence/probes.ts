@@ -1,10 +1,12 @@
 /** A probe may find a resource running, which invalidates the plan. These rules hold back the steps that would then be wrong. */
 import type { Action } from '@systole/cib';
 import { cloneOf, type Instance, primitivesOf } from '../../observe/cluster-state.ts';
-
+import type { Dependency } from '../decide/dependency.ts';
+import type { Decisions } from '../decide/outcomes.ts';
+import { isActivation, verbTable } from '../decide/verbs.ts';
+import type { Steps } from '../steps/list-steps.ts';
 import { isPoweredOff } from '../steps/probes.ts';
 import { barrier, type Step } from '../steps/step.ts';
-import { isActivation, verbTable } from '../decide/verbs.ts';
 import type { Rule } from './sequencer.ts';
 
 /** A start or promotion could create a second copy. */
@@ -31,7 +33,7 @@ export const powerOffBeforeActivating: Rule = (sequencer, steps, decisions) => {
   for (const [node, unprobed] of decisions.unknowns) {
     const launcher = node.connection?.launcher;
     if (launcher === undefined || !isPoweredOff(decisions, node)) continue;
-    const starts = unprobed.flatMap((instance) => steps.of(cloneOf(instance) ?? instance, 'start'));
+    const starts = unprobed.flatMap((instance) => steps.of(cloneOf(instance) ?? instance, 'start', 'promote'));
     sequencer.order(steps.of(launcher, launcher.copies.length > 0 ? 'stop' : 'probe'), starts);
   }
 };
@@ -66,23 +68,26 @@ export const probeRenamed: Rule = (sequencer, steps, { renames }) => {
 };
 
 /** A copy that a probe finds may have to stop, so whatever would wait for that stop waits for the probe. */
-export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies, state }) => {
-  for (const { first, firstVerb, then, thenVerb, order, strength } of dependencies.all) {
+export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies }) => {
+  for (const dependency of dependencies.all) {
+    const { first, firstVerb, then, thenVerb, order } = dependency;
     if (firstVerb !== 'stop' || order === undefined) continue;
     const waiting = then.flatMap((one) => steps.of(one, thenVerb, 'migrate_to'));
     if (waiting.length === 0) continue;
-    const outside = first.filter(
-      (one) =>
-        one.kind === 'group' ||
-        (one.kind === 'clone' && (strength !== 'none' || steps.of(one, 'stop').length > 0)) ||
-        (one.kind === 'primitive' && one.launcher !== then[0]),
-    );
-    sequencer.order(
-      outside.flatMap((one) => steps.of(one, 'probe')),
-      waiting,
-      'advisory',
-    );
+    const probes = first.flatMap((one) => (mayHaveToStop(steps, one, dependency) ? steps.of(one, 'probe') : []));
+    sequencer.order(probes, waiting, 'advisory');
   }
+};
+
+function mayHaveToStop(steps: Steps, probed: Instance, { then, strength }: Dependency): boolean {
+  // What lives in a machine ends with it. An additional instance of a clone or bundle can usually stay.
+  if (probed.kind === 'primitive') return probed.launcher !== then[0];
+  if (probed.kind === 'clone') return strength !== 'none' || steps.of(probed, 'stop').length > 0;
+  return probed.kind === 'group';
+}
+
+/** The same holds within an ordered clone, whose later instances stop first. */
+export const probeLaterInstances: Rule = (sequencer, steps, { state }) => {
   for (const clone of state.instances) {
     if (clone.kind !== 'clone' || !clone.isOrdered) continue;
     let later: readonly Step[] = [];
@@ -94,7 +99,8 @@ export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies, state
 };
 
 /** If a probe finds a resource running, it need not start, and what depends on it need not be interrupted. */
-export const probeBeforeInterrupting: Rule = (sequencer, steps, { state, dependencies, targetOf }) => {
+export const probeBeforeInterrupting: Rule = (sequencer, steps, decisions) => {
+  const { state, dependencies } = decisions;
   if (!steps.ofResources.some(({ task }) => task === 'stop' || task === 'demote')) return;
   // One barrier for each operation that a probe can influence carries the ordering along the dependencies.
   const barriers = verbTable<readonly Step[]>();
@@ -117,21 +123,16 @@ export const probeBeforeInterrupting: Rule = (sequencer, steps, { state, depende
     for (const { then, thenVerb, strength } of dependencies.after[verb].get(resource) ?? []) {
       if (strength !== 'lifetime' || !isActivation(thenVerb)) continue;
       for (const dependent of then) {
-        const interruptions =
-          thenVerb === 'start' ? steps.of(dependent, 'demote', 'stop') : steps.of(dependent, 'demote');
-        sequencer.order(
-          known,
-          [
-            ...interruptions.filter(
-              ({ isImplied, instance, node }) =>
-                isImplied !== true &&
-                (dependent === instance ? targetOf(instance) !== undefined : node === targetOf(instance)),
-            ),
-            ...settled(dependent, thenVerb),
-          ],
-          'advisory',
-        );
+        sequencer.order(known, interruptionsOf(steps, decisions, dependent, thenVerb), 'advisory');
+        sequencer.order(known, settled(dependent, thenVerb), 'advisory');
       }
     }
   }
 };
+
+/** The stops and demotions that are followed by a return. Parts that leave their node do so whatever a probe finds. */
+const interruptionsOf = (steps: Steps, { targetOf }: Decisions, resource: Instance, verb: Action): readonly Step[] =>
+  steps.of(resource, 'demote', 'stop').filter(({ task, isImplied, instance, node }) => {
+    if (isImplied === true || (task === 'stop' && verb === 'promote')) return false;
+    return resource === instance ? targetOf(instance) !== undefined : targetOf(instance) === node;
+  });

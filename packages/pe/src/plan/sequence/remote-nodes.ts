@@ -1,7 +1,7 @@
 /** A step on a remote or guest node runs while the node is connected: before the connection stops, or after it starts. */
 import { type Decisions, runs } from '../decide/outcomes.ts';
-import type { ResourceStep } from '../steps/step.ts';
 import { isActivation } from '../decide/verbs.ts';
+import type { ResourceStep } from '../steps/step.ts';
 import type { Rule } from './sequencer.ts';
 
 /** Whether the step uses the connection as it is now, rather than as the transition leaves it. */

@@ -3,7 +3,13 @@ import type { Message } from '../../observe/cluster-state.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import { isReal, type Step } from '../steps/step.ts';
-import { orderCapacity, orderDependencies, orderExclusions, orderRemoved } from './between-resources.ts';
+import {
+  orderCapacity,
+  orderDependencies,
+  orderExclusions,
+  orderRemoved,
+  orderWithdrawals,
+} from './between-resources.ts';
 import { untangle } from './cycles.ts';
 import {
   fenceBeforeActivating,
@@ -18,6 +24,7 @@ import {
   probeBeforeActivating,
   probeBeforeInterrupting,
   probeInPlaceOfStop,
+  probeLaterInstances,
   probeRenamed,
   probeReplicas,
 } from './probes.ts';
@@ -32,6 +39,7 @@ const rules: readonly Rule[] = [
   orderPhases,
   orderParts,
   orderDependencies,
+  orderWithdrawals,
   orderExclusions,
   orderCapacity,
   orderRemoved,
@@ -41,6 +49,7 @@ const rules: readonly Rule[] = [
   probeReplicas,
   probeRenamed,
   probeInPlaceOfStop,
+  probeLaterInstances,
   probeBeforeInterrupting,
   orderNodes,
   fenceInPlaceOfStop,

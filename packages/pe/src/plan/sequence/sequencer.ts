@@ -4,9 +4,9 @@ import type { Instance } from '../../observe/cluster-state.ts';
 import { isReplicated } from '../decide/configured-dependencies.ts';
 import type { Firmness } from '../decide/dependency.ts';
 import type { Decisions } from '../decide/outcomes.ts';
+import { verbTable } from '../decide/verbs.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import { barrier, type ResourceStep, type Step } from '../steps/step.ts';
-import { verbTable } from '../decide/verbs.ts';
 
 /** Indexes of two steps: the first must finish before the second begins. */
 export type Edge = readonly [number, number];

@@ -1,8 +1,8 @@
 /** The order of the steps within one primitive, group, clone or bundle. */
 import type { Action } from '@systole/cib';
 import type { Instance } from '../../observe/cluster-state.ts';
-import type { ResourceStep } from '../steps/step.ts';
 import { isActivation, verbs } from '../decide/verbs.ts';
+import type { ResourceStep } from '../steps/step.ts';
 import type { Rule } from './sequencer.ts';
 
 const onNodeOf = ({ node }: ResourceStep, steps: readonly ResourceStep[]): readonly ResourceStep[] =>
@@ -60,6 +60,7 @@ export const orderPhases: Rule = (sequencer, steps, { state, targetOf }) => {
         verb === 'stop' ? node !== targetOf(instance) : !instance.isConnection;
       return [operations.filter(takesPart)];
     };
+    // Fencing a replica reverses the phases: its container stops before the implied demotion.
     sequencer.chain(verbs.flatMap(phase), resource.kind === 'bundle' ? 'advisory' : 'essential');
     if (resource.kind !== 'clone' || !resource.notifies) continue;
     const reports = verbs.flatMap((verb) => sequencer.notices(resource, 'post', verb));

@@ -2,7 +2,7 @@
 import type { InstanceRole, Node } from '../../observe/cluster-state.ts';
 import { type MonitorChange, monitorChanges } from '../../operations/monitors.ts';
 import { describeCause } from '../decide/cause.ts';
-import { type Decisions, type Outcome, runs, type Verdict } from '../decide/outcomes.ts';
+import { type Decisions, type Outcome, type Outcomes, runs, type Verdict } from '../decide/outcomes.ts';
 import type { ResourceStep, Task } from './step.ts';
 
 export function lifecycleSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
@@ -14,8 +14,8 @@ export function lifecycleSteps(decisions: Decisions, outcome: Outcome): readonly
 }
 
 /** A copy on an unreachable node cannot be stopped, but that is no reason to leave the other copies running. */
-export const runsOn = ({ accessOf }: Decisions, verdict: Verdict | undefined, node: Node): boolean =>
-  runs(verdict) || (verdict?.obstacle?.type === 'unreachable' && accessOf(node).type !== 'unreachable');
+export const runsOn = ({ accessOf }: Outcomes, verdict: Verdict | undefined, node: Node): boolean =>
+  accessOf(node).type !== 'unreachable' && (runs(verdict) || verdict?.obstacle?.type === 'unreachable');
 
 function leavingSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
   const { instance, demote, stop, survivesOn } = outcome;
@@ -121,9 +121,15 @@ function monitorSteps(decisions: Decisions, outcome: Outcome): readonly Resource
 
 /** An instance that keeps its place but has to stop also gives up the monitors of the role that it has lost. */
 function monitorsOfStopping(decisions: Decisions, { instance, target, demote }: Outcome): readonly MonitorChange[] {
-  const place = target ?? (runs(demote) && !instance.isFailed ? instance.replica?.node : undefined);
-  const node = instance.isPromotable ? place : undefined;
-  const changes = monitorChanges(decisions, instance, { node, role: decisions.roleOf(instance), isRenewed: false });
+  const losesContainer =
+    runs(demote) &&
+    !instance.isFailed &&
+    !instance.isDisabled &&
+    instance.replica !== undefined &&
+    decisions.targetOf(instance.replica.container) === undefined;
+  const node = losesContainer ? instance.activeNodes[0] : instance.isPromotable ? target : undefined;
+  const role = losesContainer ? 'Stopped' : decisions.roleOf(instance);
+  const changes = monitorChanges(decisions, instance, { node, role, isRenewed: false });
   return changes.filter((change) => change.task === 'cancel' || change.node !== node);
 }
 

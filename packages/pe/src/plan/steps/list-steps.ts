@@ -1,8 +1,8 @@
 /** Lists every step that will run, and indexes the list for the sequencing rules. */
 import { type CloneInstance, cloneOf, type Instance, type Node } from '../../observe/cluster-state.ts';
 import { cleanups } from '../../operations/cleanups.ts';
-import { type Decisions, runs } from '../decide/outcomes.ts';
 import { append } from '../decide/lists.ts';
+import { type Decisions, runs } from '../decide/outcomes.ts';
 import { isReachable, lifecycleSteps } from './lifecycle.ts';
 import { nodeSteps } from './node-steps.ts';
 import { notificationSteps, notificationVariables } from './notifications.ts';

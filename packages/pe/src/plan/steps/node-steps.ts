@@ -1,6 +1,6 @@
 /** The steps that act on whole nodes: fencing, unfencing and graceful shutdown. */
 import type { Node } from '../../observe/cluster-state.ts';
-import type { Decisions } from '../decide/outcomes.ts';
+import type { Decisions, Outcomes } from '../decide/outcomes.ts';
 import { runsOn } from './lifecycle.ts';
 import type { NodeStep } from './step.ts';
 
@@ -25,10 +25,11 @@ const canBeVacated = (decisions: Decisions, node: Node): boolean =>
     return stop === undefined || runsOn(decisions, stop, node);
   });
 
-/** A guest is fenced by stopping its machine, so it comes back exactly if that is started again. */
-export function fenceOperation({ state, targetOf }: Decisions, { task, node }: NodeStep): 'on' | 'off' | 'reboot' {
+/** A guest is fenced by stopping its machine, so it stays off unless that is meant to be started again. */
+export function fenceOperation({ state, targetOf }: Outcomes, { task, node }: NodeStep): 'on' | 'off' | 'reboot' {
   if (task === 'unfence') return 'on';
   const launcher = node.connection?.launcher;
   if (launcher === undefined) return state.options.fencingAction;
-  return targetOf(launcher) === undefined ? 'off' : 'reboot';
+  const awaitsRecovery = launcher.lastFailures.size > 0 && launcher.roleLimit === undefined && !launcher.isDisabled;
+  return awaitsRecovery || targetOf(launcher) !== undefined ? 'reboot' : 'off';
 }

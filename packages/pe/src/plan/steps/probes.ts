@@ -1,7 +1,7 @@
 /** The probes that can run in this transition. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import { type Decisions, runs } from '../decide/outcomes.ts';
 import { append } from '../decide/lists.ts';
+import { type Decisions, runs } from '../decide/outcomes.ts';
 import { isReachable } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 
@@ -25,7 +25,8 @@ export function isPoweredOff({ outcomeOf }: Decisions, { connection }: Node): bo
   const launcher = connection?.launcher;
   if (launcher === undefined) return false;
   const { stop, start, target } = outcomeOf(launcher);
-  // A machine that is restarted in place may bring up services by itself. If it waits for another resource, however, that cannot wait for a probe inside it.
+  // A machine that is restarted in place may bring up services by itself. If it waits for another resource,
+  // however, that cannot wait for a probe inside it.
   const comesBack =
     runs(start) &&
     target === launcher.activeNodes[0] &&

@@ -1,0 +1,63 @@
+/** Dependencies hold for every kind of resource, and a node that cannot be fenced affects only what it must. */
+import { describe, expect, test } from 'vitest';
+import { next, running } from '../support/running.ts';
+
+const pair = 'primitive db ocf:test:db\nprimitive web ocf:test:web';
+
+describe('while a lost node cannot be fenced', () => {
+  const losing = (node: string, script: string) =>
+    next(running(script).inject({ nodesFailed: [node], hasQuorum: false }));
+
+  test('a resource stops although its dependent is on that node', () => {
+    expect(losing('n2', `${pair}\norder stack Mandatory: db web`).changes).toEqual(['stop db n1']);
+  });
+
+  test('a resource that allows duplicates starts elsewhere', () => {
+    expect(losing('n1', 'primitive web ocf:test:web meta allow-duplicates=true').changes).toEqual(['start web n2']);
+  });
+
+  test('a clone is not notified that the instance there has stopped', () => {
+    const script = 'property no-quorum-policy=freeze\nprimitive db ocf:test:db\nclone all db meta notify=true';
+    expect(losing('n3', script).actions).toEqual([]);
+  });
+});
+
+describe('a promoted instance', () => {
+  const after = (action: string) =>
+    running(
+      `${pair}\nclone all db meta promotable=true clone-max=1\nlocation here web 5: n3\norder stack Mandatory: web:start all:${action}`,
+    )
+      .setAttribute('n1', 'master-db', '10')
+      .settle();
+
+  test('that restarts with its prerequisite is promoted again in the same transition', () => {
+    const { isBefore } = next(after('start').configure('location moved web inf: n2'));
+    expect(isBefore('start db:0 n1', 'promote db:0 n1')).toBe(true);
+  });
+
+  test('is demoted before a prerequisite of its role stops', () => {
+    const { isBefore } = next(after('promote').configure('location moved web inf: n2'));
+    expect([isBefore('demote db:0 n1', 'stop web n3'), isBefore('start web n2', 'promote db:0 n1')]).toEqual([
+      true,
+      true,
+    ]);
+  });
+});
+
+test('a group does not migrate live while its prerequisite is stopped for a move', () => {
+  const cluster = running(
+    `${pair}\ngroup shop web meta allow-migrate=true\norder stack Mandatory: db shop\ncolocation near inf: shop db`,
+  );
+  expect(next(cluster.configure('location moved db inf: n2')).changes).toEqual([
+    'start db n2',
+    'start web n2',
+    'stop db n1',
+    'stop web n1',
+  ]);
+});
+
+test('a bundle waits for the service inside the bundle that it is ordered after', () => {
+  const bundles = 'bundle back podman image=test primitive db\nbundle front podman image=test primitive web';
+  const { isBefore } = next(running('').configure(`${pair}\n${bundles}\norder stack Optional: back front`));
+  expect(isBefore('start db:0 back-0', 'start web:0 front-0')).toBe(true);
+});
