@@ -17,8 +17,8 @@ export class Board {
   readonly places: (Place | undefined)[];
   readonly slots: readonly Slot[];
   readonly promotionScores = new Map<Instance, Score>();
-  /** The resources whose turn has come. Those without a place are waiting for their primaries. */
-  readonly called = new Set<Instance>();
+  /** The primitives whose turn has come, with their scores after the first `followed` of their links to primaries. */
+  readonly waiting = new Map<Instance, { followed: number; scores: ScoreSheet }>();
   readonly #loss: TicketLoss;
   #available: readonly Node[] | undefined;
 
@@ -65,6 +65,7 @@ export class Board {
   }
 
   record(instance: PrimitiveInstance, node: Node | undefined, scores: ScoreSheet): void {
+    this.waiting.delete(instance);
     const activeRole = instance.isPromotable ? 'Unpromoted' : 'Started';
     this.places[instance.index] = { instance, node, nextRole: node === undefined ? 'Stopped' : activeRole, scores };
     if (instance.connectedNode !== undefined) this.#connect(instance.connectedNode, node !== undefined);

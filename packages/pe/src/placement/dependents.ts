@@ -90,12 +90,14 @@ function hasInfluence(link: Link, primary: Instance): boolean {
 /** A dependent that is waiting for several primaries draws the later ones to where the earlier ones have gone. */
 function scoresSoFar({ board, links, ownScores }: Context, through: Link): ScoreSheet {
   const dependent = followerOf(through);
-  const known = board.placeOf(dependent)?.scores;
-  if (known !== undefined || dependent.kind !== 'primitive' || !board.called.has(dependent))
-    return known ?? ownScores(dependent);
-  const primaries = links.toPrimaries(dependent).filter(affectsNodes);
-  const open = primaries.findIndex((link) => link === through || primaryCopies(board, link) === undefined);
-  return followPrimaries(board, ownScores(dependent), primaries.slice(0, Math.max(0, open)));
+  const waiting = board.waiting.get(dependent);
+  if (waiting === undefined) return board.placeOf(dependent)?.scores ?? ownScores(dependent);
+  const primaries = links.toPrimaries(dependent);
+  for (let link = primaries[waiting.followed]; link !== undefined; link = primaries[++waiting.followed]) {
+    if (link === through || primaryCopies(board, link) === undefined) break;
+    if (affectsNodes(link)) waiting.scores = followPrimaries(board, waiting.scores, [link]);
+  }
+  return waiting.scores;
 }
 
 /** The dependent's scores, weighted by the links that lead to it. */

@@ -10,7 +10,7 @@ import { preferences } from './preferences.ts';
 import { placePrimitive } from './primitive.ts';
 import { promoteInstances } from './promotion.ts';
 import { isAllowed, mayProbe } from './scope.ts';
-import { placementSequence } from './sequence.ts';
+import { placementSequence, type Unit } from './sequence.ts';
 import { ticketLoss } from './ticket-loss.ts';
 
 export function place(state: ClusterState, constraints: Constraints): Placement {
@@ -19,10 +19,8 @@ export function place(state: ClusterState, constraints: Constraints): Placement 
   const links = new Links(state, constraints.colocations);
   const context: Context = { state, constraints, board, links, ownScores: preferences({ state, constraints, board }) };
   for (const { unit, isReady } of placementSequence(context)) {
-    if (!isReady) board.called.add(unit);
-    else if (unit.kind === 'primitive') placePrimitive(context, unit);
-    else if (unit.kind === 'clone') placeClone(context, unit);
-    else placeBundle(context, unit);
+    if (isReady) placeUnit(context, unit);
+    else if (unit.kind === 'primitive') board.waiting.set(unit, { followed: 0, scores: context.ownScores(unit) });
   }
   return {
     ...loss,
@@ -32,6 +30,12 @@ export function place(state: ClusterState, constraints: Constraints): Placement 
     isAllowed: (instance, node) => isAllowed(state, constraints, instance, node),
     mayProbe: (instance, node) => mayProbe(constraints, instance, node),
   };
+}
+
+function placeUnit(context: Context, unit: Unit): void {
+  if (unit.kind === 'primitive') placePrimitive(context, unit);
+  else if (unit.kind === 'clone') placeClone(context, unit);
+  else placeBundle(context, unit);
 }
 
 function placeClone(context: Context, clone: CloneInstance): void {
