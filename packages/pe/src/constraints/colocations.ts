@@ -1,6 +1,6 @@
 /** Reduces a colocation constraint to pairs of a dependent and a primary. */
-import type { Colocation, Score } from '@systole/cib';
-import { defined, fail, ok } from '@systole/kernel';
+import type { Colocation, ResourceSet, Role, Score } from '@systole/cib';
+import { fail, ok } from '@systole/kernel';
 import type { Instance } from '../observe/cluster-state.ts';
 import { adjacentPairs, type References, type Resolved, type ResolvedSet, roleFilter, setOf } from './references.ts';
 import type { ColocationRelation } from './relations.ts';
@@ -30,11 +30,11 @@ function setsOf(constraint: Colocation, references: References): Resolved<Resolv
   if (sets !== undefined) return references.resolve(sets);
   if (references.isCollection(dependent) && references.isCollection(primary))
     return fail('two templates or tags cannot be colocated with each other');
-  return references.resolve([
-    { ...setOf(dependent), ...defined({ role: constraint.dependentRole }) },
-    { ...setOf(primary), ...defined({ role: constraint.primaryRole }) },
-  ]);
+  return references.resolve([inRole(dependent, constraint.dependentRole), inRole(primary, constraint.primaryRole)]);
 }
+
+const inRole = (id: string, role: Role | undefined): ResourceSet =>
+  role === undefined ? setOf(id) : { role, ...setOf(id) };
 
 /** Being together is transitive, so a chain is enough. Being apart is not, so it takes every pair. */
 function pairsWithin({ members, sequential, ordering }: ResolvedSet, score: Score): readonly Pair[] {

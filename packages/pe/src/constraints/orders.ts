@@ -30,8 +30,8 @@ function setsOf(constraint: Order, references: References): Resolved<ResolvedSet
   if (sets !== undefined) return references.resolve(sets);
   if (first === undefined || then === undefined) return fail('it must specify both "first" and "then"');
   return references.resolve([
-    { ...setOf(first), action: firstAction },
-    { ...setOf(then), action: thenAction },
+    { action: firstAction, ...setOf(first) },
+    { action: thenAction, ...setOf(then) },
   ]);
 }
 

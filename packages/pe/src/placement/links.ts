@@ -29,7 +29,8 @@ export function affectsNodes(link: Link): boolean {
   if (lacksPrimaryRole(link)) return false;
   if (!constrainsRole(link)) return link.dependentRole === undefined;
   if (!isReplicated(link.primary)) return false;
-  if (!isMandatory(link) || pairsInstances(link)) return true;
+  if (!isMandatory(link)) return link.dependentRole === 'Promoted' && link.primaryRole === 'Promoted';
+  if (pairsInstances(link)) return true;
   return link.dependentRole === 'Unpromoted' && (link.score > 0 || link.primaryRole !== undefined);
 }
 

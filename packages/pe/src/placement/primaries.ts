@@ -45,7 +45,8 @@ function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSh
 /** Each copy attracts or repels, and a missing one counts against all nodes, but never against the last candidate. */
 function heed(board: Board, given: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
   let scores = given;
-  const importanceOf = ({ instance }: Place): readonly number[] => [
+  const importanceOf = ({ instance, nextRole }: Place): readonly number[] => [
+    Number(nextRole === 'Promoted'),
     board.promotionScores.get(instance) ?? -INFINITY,
     instance.activeNodes.length,
     Number(!instance.isFailed),
@@ -66,6 +67,8 @@ export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | und
   nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
 
 export function nearness(link: Link, copies: readonly Place[]): (node: Node) => boolean {
+  const only = copies.length === 1 && link.nodeAttribute === '#uname' ? copies[0] : undefined;
+  if (only !== undefined) return (node) => node === only.node;
   const sites = new Set<Node | string | undefined>();
   for (const { node } of copies) if (node !== undefined) sites.add(siteOf(link, node));
   return (node) => sites.has(siteOf(link, node));

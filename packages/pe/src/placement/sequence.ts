@@ -62,7 +62,11 @@ function unitsOf(instance: Instance): readonly Unit[] {
 }
 
 function primariesOf({ links }: Context, unit: Unit): readonly Unit[] {
-  return [unit, ...unit.children].flatMap((part) => links.toPrimaries(part)).flatMap(({ primary }) => unitsOf(primary));
+  const primaries: Unit[] = [];
+  for (const part of [unit, ...unit.children]) {
+    for (const { primary } of links.toPrimaries(part)) primaries.push(...unitsOf(primary));
+  }
+  return primaries;
 }
 
 /** Estimates scores before anything is placed: a dependent will go where its primaries want to be. */
