@@ -91,6 +91,8 @@ export class Board {
   }
 
   #accepts(node: Node): boolean {
-    return !node.isStandby && !node.isShutdown && !node.isMaintenance && !this.#loss.ticketFencing.has(node);
+    // A bundled resource has nowhere else to go, so standby of its container's node only keeps it unpromoted.
+    const isStandby = node.isStandby && node.connection?.replica === undefined;
+    return !isStandby && !node.isShutdown && !node.isMaintenance && !this.#loss.ticketFencing.has(node);
   }
 }

@@ -53,7 +53,7 @@ export const pairsInstances = ({ dependent, primary, primaryRole, score }: Link)
 export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
 
 /** In a bundle, roles belong to the bundled primitive. */
-export const rolesHolder = (instance: Instance): Instance =>
+const rolesHolder = (instance: Instance): Instance =>
   instance.kind === 'bundle' ? (instance.child ?? instance) : instance;
 
 /** The member that chooses a group's node; any other resource chooses for itself. */

@@ -12,7 +12,7 @@ export interface Place {
   readonly scores: ScoreSheet;
 }
 
-export interface NodeUse {
+interface NodeUse {
   readonly node: Node;
   /** The node can receive resources. */
   readonly isAvailable: boolean;

@@ -120,6 +120,7 @@ function isBarred({ state, constraints, board }: Context, { instance, node }: Ca
   // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
   const launcher = node.connection?.launcher;
   if (launcher !== undefined && board.placeOf(launcher)?.node === undefined) return true;
+  if (node.isStandby) return true;
   // A group is promoted as a whole.
   if (instance.children.some((member) => board.placeOf(member)?.node === undefined)) return true;
   if (inherited(constraints.ticketsOf, instance).some(forbidsPromotion)) return true;
