@@ -9,7 +9,7 @@ import type { Node } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
-import { execution, hasSucceeded, isFailureRecord, isPending } from './records.ts';
+import { execution, exit, hasSucceeded, isFailureRecord, isPending } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 export interface Expiry {
@@ -49,13 +49,22 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
     status !== execution.notInstalled &&
     lastChange !== undefined &&
     observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
-  const hasExpired = (record: OperationRecord): boolean => isOld(record) && !awaitsFencing(observer, subject, record);
+  const hasExpired = (record: OperationRecord): boolean =>
+    isOld(record) &&
+    !awaitsFencing(observer, subject, record) &&
+    !(observer.options.isLive && isStillDown(record, records));
   return {
     hasExpired,
     isCountVoid: true,
     clearReason: count > 0 && records.some(isOld) ? 'its failures have expired' : undefined,
   };
 }
+
+/** A service that a monitor found stopped is still down, however long ago that was, unless something has happened since. */
+const isStillDown = (record: OperationRecord, records: readonly OperationRecord[]): boolean =>
+  record.intervalMs > 0 &&
+  record.exitCode === exit.notRunning &&
+  records.every((other) => other.callId < record.callId || (other.callId === record.callId && !hasSucceeded(other)));
 
 function awaitsOperator({ definition }: Subject, record: OperationRecord): boolean {
   const { operation: name, intervalMs } = record;

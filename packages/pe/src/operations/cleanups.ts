@@ -23,7 +23,7 @@ export function cleanups(context: ChangeContext): readonly Cleanup[] {
       if (reason !== undefined) found.push({ task, instance, node, reason });
     };
     const isGone = isUnconfigured(instance);
-    if (isGone && managesResources)
+    if (isGone && managesResources && !instance.isBlocked)
       for (const node of instance.failCounts.keys())
         if (node.isOnline && !node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {

@@ -61,3 +61,8 @@ test('a bundle waits for the service inside the bundle that it is ordered after'
   const { isBefore } = next(running('').configure(`${pair}\n${bundles}\norder stack Optional: back front`));
   expect(isBefore('start db:0 back-0', 'start web:0 front-0')).toBe(true);
 });
+
+test('a resource keeps running beside a blocked one with which it is colocated', () => {
+  const cluster = running(`${pair} op monitor interval=10s on-fail=block\ncolocation near inf: db web`);
+  expect(next(cluster.inject({ results: ['web_monitor_10000@n1=1'] })).changes).toEqual([]);
+});

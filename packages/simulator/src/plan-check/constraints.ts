@@ -48,7 +48,11 @@ const actionsOf = (
 ): readonly TransitionAction[] =>
   primitivesOf(plan, id)
     .flatMap((one) => operations.flatMap((operation) => plan.graph.find(one, operation)))
-    .filter((action) => !isInFlight(plan, action) || plan.graph.find(action.resource ?? '', 'stop').length > 0);
+    .filter((action) => !isInFlight(plan, action) || isRestart(plan, action));
+
+/** The copy whose start is in flight is stopped or fenced first, so this start is a new one. */
+const isRestart = ({ graph }: CheckedPlan, { resource = '', node = '' }: TransitionAction): boolean =>
+  graph.find(resource, 'stop').length + graph.fencingOf(node).length > 0;
 
 const arrivalsOf = (plan: CheckedPlan, id: string | undefined, role?: string): readonly TransitionAction[] =>
   role === 'Promoted' ? actionsOf(plan, id, 'promote') : actionsOf(plan, id, 'start', 'migrate_from');

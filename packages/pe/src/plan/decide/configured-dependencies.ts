@@ -10,7 +10,7 @@ export function configuredDependencies(situation: Situation): readonly Dependenc
   const { orders, colocations } = situation.constraints;
   return [
     ...orders.filter((order) => !isInsideOut(situation, order)).flatMap((order) => fromOrder(situation, order)),
-    ...colocations.filter(({ score }) => score >= INFINITY).map(fromColocation),
+    ...colocations.filter(({ score, dependent }) => score >= INFINITY && dependent.isManaged).map(fromColocation),
   ];
 }
 
@@ -23,10 +23,12 @@ function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAc
   return node?.connection?.launcher === outer;
 }
 
-function strengthOf({ kind, isSymmetric, isInverse, quorum, first }: OrderRelation): Strength {
+function strengthOf({ kind, isSymmetric, isInverse, quorum, first, firstAction }: OrderRelation): Strength {
   // `clone-min` is a requirement of the clone, whatever the kind of the constraint.
   const hasCloneMin = quorum !== undefined && first[0]?.parent?.kind === 'clone';
   if (kind !== 'mandatory') return hasCloneMin ? 'precondition' : 'none';
+  // A constraint that was written about stops does not make one resource's start a condition for the other's.
+  if (isInverse && isActivation(firstAction)) return 'none';
   if (!isSymmetric || isInverse) return 'precondition';
   return quorum === undefined ? 'lifetime' : 'presence';
 }
@@ -71,9 +73,10 @@ function perNode(situation: Situation, pair: Dependency, first: Instance, then: 
     if (host === undefined) return [];
     const local = partners.get(host);
     if (local !== undefined) return [{ ...pair, first: local, then: [unit], quorum: 1, isLocal: true }];
-    return isActivation(firstVerb)
-      ? [{ ...pair, first: [], then: [unit], defect: { type: 'partnerless', other: first } }]
-      : [];
+    if (!isActivation(firstVerb)) return [];
+    // An asymmetric constraint does not tie an instance to a partner, so any instance of the other clone will do.
+    if (pair.strength === 'precondition') return [{ ...pair, then: [unit] }];
+    return [{ ...pair, first: [], then: [unit], defect: { type: 'partnerless', other: first } }];
   });
 }
 

@@ -103,6 +103,8 @@ class Derivation {
       this.#countUnmetPart(instance, verb, cause);
       for (const one of this.#premises.dependencies.after[verb].get(instance) ?? []) {
         if (isLost && !isActivation(one.thenVerb)) continue;
+        // A blocked resource is still on its node, which is all that a colocation asks.
+        if (cause?.type === 'blocked' && one.strength === 'presence' && one.order === undefined) continue;
         const tolerated = one.first.length - (one.quorum ?? one.first.length);
         if (increment(this.#unmetFirsts, one) !== tolerated + 1) continue;
         const isInherited = one.isLocal === true && cause?.type === 'partnerless';
@@ -124,9 +126,13 @@ class Derivation {
     this.#newlyUnmet.push([parent, verb]);
   }
 
-  #breach({ then, thenVerb, strength }: Dependency, cause: Cause): void {
+  #breach({ first, firstVerb, then, thenVerb, strength }: Dependency, cause: Cause): void {
     if (strength === 'none') return;
-    const evicts = strength !== 'precondition' && isActivation(thenVerb);
+    // A promotion is undone when its prerequisite goes away, but not if it has been working without it.
+    const goesAway = first.some(({ role, activeNodes }) =>
+      firstVerb === 'promote' ? role === 'Promoted' : activeNodes.length > 0,
+    );
+    const evicts = strength !== 'precondition' && (thenVerb === 'start' || (thenVerb === 'promote' && goesAway));
     for (const instance of then.flatMap(primitivesOf)) this.#prevent({ instance, verb: thenVerb, cause, evicts });
   }
 

@@ -1,5 +1,6 @@
 /** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import { wasFenced } from '../../observe/node-conditions.ts';
 import { isInService } from '../../operations/changes.ts';
 import type { Situation } from './situation.ts';
 import type { Unknowns } from './unknowns.ts';
@@ -57,7 +58,8 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   if (node.isUnclean) return unclean;
   const { kind, connection, status } = node;
   const wasConnected = kind === 'remote' && connection !== undefined && connection.copies.length > 0;
-  const isUnaccounted = wasConnected && (unknowns.has(node) || (connection.isFailed && status?.inCluster === 'true'));
+  const isUnaccounted =
+    wasConnected && !wasFenced(status) && (unknowns.has(node) || (connection.isFailed && status?.inCluster === 'true'));
   const mayRunResources = node.running.length > 0 || isUnaccounted;
   return mayRunResources ? 'it may be running resources, and its connection cannot be recovered' : undefined;
 }

@@ -3,6 +3,7 @@ import type { Action } from '@systole/cib';
 import { cloneOf, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
+import { requiresFencing } from './node-access.ts';
 
 export interface Obstacle {
   readonly instance: PrimitiveInstance;
@@ -45,6 +46,12 @@ function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | und
 function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undefined {
   if (target === undefined) return undefined;
   if (lacksQuorum(survey, instance) && mayHaveLeft(survey, instance)) return { type: 'quorum' };
+  // A restart must wait for the fencing of a node that could be running the resource too.
+  const suspect =
+    lacksQuorum(survey, instance) && requiresFencing(instance)
+      ? survey.state.nodes.find((node) => node.isUnclean && !instance.probedNodes.has(node))
+      : undefined;
+  if (suspect !== undefined) return { type: 'unprobed', node: suspect };
   const { type } = survey.accessOf(target);
   const isGone = type === 'unreachable' || (type === 'fenced' && target.kind === 'member');
   return isGone ? { type: 'unreachable', node: target } : undefined;

@@ -94,6 +94,7 @@ function finalRole({ instance, target, start, promote, demote }: Outcome): Insta
 function monitorSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
   const { outcomeOf } = decisions;
   const { instance, target, start, promote, demote } = outcome;
+  if (decisions.placement.frozen.has(instance)) return [];
   const role = finalRole(outcome);
   // The monitors are left as they are until the instance can take its role.
   const node = role === 'Stopped' || (promote?.obstacle !== undefined && !runs(demote)) ? undefined : target;
