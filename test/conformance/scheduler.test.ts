@@ -23,6 +23,31 @@ const knownDifferences: Readonly<Record<string, string>> = {
   inc6: 'T',
   // Systole also probes a guest that migrates live, because its resources keep running.
   'whitebox-migrate1': 'A B',
+  // Pacemaker does not enforce a configured order on a bundle that contains a primitive. Systole does.
+  'bundle-order-startup': 'B',
+  'bundle-order-partial-start': 'B',
+  'bundle-order-partial-start-2': 'B',
+  'bundle-order-partial-stop': 'B',
+  'cancel-behind-moving-remote': 'B',
+  // Pacemaker migrates a group before its mandatory prerequisite has moved. Systole stops and starts the group.
+  'group-dependents': 'A B S',
+  // Systole does not notify a clone of stops on nodes that cannot be fenced, because they do not happen.
+  'bug-cl-5212': 'A B',
+  // In a ring of migrations, more of them wait for free capacity.
+  'load-stopped-loop-2': 'B',
+  // Systole also stops the target of a failed migration.
+  'migrate-fail-7': 'U A B S T',
+  // Only the display differs: a second failed stop on a node that is being fenced is shown as failed.
+  'stonith-0': 'U S',
+  // Only the display afterwards differs: a fenced remote node is clean, and a stopped machine is not failed.
+  'order-expired-failure': 'T',
+  'year-2038': 'T',
+  'bug-cl-5247': 'T',
+  // The guests that go down with a fenced host are listed in another order.
+  'guest-node-host-dies': 'inputs',
+  // With exclusive discovery, `notify_available_uname` omits a lost node on which the clone may not run.
+  'remote-recover-all': 'inputs',
+  'remote-recover-unknown': 'inputs',
 };
 
 interface Case {

@@ -66,3 +66,9 @@ test('a resource keeps running beside a blocked one with which it is colocated',
   const cluster = running(`${pair} op monitor interval=10s on-fail=block\ncolocation near inf: db web`);
   expect(next(cluster.inject({ results: ['web_monitor_10000@n1=1'] })).changes).toEqual([]);
 });
+
+test('a resource keeps running while a cloned group is below its clone-min, but not without any instance', () => {
+  const cluster = running(`${pair}\ngroup back db\nclone all back meta clone-min=3\norder stack Mandatory: all web`);
+  expect(next(cluster.setAttribute('n3', 'standby', 'on')).changes).toEqual(['stop db:2 n3']);
+  expect(next(cluster.configure('location off all rule -inf: defined #uname')).changes).toContain('stop web n1');
+});

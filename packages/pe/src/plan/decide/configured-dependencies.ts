@@ -52,6 +52,12 @@ function fromOrder(situation: Situation, order: OrderRelation): readonly Depende
   const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
   if (first[0] !== undefined && (quorum ?? 0) > first.length)
     return [{ ...whole, defect: { type: 'lacks', other: topOf(first[0], false), verb: firstAction } }];
+  // Existing clusters rely on the dependents of a cloned group running on below its `clone-min`.
+  if (whole.strength === 'presence' && first[0]?.kind === 'group' && first[0].parent !== undefined)
+    return [
+      { ...whole, strength: 'precondition' },
+      { ...whole, quorum: 1 },
+    ];
   if (whole.strength === 'none' || quorum !== undefined || !(isInverse ? first : then).some(isInterleaved))
     return [whole];
   // Interleaving narrows what an instance requires to its own node. The clones are still ordered as a whole.

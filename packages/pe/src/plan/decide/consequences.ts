@@ -133,7 +133,8 @@ class Derivation {
       firstVerb === 'promote' ? role === 'Promoted' : activeNodes.length > 0,
     );
     const evicts = strength !== 'precondition' && (thenVerb === 'start' || (thenVerb === 'promote' && goesAway));
-    for (const instance of then.flatMap(primitivesOf)) this.#prevent({ instance, verb: thenVerb, cause, evicts });
+    for (const instance of then.flatMap(primitivesOf))
+      this.#prevent({ instance, verb: thenVerb, cause, evicts: evicts && !isReplicaAddress(instance) });
   }
 
   #restartDependents(primitive: PrimitiveInstance, verb: Action): void {
@@ -162,8 +163,7 @@ class Derivation {
   ): readonly PrimitiveInstance[] {
     const usesLocalInstance = isReplicated(prerequisite) && !isReplicated(dependent);
     return primitivesOf(dependent).filter((instance) => {
-      // A replica's address is not part of the service, so it stays up.
-      if (instance.replica?.ip === instance && instance !== dependent) return false;
+      if (isReplicaAddress(instance)) return false;
       // A live migration needs its prerequisite on both nodes at once, but all stops of that precede all its starts.
       if (this.#mayMigrate(instance))
         return primitivesOf(prerequisite).some((one) => this.#needed[opposite[verb]].has(one));
@@ -171,6 +171,9 @@ class Derivation {
     });
   }
 }
+
+/** A replica's address is not part of the service, so it stays up when the bundle's prerequisites change. */
+const isReplicaAddress = (instance: PrimitiveInstance): boolean => instance.replica?.ip === instance;
 
 function isApplicable({ copies, role, isPromotable }: PrimitiveInstance, verb: Action): boolean {
   if (verb === 'stop') return copies.length > 0;
