@@ -45,6 +45,8 @@ function whyClear(
   { node, observation: { current, clearReason } }: History,
 ): string | undefined {
   if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
+  // A new definition is applied only after maintenance, so the failures still describe what is running.
+  if (instance.isMaintenance) return undefined;
   const hasMonitorChanged = (record: OperationRecord): boolean => {
     const configured = findOperation(
       instance.definition,
@@ -62,7 +64,10 @@ function whyClear(
 }
 
 function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
-  if (instance.isFailed || !isInService(history.node)) return undefined;
+  const { node } = history;
+  // Maintenance protects what is running, not the records of a resource that is stopped.
+  const isInactive = node.isMaintenance && !instance.activeNodes.includes(node);
+  if (instance.isFailed || !isInService(isInactive ? { ...node, isMaintenance: false } : node)) return undefined;
   if (isUnconfigured(instance)) return 'it is no longer configured';
   return hasOtherAgent(instance, history) ? 'its agent has changed' : undefined;
 }

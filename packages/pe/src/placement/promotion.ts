@@ -39,7 +39,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
       Number(one.instance.activeNodes.includes(one.node)),
       agentScore(board, one.instance, one.node) ?? 0,
       Number(!one.instance.isFailed),
-      likingOfPrimaries(context, clone, one.host),
+      one.instance.activeNodes.length > 0 ? likingOfPrimaries(context, clone, one.host) : 0,
     ],
   );
   // An instance that has failed and cannot be demoted prevents new promotions, but is no reason to demote a healthy one.
