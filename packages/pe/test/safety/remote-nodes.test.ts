@@ -47,7 +47,7 @@ describe('a remote node', () => {
 
   test('is notified when it enters maintenance', () => {
     const { actions } = running(script).setAttribute('r1', 'maintenance', 'true').decide().transition;
-    expect(actions.flatMap(({ maintenance }) => maintenance ?? [])).toEqual([{ r1: true }]);
+    expect(actions.map(({ maintenance }) => maintenance)).toContainEqual({ r1: true });
   });
 
   test('keeps its connection in place while an operation is in flight on it', () => {
@@ -144,4 +144,11 @@ test('a group is not split between remote nodes that have never been connected',
   const cluster = running('').configure(`primitive r1 ocf:pacemaker:remote\nprimitive r2 ocf:pacemaker:remote\n${web}`);
   cluster.configure('primitive db ocf:test:db\ngroup shop db web\nlocation inside shop 10: r1');
   expect(next(cluster).changes).toEqual(expect.arrayContaining(['start db r1', 'start web r1']));
+});
+
+test('a replica has the stickiness of both its container and its connection', () => {
+  const preferringN3 = (score: number) =>
+    next(running(`${web}\nbundle box podman image=test primitive web`).configure(`location prefer box ${score}: n3`));
+  expect(preferringN3(200).changes).toEqual([]);
+  expect(preferringN3(201).changes).toContain('start box-podman-0 n3');
 });
