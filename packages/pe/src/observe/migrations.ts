@@ -86,9 +86,7 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
       departure,
       arrival,
       isSourceSettled: since.length > 0,
-      // Once the source has been dealt with, a copy that the target itself reports is the only one.
-      isTargetSettled:
-        newer.some(settles) || (isTracked && since.length > 0 && isActiveRole(known?.observation.role ?? 'Unknown')),
+      isTargetSettled: newer.some(settles),
       // A removed resource is never probed.
       isTargetKnown: known?.observation.isKnown === true || arrival !== undefined || subject.isRemoved,
     };

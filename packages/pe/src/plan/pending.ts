@@ -122,7 +122,7 @@ const rivalsForTarget: Waiters = ({ instance, record }, steps, { state, constrai
 const relativesOfRemoved: Waiters = ({ instance, node, record }, steps) => {
   if (!instance.isRemoved || instance.parent !== undefined) return [];
   const stops = record.operation === 'start' ? steps.on(node, 'stop').filter((stop) => stop.instance.isRemoved) : [];
-  const isUnidentified = instance.copies.length === 0 || runningDigests(instance).includes(undefined);
+  const isUnidentified = runningDigests(instance).every((digest) => digest === undefined);
   return isUnidentified ? [...stops, ...steps.ofResources.filter(({ task }) => task === 'start')] : stops;
 };
 

@@ -72,3 +72,9 @@ test('a resource keeps running while a cloned group is below its clone-min, but 
   expect(next(cluster.setAttribute('n3', 'standby', 'on')).changes).toEqual(['stop db:2 n3']);
   expect(next(cluster.configure('location off all rule -inf: defined #uname')).changes).toContain('stop web n1');
 });
+
+test('the migration of a connection is not resumed from a node that is being fenced', () => {
+  const cluster = running('primitive r1 ocf:pacemaker:remote').configure('location moved r1 inf: n2');
+  cluster.complete(next(cluster).find('migrate_to r1 n1')).inject({ nodesFailed: ['n1'] });
+  expect(next(cluster).changes).toEqual(['reboot n1', 'start r1 n2', 'stop r1 n2']);
+});

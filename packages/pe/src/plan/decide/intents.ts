@@ -55,7 +55,7 @@ export function whyUnplaced({ isRemoved, targetRole, isManaged }: PrimitiveInsta
 function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<Intent> {
   const { instance } = intent;
   const { migration } = instance;
-  const copies = relevantCopies(instance, target);
+  const copies = migration === undefined ? relevantCopies(instance, target) : instance.copies;
   const defects = copies.map((copy) => defectOf(survey, instance, copy));
   const restart = (cause: Cause): Partial<Intent> => ({ need: { verb: 'start', cause } });
   if (copies.length > 1 && migration === undefined) {

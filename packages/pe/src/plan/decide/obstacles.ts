@@ -1,6 +1,6 @@
 /** What prevents an operation of an instance, regardless of other resources. */
 import type { Action } from '@systole/cib';
-import { cloneOf, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import { cloneOf, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
 import { requiresFencing } from './node-access.ts';
@@ -49,12 +49,21 @@ function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undef
   // A restart must wait for the fencing of a node that could be running the resource too.
   const suspect =
     lacksQuorum(survey, instance) && requiresFencing(instance)
-      ? survey.state.nodes.find((node) => node.isUnclean && !instance.probedNodes.has(node))
+      ? survey.state.nodes.find((node) => mayHide(survey, node, instance))
       : undefined;
   if (suspect !== undefined) return { type: 'unprobed', node: suspect };
   const { type } = survey.accessOf(target);
   const isGone = type === 'unreachable' || (type === 'fenced' && target.kind === 'member');
   return isGone ? { type: 'unreachable', node: target } : undefined;
+}
+
+function mayHide({ accessOf, unknowns }: Survey, node: Node, instance: PrimitiveInstance): boolean {
+  if (instance.probedNodes.has(node)) return false;
+  const isDisconnectedGuest = accessOf(node).type !== 'ready' && (node.connection?.launcher?.copies.length ?? 0) > 0;
+  return (
+    node.isUnclean ||
+    (isDisconnectedGuest && unknowns.get(node)?.some(({ configId }) => configId === instance.configId) === true)
+  );
 }
 
 /** A migration to a node outside this partition may have succeeded, so a restart here could create a second copy. */
