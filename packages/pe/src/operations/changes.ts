@@ -49,6 +49,8 @@ export function definitionChange(
 ): 'restart' | 'reload' | undefined {
   const history = historyOn(instance, node);
   if (history === undefined || instance.isRemoved || !node.isOnline || node.isUnclean) return undefined;
+  // It could not be started again until standby ends.
+  if (node.isStandby && instance.replica?.child === instance) return undefined;
   if (hasOtherAgent(instance, history)) return 'restart';
   const { isLive } = context.state.options;
   const records = history.observation.current.filter(

@@ -66,7 +66,8 @@ function whyClear(
 function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
   const { node } = history;
   // Maintenance protects what is running, not the records of a resource that is stopped.
-  const isInactive = node.isMaintenance && !instance.activeNodes.includes(node);
+  const isInactive =
+    node.isMaintenance && node.connection?.isMaintenance !== true && !instance.activeNodes.includes(node);
   if (instance.isFailed || !isInService(isInactive ? { ...node, isMaintenance: false } : node)) return undefined;
   if (isUnconfigured(instance)) return 'it is no longer configured';
   return hasOtherAgent(instance, history) ? 'its agent has changed' : undefined;

@@ -56,6 +56,7 @@ const isCancellable = (record: OperationRecord): boolean => isRunning(record) &&
 
 /** A node cancels a resource's recurring operations when it changes its role. Their records may remain. */
 function runningRecords({ current }: Observation): readonly OperationRecord[] {
+  if (current.length === 0) return current;
   const roleChange = current.findLastIndex(
     ({ operation, callId }) => (operation === 'promote' || operation === 'demote') && callId >= 0,
   );
@@ -122,7 +123,7 @@ const purposes: Readonly<Partial<Record<InstanceRole, string>>> = {
 function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
   for (const { node, observation } of instance.histories)
-    for (const record of observation.current) {
+    for (const record of runningRecords(observation)) {
       if (!isCancellable(record) || node.isShutdown) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });

@@ -90,9 +90,17 @@ export class Board {
     this.#available = undefined;
   }
 
+  /** A bundled resource has nowhere else to go. If its container's node is in standby, it may stay but not start. */
+  #keepsReplica(node: Node): boolean {
+    const { container, child } = node.connection?.replica ?? {};
+    if (container === undefined || child === undefined || container.isFailed || child.isFailed) return false;
+    return (
+      node.isOnline && child.activeNodes.includes(node) && this.placeOf(container)?.node === container.activeNodes[0]
+    );
+  }
+
   #accepts(node: Node): boolean {
-    // A bundled resource has nowhere else to go, so standby of its container's node only keeps it unpromoted.
-    const isStandby = node.isStandby && node.connection?.replica === undefined;
+    const isStandby = node.isStandby && !this.#keepsReplica(node);
     return !isStandby && !node.isShutdown && !node.isMaintenance && !this.#loss.ticketFencing.has(node);
   }
 }

@@ -68,3 +68,12 @@ test('a resource that runs with the unpromoted role prefers the replica with the
   });
   expect(nodeOf('reader')).toBe('c');
 });
+
+test('the failures of one container do not ban the other replicas from its node', () => {
+  const { nodeOf } = placed({
+    nodes: ['a', 'b'],
+    resources: '<bundle id="web"><podman image="web" replicas="2"/></bundle>',
+    attributes: ['a fail-count-web-podman-0#start_0=INFINITY'],
+  });
+  expect(['web-podman-0', 'web-podman-1'].map(nodeOf)).toEqual(['b', 'a']);
+});
