@@ -83,8 +83,8 @@ const withWish = (scores: ScoreSheet, { id, dependent }: Link, wish: readonly Sc
 
 function hasInfluence(link: Link, primary: Instance): boolean {
   if (primary.activeNodes.length === 0) return true;
-  // Moving a guest for the sake of its connection would restart everything in it.
-  return link.hasInfluence && (primary.isFailed || !isReplicaConnection(link.dependent));
+  // A connection that can run on any member is no reason to move a healthy container.
+  return link.hasInfluence && (primary.isFailed || link.score >= INFINITY || !isReplicaConnection(link.dependent));
 }
 
 /** A dependent that is waiting for several primaries draws the later ones to where the earlier ones have gone. */

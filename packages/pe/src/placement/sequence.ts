@@ -3,7 +3,7 @@ import { INFINITY, type Score } from '@systole/cib';
 import { type GroupInstance, type Instance, topOf } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { weighted } from './dependents.ts';
-import { tailOf } from './links.ts';
+import { leadOf, tailOf } from './links.ts';
 import { sourceOf } from './primaries.ts';
 import { compareEquals } from './primitive.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -78,7 +78,7 @@ function expectedScores(context: Context): (resource: Instance) => ScoreSheet {
     if (!isReady) continue;
     let scores = ownScores(unit);
     for (const link of links.toPrimaries(unit)) {
-      const theirs = scoresOf(link.primary);
+      const theirs = scoresOf(leadOf(link.primary));
       const next = scores.plus(sourceOf(link), (node) => {
         const score = board.slot(node).isAvailable ? theirs.on(node) : -INFINITY;
         return link.score < 0 && score < 0 ? 0 : weighted(score, link.score / INFINITY);
