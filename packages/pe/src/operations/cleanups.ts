@@ -1,6 +1,6 @@
 /** Finds the fail counts and histories that no longer describe the resource. */
 import type { OperationRecord } from '@systole/cib';
-import { isFailureRecord } from '../observe/records.ts';
+
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
@@ -23,12 +23,15 @@ export function cleanups(context: ChangeContext): readonly Cleanup[] {
       if (reason !== undefined) found.push({ task, instance, node, reason });
     };
     const isGone = isUnconfigured(instance);
-    if (isGone && managesResources && !instance.isBlocked)
+    // While the cluster may not act on a resource, its failures still describe what is running.
+    const mayClear = managesResources && instance.isManaged;
+    if (isGone && mayClear)
       for (const node of instance.failCounts.keys())
         if (node.isOnline && !node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {
       const { node } = history;
-      if (!isGone || !instance.failCounts.has(node)) add('clear_failcount', node, whyClear(context, instance, history));
+      if (mayClear && (!isGone || !instance.failCounts.has(node)))
+        add('clear_failcount', node, whyClear(context, instance, history));
       add('delete', node, whyDelete(instance, history));
       if (hasExpiredLock(state, history)) add('lrm_delete', node, 'its shutdown lock has expired');
     }
@@ -45,21 +48,18 @@ function whyClear(
   { node, observation: { current, clearReason } }: History,
 ): string | undefined {
   if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
-  // A new definition is applied only after maintenance, so the failures still describe what is running.
-  if (instance.isMaintenance) return undefined;
+
   const hasMonitorChanged = (record: OperationRecord): boolean => {
     const configured = findOperation(
       instance.definition,
       { name: record.operation, intervalMs: record.intervalMs },
       true,
     );
-    return (
-      configured !== undefined && (!configured.isEnabled || changeOf(context, instance, node, record) !== undefined)
-    );
+    return configured?.isEnabled !== true || changeOf(context, instance, node, record) !== undefined;
   };
   const hasChanged =
     definitionChange(context, instance, node) !== undefined ||
-    current.some((record) => record.intervalMs > 0 && !isFailureRecord(record) && hasMonitorChanged(record));
+    current.some((record) => record.intervalMs > 0 && hasMonitorChanged(record));
   return hasChanged ? 'its definition has changed' : undefined;
 }
 

@@ -120,11 +120,16 @@ const purposes: Readonly<Partial<Record<InstanceRole, string>>> = {
   Stopped: 'it must not run there',
 };
 
+/** A monitor that has failed from its first run has only a failure record, which represents it until it expires. */
+const standsForMonitor = (record: OperationRecord, { current, expired }: Observation): boolean =>
+  !isFailureRecord(record) ||
+  (!expired.includes(record) && !current.some((other) => other !== record && isSameOperation(other, record)));
+
 function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
   for (const { node, observation } of instance.histories)
     for (const record of runningRecords(observation)) {
-      if (!isCancellable(record) || node.isShutdown) continue;
+      if (node.isShutdown || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');
