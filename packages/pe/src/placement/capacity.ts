@@ -23,22 +23,25 @@ export function fitCapacity(
   const { state, board } = context;
   if (state.options.placementStrategy === 'default') return { scores };
   const candidates = board.candidates(scores);
-  const requiring = (needed: Amounts): ScoreSheet => {
-    const lacking = new Map<Node, readonly Shortage[]>();
-    for (const node of candidates) {
-      const found = shortages(needed, board.slot(node).free);
-      if (found.length > 0) lacking.set(node, found);
-    }
-    return scores.banning(
-      (node) => ({ type: 'utilization', lacking: lacking.get(node) ?? [] }),
-      (node) => lacking.has(node),
-    );
-  };
+  const requiring = (needed: Amounts): ScoreSheet => withRoomFor(board, needed, scores);
   if (candidates.length <= 1) return { scores: requiring(instance.utilization) };
   const together = requiring(jointNeeds(context, instance, collective));
   if (board.hasCandidate(together)) return { scores: together };
   const roomiest = candidates.reduce((best, node) => (compareCapacity(board, node, best) < 0 ? node : best));
   return { scores: requiring(instance.utilization), roomiest };
+}
+
+/** Bans the nodes that have less free capacity than is needed. */
+export function withRoomFor(board: Board, needed: Amounts, scores: ScoreSheet): ScoreSheet {
+  const lacking = new Map<Node, readonly Shortage[]>();
+  for (const node of board.unbanned(scores)) {
+    const found = shortages(needed, board.slot(node).free);
+    if (found.length > 0) lacking.set(node, found);
+  }
+  return scores.banning(
+    (node) => ({ type: 'utilization', lacking: lacking.get(node) ?? [] }),
+    (node) => lacking.has(node),
+  );
 }
 
 function shortages(needs: Amounts, capacity: Amounts): readonly Shortage[] {

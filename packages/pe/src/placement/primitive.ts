@@ -7,7 +7,7 @@ import {
   type PrimitiveInstance,
 } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
-import { compareCapacity, type Fit, fitCapacity } from './capacity.ts';
+import { compareCapacity, type Fit, fitCapacity, withRoomFor } from './capacity.ts';
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
 import { affectsNodes, isMandatory, type Link } from './links.ts';
@@ -26,8 +26,25 @@ export function placePrimitive(context: Context, instance: PrimitiveInstance, ow
   context.board.record(instance, chooseNode(context, instance, fit), fit.scores);
 }
 
-/** Completes the instance's own scores. Requirements come before preferences, which must not use up the last node. */
+/** Completes the instance's own scores with its colocations and the capacity limits. */
 export function assess(context: Context, instance: PrimitiveInstance, own: ScoreSheet, membership?: Membership): Fit {
+  const colocated = withColocations(context, instance, own, membership);
+  const fit = fitCapacity(context, instance, colocated, membership?.collective);
+  if (fit.scores === colocated || instance.activeNodes.length === 0 || context.board.hasCandidate(fit.scores))
+    return fit;
+  // Mere preferences may have ruled out the nodes that have room, which is no reason to stop a running instance.
+  return {
+    scores: withColocations(context, instance, withRoomFor(context.board, instance.utilization, own), membership),
+  };
+}
+
+/** Requirements come before preferences, which must not use up the last node. */
+function withColocations(
+  context: Context,
+  instance: PrimitiveInstance,
+  own: ScoreSheet,
+  membership?: Membership,
+): ScoreSheet {
   const { state, board, links } = context;
   const primaries = [...links.toPrimaries(instance), ...(membership?.toPrimaries ?? [])].filter(affectsNodes);
   const dependents = [...links.fromDependents(instance), ...(membership?.fromDependents ?? [])];
@@ -37,7 +54,7 @@ export function assess(context: Context, instance: PrimitiveInstance, own: Score
     if (dependents.length > 0 && !(primaries.length > 0 && isSettled(board, scores)))
       scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
   }
-  return fitCapacity(context, instance, scores, membership?.collective);
+  return scores;
 }
 
 /** Dependents cannot change the outcome. Skipping them means that only the head of a mandatory chain walks it. */
