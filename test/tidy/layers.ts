@@ -8,6 +8,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   quorum: ['kernel'],
   ra: ['kernel'],
   pe: ['kernel', 'cib'],
+  'pe-next': ['kernel', 'cib'],
   te: ['kernel', 'cib', 'pe'], // the graph is pe's public result
   lrm: ['kernel', 'cib', 'ra'],
   stonith: ['kernel', 'cib', 'ra'], // fence agents have the same metadata as resource agents
@@ -86,11 +87,24 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'cluster-state',
     'config',
   ],
+  'pe-next': [
+    'simulate',
+    'explain report',
+    '.',
+    'plan',
+    'plan/sequence',
+    'plan/steps',
+    'plan/decide',
+    'operations placement',
+    'constraints',
+    'graph observe',
+    'configuration',
+  ],
   quorum: ['arbiter decision tickets witness', 'base'],
   status: ['.', 'resilience', 'standby'],
   simulator: [
     '.',
-    'laws',
+    'laws plan-check',
     'world',
     'operators',
     'world/daemons',

@@ -1,0 +1,133 @@
+/**
+ * Observes all histories, and draws the consequences for their nodes. Members come first, then remote nodes, then
+ * guests, because each kind is reached through resources that run on the kinds before it.
+ */
+import { isRemoteAgent } from '@systole/cib';
+import { type Draft, type Failure, type History, isActiveRole, type Node, none } from './cluster-state.ts';
+import { type Link, linkOf } from './connected-nodes.ts';
+import { moreSevere } from './failure-policy.ts';
+import { observeHistory, unknown } from './history.ts';
+import { wasFenced } from './node-conditions.ts';
+import { inStatusOrder } from './nodes.ts';
+import type { Observer } from './observer.ts';
+import { execution } from './records.ts';
+import type { Subject } from './subjects.ts';
+
+/** A history that shows more than a stopped resource. */
+interface Finding extends History {
+  readonly subject: Subject;
+}
+
+export function survey(observer: Observer): void {
+  const listed = inStatusOrder(observer).filter(({ whyUnsupported }) => whyUnsupported === undefined);
+  let findings: readonly Finding[] = none;
+  for (const kind of ['member', 'remote', 'guest']) {
+    findings = findings.concat(
+      listed.filter((node) => node.kind === kind).flatMap((node) => surveyNode(observer, node)),
+    );
+    for (const { subject, observation } of findings) {
+      const launcher = observer.subjects.named(subject.definition.launcherId);
+      if (observation.failure?.response === 'restart-container')
+        fail(launcher, { reason: observation.failure.reason, isHealthy: true });
+    }
+  }
+}
+
+function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
+  const link = node.kind === 'member' ? undefined : linkOf(observer, node);
+  Object.assign(node, link?.condition);
+  node.isUnclean ||= node.kind === 'remote' && link?.resetReason !== undefined;
+  const findings = observeNode(observer, node, link);
+  const requiring = (response: Failure['response']): Failure | undefined =>
+    findings.find(({ observation }) => observation.failure?.response === response)?.observation.failure;
+  if (requiring('standby') !== undefined) node.isStandby = node.isStandbyByFailure = true;
+
+  const fault = requiring('fence')?.reason ?? link?.resetReason;
+  const stranded = node.isOnline || node.isMaintenance ? undefined : findings.find(isManagedCopy)?.subject.name;
+  const doubt = stranded && `it is unreachable, and ${stranded} may still be running there`;
+  if (link === undefined) node.uncleanReason ??= fault ?? doubt;
+  else settleConnectedNode(observer, node, link, { fault, doubt, isCutOff: findings.some(wasNotDelivered) });
+  node.isUnclean = node.uncleanReason !== undefined;
+  return findings;
+}
+
+const isManagedCopy = ({ subject, observation }: Finding): boolean =>
+  isActiveRole(observation.role) && subject.definition.settings.isManaged;
+
+const wasNotDelivered = ({ observation }: Finding): boolean =>
+  observation.failure?.record?.status === execution.notConnected;
+
+interface Evidence {
+  /** A failure that requires fencing. */
+  readonly fault: string | undefined;
+  /** Something may be running there that the cluster cannot stop at present. */
+  readonly doubt: string | undefined;
+  /** An operation could not be sent to the node. */
+  readonly isCutOff: boolean;
+}
+
+function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, evidence: Evidence): void {
+  const { subjects } = observer;
+  const connection = subjects.named(node.name);
+  if (evidence.isCutOff) fail(connection, { reason: `an operation could not be sent to ${node.name}` });
+  const doubt =
+    evidence.doubt ?? (isUnseen(observer, node, link) ? 'it has not been seen since the cluster started' : undefined);
+  // Reconnecting resolves a doubt about a detached node, so it alone is no reason for a reset.
+  const reason = evidence.fault ?? (link.state === 'detached' ? undefined : doubt);
+  if (node.kind === 'remote') {
+    node.needsRecovery = reason !== undefined;
+    node.uncleanReason = reason ?? doubt;
+    return;
+  }
+  const launcher = subjects.named(connection?.definition.launcherId);
+  if (reason === undefined || launcher?.definition.settings.isManaged !== true) return;
+  node.needsRecovery = true;
+  if (doubt !== undefined || link.resetReason === undefined) fail(launcher, { reason });
+}
+
+/** Whether `startup-fencing` applies to a remote node. */
+function isUnseen({ options, subjects }: Observer, { kind, name, status, isOnline }: Node, link: Link): boolean {
+  if (kind !== 'remote' || isOnline || !options.isFencingEnabled || !options.isStartupFencing) return false;
+  const isRetired = subjects.named(name)?.isRemoved !== false && link.state === 'detached';
+  if (isRetired || wasFenced(status)) return false;
+  return status === undefined || (options.isLive && status.inCluster === undefined);
+}
+
+/** Marks the copies of a resource as failed because of something that depends on it. */
+function fail(subject: Subject | undefined, cause: Pick<Failure, 'reason' | 'isHealthy'>): void {
+  subject?.histories.forEach((history, index) => {
+    const { observation } = history;
+    if (!isActiveRole(observation.role)) return;
+    const own = observation.failure;
+    const implied: Failure = { response: 'restart', record: undefined, ...cause };
+    const failure = own === undefined || own.isHealthy ? implied : moreSevere(implied, own);
+    subject.histories[index] = { ...history, observation: { ...observation, failure } };
+  });
+}
+
+/** Adds the node's histories to their subjects. */
+function observeNode(observer: Observer, node: Node, link: Link | undefined): readonly Finding[] {
+  const { options, subjects, nodeByName } = observer;
+  const isGuest = node.kind === 'guest';
+  // Without fencing, the cluster has to assume that an unreachable node runs nothing.
+  const counts = node.isOnline || options.isFencingEnabled || (isGuest && link?.state !== 'down');
+  const hasLostResources = isGuest && (link?.state === 'broken' || link?.state === 'down');
+  const findings: Finding[] = [];
+  for (const source of node.status?.history ?? none) {
+    if ((!counts || source.operations.length === 0) && source.shutdownLock === undefined) continue;
+    if (isRemoteAgent(source.agent) && (options.connections.size === 0 || nodeByName.get(source.id)?.whyUnsupported))
+      continue;
+    const subject = subjects.of(source);
+    let observation = counts ? observeHistory(observer, subject, node, source) : unknown;
+    const isActive = isActiveRole(observation.role);
+    // Fencing replaces every other response.
+    if (node.isUnclean && observation.failure !== undefined) observation = { ...observation, failure: undefined };
+    if (hasLostResources && isActive && subject.definition.settings.isManaged && !node.isMaintenance) {
+      const failure: Failure = { response: 'restart', record: undefined, reason: `${node.name} is down` };
+      observation = { ...observation, failure: observation.failure ?? failure };
+    }
+    subject.histories.push({ node, source, observation });
+    if (isActive || observation.failure !== undefined) findings.push({ node, source, observation, subject });
+  }
+  return findings;
+}

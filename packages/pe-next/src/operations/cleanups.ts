@@ -1,0 +1,81 @@
+/** Finds the fail counts and histories that no longer describe the resource. */
+import type { OperationRecord } from '@systole/cib';
+
+import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
+import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { findOperation } from '../configuration/operations.ts';
+import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
+
+export interface Cleanup {
+  /** `delete` makes the node forget the resource. `lrm_delete` only erases its history in the CIB. */
+  readonly task: 'clear_failcount' | 'delete' | 'lrm_delete';
+  readonly instance: PrimitiveInstance;
+  readonly node: Node;
+  readonly reason: string;
+}
+
+export function cleanups(context: ChangeContext): readonly Cleanup[] {
+  const { state } = context;
+  const found: Cleanup[] = [];
+  const managesResources = state.options.hasFencing || !state.options.isFencingEnabled;
+  for (const instance of state.primitives) {
+    const add = (task: Cleanup['task'], node: Node, reason: string | undefined): void => {
+      if (reason !== undefined) found.push({ task, instance, node, reason });
+    };
+    const isGone = isUnconfigured(instance);
+    // While the cluster may not act on a resource, its failures still describe what is running.
+    const mayClear = managesResources && instance.isManaged;
+    if (isGone && mayClear)
+      for (const node of instance.failCounts.keys())
+        if (node.isOnline && !node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
+    for (const history of instance.histories) {
+      const { node } = history;
+      if (mayClear && (!isGone || !instance.failCounts.has(node)))
+        add('clear_failcount', node, whyClear(context, instance, history));
+      add('delete', node, whyDelete(instance, history));
+      if (hasExpiredLock(state, history)) add('lrm_delete', node, 'its shutdown lock has expired');
+    }
+  }
+  return found;
+}
+
+/** A surplus instance of an anonymous clone shares its history with the instances that remain. */
+const isUnconfigured = ({ isRemoved, isUnique }: PrimitiveInstance): boolean => isRemoved && isUnique;
+
+function whyClear(
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  { node, observation: { current, clearReason } }: History,
+): string | undefined {
+  if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
+
+  const hasMonitorChanged = (record: OperationRecord): boolean => {
+    const configured = findOperation(
+      instance.definition,
+      { name: record.operation, intervalMs: record.intervalMs },
+      true,
+    );
+    return configured?.isEnabled !== true || changeOf(context, instance, node, record) !== undefined;
+  };
+  const hasChanged =
+    definitionChange(context, instance, node) !== undefined ||
+    current.some((record) => record.intervalMs > 0 && hasMonitorChanged(record));
+  return hasChanged ? 'its definition has changed' : undefined;
+}
+
+function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
+  const { node } = history;
+  // Maintenance protects what is running, not the records of a resource that is stopped.
+  const isInactive =
+    node.isMaintenance && node.connection?.isMaintenance !== true && !instance.activeNodes.includes(node);
+  if (instance.isFailed || !isInService(isInactive ? { ...node, isMaintenance: false } : node)) return undefined;
+  if (isUnconfigured(instance)) return 'it is no longer configured';
+  return hasOtherAgent(instance, history) ? 'its agent has changed' : undefined;
+}
+
+/** A running cluster ignores an expired lock, and replaces the history when the node returns. */
+const hasExpiredLock = (state: ClusterState, history: History): boolean =>
+  state.options.hasShutdownLock &&
+  !state.options.isLive &&
+  lockTime(history) > 0 &&
+  lockEnd(state.options, lockTime(history)) <= state.now;

@@ -1,0 +1,145 @@
+/** Compares the recurring operations that are running with those that should be. */
+import type { OperationRecord } from '@systole/cib';
+import type { ConfiguredOperation } from '../configuration/definition.ts';
+import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
+import { findOperation, type OperationName } from '../configuration/operations.ts';
+import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
+
+export interface MonitorChange extends OperationName {
+  readonly task: 'monitor' | 'cancel';
+  readonly node: Node;
+  readonly reason: string;
+  /** For a monitor to start: the role that it expects. */
+  readonly role?: InstanceRole;
+  /** For an obsolete monitor: the run to cancel. */
+  readonly callId?: number;
+}
+
+/** What becomes of an instance in the transition. */
+export interface Destiny {
+  readonly node: Node | undefined;
+  readonly role: InstanceRole;
+  /** An operation in the transition ends the monitors on that node, or invalidates their results. */
+  readonly isRenewed: boolean;
+}
+
+const oneOffs: ReadonlySet<string> = new Set([
+  'start',
+  'stop',
+  'promote',
+  'demote',
+  'reload-agent',
+  'migrate_to',
+  'migrate_from',
+]);
+
+/** Results are recorded by name and interval, so two operations that share both could not be told apart. */
+const recurringOf = ({ operations }: PrimitiveInstance): readonly ConfiguredOperation[] =>
+  operations.filter(
+    (one) =>
+      one.intervalMs > 0 &&
+      one.isEnabled &&
+      !oneOffs.has(one.name) &&
+      !operations.some((other) => other !== one && other.name === one.name && other.intervalMs === one.intervalMs),
+  );
+
+function covers({ source }: ConfiguredOperation, role: InstanceRole): boolean {
+  return source.role === undefined ? role !== 'Promoted' && role !== 'Stopped' : source.role === role;
+}
+
+const isRunning = ({ intervalMs, status }: OperationRecord): boolean =>
+  intervalMs > 0 && status !== execution.cancelled;
+
+/** A failure record outlives its operation, so a cancellation based on it would be repeated in every transition. */
+const isCancellable = (record: OperationRecord): boolean => isRunning(record) && !isFailureRecord(record);
+
+/** A node cancels a resource's recurring operations when it changes its role. Their records may remain. */
+function runningRecords({ current }: Observation): readonly OperationRecord[] {
+  if (current.length === 0) return current;
+  const roleChange = current.findLastIndex(
+    ({ operation, callId }) => (operation === 'promote' || operation === 'demote') && callId >= 0,
+  );
+  return current.filter((record, index) => index > roleChange && isRunning(record));
+}
+
+export function monitorChanges(
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  destiny: Destiny,
+): readonly MonitorChange[] {
+  const changes = obsoleteMonitors(context, instance);
+  if (instance.isMaintenance || instance.isBlocked) return changes;
+  for (const operation of recurringOf(instance)) {
+    const watchesStopped = operation.source.role === 'Stopped' && instance.isUnique;
+    for (const node of watchesStopped ? context.state.nodes : [destiny.node]) {
+      if (node === undefined || node.isMaintenance) continue;
+      const local: Destiny =
+        node === destiny.node
+          ? destiny
+          : { node, role: 'Stopped', isRenewed: instance.isManaged && instance.activeNodes.includes(node) };
+      const change = changeOn(context, instance, operation, node, local);
+      if (change !== undefined) changes.push(change);
+    }
+  }
+  return changes;
+}
+
+function changeOn(
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  operation: ConfiguredOperation,
+  node: Node,
+  { role, isRenewed }: Destiny,
+): MonitorChange | undefined {
+  const { name, intervalMs } = operation;
+  const observation = historyOn(instance, node)?.observation;
+  const records =
+    observation && runningRecords(observation).filter((one) => one.operation === name && one.intervalMs === intervalMs);
+  // A monitor that has failed from its first run has no other record.
+  const record = records?.findLast(isCancellable) ?? records?.at(-1);
+  if (!covers(operation, role))
+    return record !== undefined &&
+      isCancellable(record) &&
+      (operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
+      ? { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' }
+      : undefined;
+  const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });
+  if (record === undefined || isRenewed || record.callId < 0) return start(purposes[role] ?? 'it will run there');
+
+  // A monitor reports only changes, so it must run again to show whether the failure persists.
+  if (observation?.expired.some((one) => isSameOperation(one, record) && one.callId >= record.callId) === true)
+    return start('its failure has expired');
+  return isInService(node) && changeOf(context, instance, node, record) !== undefined
+    ? start('its definition has changed')
+    : undefined;
+}
+
+const purposes: Readonly<Partial<Record<InstanceRole, string>>> = {
+  Promoted: 'it will be promoted there',
+  Stopped: 'it must not run there',
+};
+
+/** A monitor that has failed from its first run has only a failure record, which represents it until it expires. */
+const standsForMonitor = (record: OperationRecord, { current, expired }: Observation): boolean =>
+  !isFailureRecord(record) ||
+  (!expired.includes(record) && !current.some((other) => other !== record && isSameOperation(other, record)));
+
+function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
+  const found: MonitorChange[] = [];
+  for (const { node, observation } of instance.histories)
+    for (const record of runningRecords(observation)) {
+      if (node.isShutdown || !standsForMonitor(record, observation)) continue;
+      const { operation: name, intervalMs, callId } = record;
+      const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
+      if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');
+      else if (
+        state.options.cancelsRemoved &&
+        isInService(node) &&
+        !instance.isRemoved &&
+        findOperation(instance.definition, { name, intervalMs }) === undefined
+      )
+        cancel('the operation is no longer configured');
+    }
+  return found;
+}

@@ -1,0 +1,140 @@
+/** The second half of colocation: a primary chooses a node that also suits the resources that will follow it. */
+import { addScores, INFINITY, type Score } from '@systole/cib';
+import type { Instance, Node } from '../observe/cluster-state.ts';
+import type { Context } from './context.ts';
+import { followerOf, affectsNodes, type Link } from './links.ts';
+import { followPrimaries, primaryCopies, siteOf } from './primaries.ts';
+import { isReplicaConnection } from './scope.ts';
+import type { ScoreSheet } from './score-sheet.ts';
+
+/** How many links in a row, other than "must share the node", can carry a preference. This keeps long chains linear. */
+const looseLinksMax = 16;
+/** With how many different weights one dependent can count. This keeps a lattice of advisory links polynomial. */
+const weightsMax = 8;
+
+/** A resource on the path from the primary to the dependent that is being heard. */
+interface Step {
+  readonly resource: Instance;
+  /** The links from its dependents that have not been followed yet, last first. */
+  readonly open: Link[];
+  /** The product of the scores on the path, each as a fraction of INFINITY. */
+  readonly weight: number;
+  readonly looseLinks: number;
+  /** By node: its own wish, plus the granted wishes of everything behind it. */
+  readonly granted: Score[];
+}
+
+/**
+ * Adds the preferences of the dependents behind `links`, and of theirs in turn. A primary never gives up running for
+ * the sake of a dependent: one that would leave it no node is disregarded, along with everything behind it.
+ *
+ * A dependent counts once for each path that leads to it. Further paths reuse the sum that the first one found.
+ */
+export function considerDependents(
+  context: Context,
+  primary: Instance,
+  given: ScoreSheet,
+  links: readonly Link[],
+): ScoreSheet {
+  if (links.length === 0) return given;
+  let scores = given;
+  const path: Step[] = [{ resource: primary, open: links.toReversed(), weight: 1, looseLinks: 0, granted: [] }];
+  const onPath = new Set([primary]);
+  const heard = new Map<Instance, readonly Step[]>();
+  for (let step = path.at(-1); step !== undefined; step = path.at(-1)) {
+    const link = step.open.pop();
+    if (link === undefined) {
+      path.pop();
+      onPath.delete(step.resource);
+      heard.set(step.resource, [...(heard.get(step.resource) ?? []), step]);
+      addInto(path.at(-1)?.granted ?? [], step.granted);
+      continue;
+    }
+    const resource = followerOf(link);
+    const earlier = heard.get(resource) ?? [];
+    if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
+    const weight = (step.weight * link.score) / INFINITY;
+    const repeated = earlier.find((one) => one.weight === weight);
+    const wish = repeated?.granted ?? wishOf(context, link, weight);
+    const next = withWish(scores, link, wish);
+    if (!context.board.hasCandidate(next)) continue;
+    scores = next;
+    const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
+    const further = repeated === undefined && looseLinks < looseLinksMax ? context.links.fromDependents(resource) : [];
+    if (further.length === 0) {
+      addInto(step.granted, wish);
+    } else {
+      path.push({ resource, open: further.toReversed(), weight, looseLinks, granted: [...wish] });
+      onPath.add(resource);
+    }
+  }
+  return scores;
+}
+
+function addInto(totals: Score[], scores: readonly Score[]): void {
+  for (let at = 0; at < totals.length; at++) totals[at] = addScores(totals[at] ?? 0, scores[at] ?? 0);
+}
+
+const withWish = (scores: ScoreSheet, { id, dependent }: Link, wish: readonly Score[]): ScoreSheet =>
+  scores.plus(
+    { type: 'colocation', constraint: id, other: dependent, direction: 'primary' },
+    (node) => wish[node.index] ?? 0,
+  );
+
+function hasInfluence(link: Link, primary: Instance): boolean {
+  if (primary.activeNodes.length === 0) return true;
+  // A connection that can run on any member is no reason to move a healthy container.
+  return link.hasInfluence && (primary.isFailed || link.score >= INFINITY || !isReplicaConnection(link.dependent));
+}
+
+/** A dependent that is waiting for several primaries draws the later ones to where the earlier ones have gone. */
+function scoresSoFar({ board, links, ownScores }: Context, through: Link): ScoreSheet {
+  const dependent = followerOf(through);
+  const waiting = board.waiting.get(dependent);
+  if (waiting === undefined) return board.placeOf(dependent)?.scores ?? ownScores(dependent);
+  const primaries = links.toPrimaries(dependent);
+  for (let link = primaries[waiting.followed]; link !== undefined; link = primaries[++waiting.followed]) {
+    if (link === through || primaryCopies(board, link) === undefined) break;
+    if (affectsNodes(link)) waiting.scores = followPrimaries(board, waiting.scores, [link]);
+  }
+  return waiting.scores;
+}
+
+/** The dependent's scores, weighted by the links that lead to it. */
+function wishOf(context: Context, link: Link, weight: number): readonly Score[] {
+  const { state, board } = context;
+  const theirs = scoresSoFar(context, link);
+  const theirScore = bestBySite(link, theirs, board.available);
+  // A node that an anti-colocated dependent dislikes is no reason to move, unless that frees its only node.
+  const makesRoom =
+    weight < 0 &&
+    state.nodes.filter((node) => theirs.on(node) >= 0).length === 1 &&
+    link.primary.stickiness < -weight * INFINITY;
+  return state.nodes.map((node) => {
+    if (!board.slot(node).isAvailable) return 0;
+    const score = theirScore(node);
+    return weight < 0 && score < 0 && !makesRoom ? 0 : weighted(score, weight);
+  });
+}
+
+function bestBySite(link: Link, scores: ScoreSheet, nodes: readonly Node[]): (node: Node) => Score {
+  if (link.nodeAttribute === '#uname') return (node) => scores.on(node);
+  const sites = Map.groupBy(nodes, (node) => siteOf(link, node));
+  return (node) => Math.max(-INFINITY, ...(sites.get(siteOf(link, node)) ?? []).map((peer) => scores.on(peer)));
+}
+
+/** How much the resource's primaries like a node. It breaks ties, because they are likely to keep running there. */
+export const likingOfPrimaries = ({ links, ownScores }: Context, resource: Instance, node: Node): Score =>
+  links
+    .toPrimaries(resource)
+    .reduce((sum, { primary, score }) => addScores(sum, weighted(ownScores(primary).on(node), score / INFINITY)), 0);
+
+/**
+ * However weak the link, it still breaks a tie. It does so in the link's own direction, even for a dislike, because
+ * earlier releases did, and a tie that fell the other way would move resources during an upgrade.
+ */
+export function weighted(score: Score, weight: number): Score {
+  if (score === 0) return 0;
+  const exact = score * weight;
+  return Math.sign(exact) * Math.round(Math.abs(exact)) || Math.sign(weight);
+}

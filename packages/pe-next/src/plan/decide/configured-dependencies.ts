@@ -1,0 +1,112 @@
+/** The dependencies that order and colocation constraints create. */
+import { type Action, INFINITY } from '@systole/cib';
+import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
+import { type Instance, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
+import { type Dependency, dependency, type Strength } from './dependency.ts';
+import type { Situation } from './situation.ts';
+import { isActivation } from './verbs.ts';
+
+export function configuredDependencies(situation: Situation): readonly Dependency[] {
+  const { orders, colocations } = situation.constraints;
+  return [
+    ...orders.filter((order) => !isInsideOut(situation, order)).flatMap((order) => fromOrder(situation, order)),
+    ...colocations.filter(({ score, dependent }) => score >= INFINITY && dependent.isManaged).map(fromColocation),
+  ];
+}
+
+/** A resource in a guest cannot start before the guest's own machine, or stop after it. */
+function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAction }: OrderRelation): boolean {
+  if (first.length !== 1 || then.length !== 1 || firstAction !== thenAction) return false;
+  const [inner, outer] = isActivation(firstAction) ? [first[0], then[0]] : [then[0], first[0]];
+  if (inner?.kind !== 'primitive') return false;
+  const node = isActivation(firstAction) ? targetOf(inner) : inner.activeNodes[0];
+  return node?.connection?.launcher === outer;
+}
+
+function strengthOf({ kind, isSymmetric, isInverse, quorum, first, firstAction }: OrderRelation): Strength {
+  // `clone-min` is a requirement of the clone, whatever the kind of the constraint.
+  const hasCloneMin = quorum !== undefined && first[0]?.parent?.kind === 'clone';
+  if (kind !== 'mandatory') return hasCloneMin ? 'precondition' : 'none';
+  // A constraint that was written about stops does not make one resource's start a condition for the other's.
+  if (isInverse && isActivation(firstAction)) return 'none';
+  if (!isSymmetric || isInverse) return 'precondition';
+  return quorum === undefined ? 'lifetime' : 'presence';
+}
+
+export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
+
+const isInterleaved = (instance: Instance): boolean =>
+  instance.kind === 'clone'
+    ? instance.isInterleaved
+    : instance.kind === 'bundle' && instance.meta.get('interleave') === 'true';
+
+/** Working configurations give a cloned group a `clone-min` above its `promoted-max`, which promotions could never reach. */
+function quorumOf({ quorum, first: [unit], firstAction }: OrderRelation): number | undefined {
+  const clone = unit?.kind === 'group' && firstAction === 'promote' ? unit.parent : undefined;
+  return quorum !== undefined && clone?.kind === 'clone' ? Math.min(quorum, clone.promotedMax) : quorum;
+}
+
+function fromOrder(situation: Situation, order: OrderRelation): readonly Dependency[] {
+  const { first, firstAction, then, thenAction, isInverse } = order;
+  const quorum = quorumOf(order);
+  const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
+  if (first[0] !== undefined && (quorum ?? 0) > first.length)
+    return [{ ...whole, defect: { type: 'lacks', other: topOf(first[0], false), verb: firstAction } }];
+  // Existing clusters rely on the dependents of a cloned group running on below its `clone-min`.
+  if (whole.strength === 'presence' && first[0]?.kind === 'group' && first[0].parent !== undefined)
+    return [
+      { ...whole, strength: 'precondition' },
+      { ...whole, quorum: 1 },
+    ];
+  if (whole.strength === 'none' || quorum !== undefined || !(isInverse ? first : then).some(isInterleaved))
+    return [whole];
+  // Interleaving narrows what an instance requires to its own node. The clones are still ordered as a whole.
+  const requirements = first.flatMap((one) =>
+    then.flatMap((other) => {
+      const pair = dependency([one, firstAction], [other, thenAction], whole.strength);
+      const isPerNode = isReplicated(one) && isReplicated(other) && isInterleaved(isInverse ? one : other);
+      return isPerNode ? perNode(situation, pair, one, other) : [pair];
+    }),
+  );
+  return [{ ...whole, strength: 'none' }, ...requirements];
+}
+
+function perNode(situation: Situation, pair: Dependency, first: Instance, then: Instance): readonly Dependency[] {
+  const { firstVerb, thenVerb } = pair;
+  const partners = Map.groupBy(unitsOf(first, firstVerb), (unit) => hostOf(situation, unit, firstVerb));
+  return unitsOf(then, thenVerb).flatMap((unit): readonly Dependency[] => {
+    const host = hostOf(situation, unit, thenVerb);
+    if (host === undefined) return [];
+    const local = partners.get(host);
+    if (local !== undefined) return [{ ...pair, first: local, then: [unit], quorum: 1, isLocal: true }];
+    if (!isActivation(firstVerb)) return [];
+    // An asymmetric constraint does not tie an instance to a partner, so any instance of the other clone will do.
+    if (pair.strength === 'precondition') return [{ ...pair, then: [unit] }];
+    return [{ ...pair, first: [], then: [unit], defect: { type: 'partnerless', other: first } }];
+  });
+}
+
+/** The parts of a clone or bundle that perform an operation independently of each other. */
+function unitsOf(parent: Instance, verb: Action): readonly Instance[] {
+  if (parent.kind !== 'bundle') return parent.children;
+  const changesRole = verb === 'promote' || verb === 'demote';
+  return parent.replicas.map(({ container, child }) => (changesRole ? (child ?? container) : container));
+}
+
+/** The node on which a unit would perform an operation. A bundled primitive counts as being on its container's node. */
+export function hostOf({ targetOf }: Situation, unit: Instance, verb: Action): Node | undefined {
+  for (const primitive of primitivesOf(unit)) {
+    const outer = primitive.replica?.container ?? primitive;
+    const host = isActivation(verb) ? targetOf(outer) : outer.activeNodes[0];
+    if (host !== undefined) return host;
+  }
+  return undefined;
+}
+
+const verbFor = (role: RoleFilter): Action => (role === 'Promoted' ? 'promote' : 'start');
+
+/** Placement has put the two together. That is worthless if no part of the primary can actually start. */
+function fromColocation({ primary, primaryRole, dependent, dependentRole }: ColocationRelation): Dependency {
+  const parts = primary.kind === 'group' ? primary.children : primary;
+  return { ...dependency([parts, verbFor(primaryRole)], [dependent, verbFor(dependentRole)], 'presence'), quorum: 1 };
+}

@@ -1,0 +1,68 @@
+/** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
+import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import { wasFenced } from '../../observe/node-conditions.ts';
+import { isInService } from '../../operations/changes.ts';
+import type { Situation } from './situation.ts';
+import type { Unknowns } from './unknowns.ts';
+
+export type Access =
+  | { readonly type: 'ready' }
+  /** A remote or guest node that can run operations once its connection has started. */
+  | { readonly type: 'connecting' }
+  /** Fencing takes the place of the stops on the node. */
+  | { readonly type: 'fenced'; readonly reason: string }
+  | { readonly type: 'unreachable' };
+
+export type AccessOf = (node: Node) => Access;
+
+const ready: Access = { type: 'ready' };
+const connecting: Access = { type: 'connecting' };
+const unreachable: Access = { type: 'unreachable' };
+
+export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
+  const { state, manages } = situation;
+  // Fencing protects managed resources. Without any, it would only cause an outage.
+  const hasPurpose = state.primitives.some(manages);
+  const table = state.nodes.map((node): Access => {
+    const reason = whyFence(situation, node, unknowns);
+    if (reason !== undefined) return hasPurpose && node.isFenceable ? { type: 'fenced', reason } : unreachable;
+    if (isConnected(node)) return ready;
+    return willConnect(situation, node) ? connecting : unreachable;
+  });
+  return ({ index }) => table[index] ?? unreachable;
+}
+
+function isConnected({ isOnline, isPending, connection }: Node): boolean {
+  if (!isOnline || isPending) return false;
+  if (connection === undefined) return true;
+  return connection.migration === undefined && connection.activeNodes.some((host) => host.isOnline && !host.isUnclean);
+}
+
+const willConnect = ({ targetOf }: Situation, { connection }: Node): boolean =>
+  connection !== undefined && targetOf(connection) !== undefined;
+
+function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string | undefined {
+  const ticketLoss = situation.placement.ticketFencing.get(node);
+  if (ticketLoss !== undefined) return ticketLoss;
+  const unclean = node.uncleanReason ?? 'its state is unknown';
+  if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
+  const isAbandoned = node.connection?.isFailed === true && node.running.length === 0 && !willConnect(situation, node);
+  if (node.kind === 'guest' && isAbandoned) return undefined;
+  if (node.needsRecovery || (node.isUnclean && (node.isOnline || node.connection?.isFailed === true))) return unclean;
+  // Reconnecting reveals the node's state, and is less disruptive than fencing it.
+  if (isConnected(node) || willConnect(situation, node)) return undefined;
+  const { options, nodes } = situation.state;
+  // Without a member that could try to connect, nothing is known to be wrong with the node itself.
+  if (node.kind === 'remote' && options.isLive && !nodes.some((one) => one.kind === 'member' && isInService(one)))
+    return undefined;
+  if (node.isUnclean) return unclean;
+  const { kind, connection, status } = node;
+  const wasConnected = kind === 'remote' && connection !== undefined && connection.copies.length > 0;
+  const isUnaccounted =
+    wasConnected && !wasFenced(status) && (unknowns.has(node) || (connection.isFailed && status?.inCluster === 'true'));
+  const mayRunResources = node.running.length > 0 || isUnaccounted;
+  return mayRunResources ? 'it may be running resources, and its connection cannot be recovered' : undefined;
+}
+
+export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
+  requires === 'fencing' || requires === 'unfencing';
