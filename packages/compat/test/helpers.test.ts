@@ -170,6 +170,24 @@ describe('a helper script', () => {
     }
   });
 
+  test.each([
+    ['systemd:app.service', 0],
+    ['service:app.service', 0],
+    ['systemd:db@15-main', 0],
+    ['systemd:db@10.0.0.1:5432.service', 0],
+    ['systemd:backup.timer', 0],
+    [String.raw`systemd:srv-a\x2db.mount`, 0],
+    ['systemd:backup', 105],
+    ['systemd:app@one', 105],
+    ['systemd:a.p', 105],
+    ['lsb:app', 105],
+  ])('the metadata query for %s exits with %i', async (agent, code) => {
+    const units = String.raw`printf '%s static -\n' app.service db@.service backup.timer 'srv-a\x2db.mount'`;
+    writeFileSync(join(directory, 'systemctl'), `#!/bin/sh\n${units}\n`, { mode: 0o755 });
+    const machine = { PATH: `${directory}:/usr/bin:/bin` };
+    expect(await call('crm_resource', ['--show-metadata', agent], machine)).toMatchObject({ code });
+  });
+
   test('prints the node name without contacting the daemon', async () => {
     const alone = { SYSTOLE_SOCKET: join(directory, 'nobody'), SYSTOLE_NODE_NAME: 'gamma' };
     expect(await call('crm_node', ['-n'], alone)).toMatchObject({ code: 0, stdout: 'gamma\n' });
