@@ -70,7 +70,14 @@ if (daemonOptions === undefined) throw new Error('cannot read the options in pac
  * A shebang line portably takes only one argument, so the file starts as a shell script whose second line is a no-op in JavaScript.
  * `packaging/npm/launch` sources it with the two variables set, to select the bundled Node.js.
  */
-const startDaemon = `#!/bin/sh\n':' //; ${daemonEnvironment} exec "\${systole_node:-node}" ${daemonOptions} "\${systole_script:-$0}" "$@"`;
+const startThroughShell = (environment = '', options = ''): string =>
+  `#!/bin/sh\n':' //; SYSTOLE_OPEN_FILES=$(ulimit -Sn) ${environment} exec "\${systole_node:-node}" ${options} "\${systole_script:-$0}" "$@"`;
+
+/** The programs that run agents. They record the open-file limit for them, before Node.js raises it. */
+const launchers: Readonly<Record<string, string>> = {
+  systoled: startThroughShell(daemonEnvironment, daemonOptions),
+  'systole-remote': startThroughShell(),
+};
 
 /** Files that are copied unchanged. */
 const copied = [
@@ -149,7 +156,7 @@ const assemble: Plugin = {
     writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
     for (const [name, statement] of Object.entries(programs)) {
       const file = join(dist, 'bin', name);
-      const start = name === 'systoled' ? startDaemon : '#!/usr/bin/env node';
+      const start = launchers[name] ?? '#!/usr/bin/env node';
       writeFileSync(file, `${start}\n${statement}\n`);
       chmodSync(file, 0o755);
     }

@@ -9,7 +9,7 @@ import { constants } from 'node:os';
 import { Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
-import { type Launch, launchByFork, notStarted, type Output, type ProgramEnd } from '../processes/launch.ts';
+import { discarder, type Launch, launchByFork, notStarted, type Output, type ProgramEnd } from '../processes/launch.ts';
 import { type Call, callC, type Native } from './library.ts';
 
 /** From <fcntl.h>, <spawn.h> and <sys/wait.h> of Linux and glibc. */
@@ -21,11 +21,9 @@ const setFlags = 4;
 const neverWaits = 0o4000;
 /** From <sys/resource.h>. */
 const openFiles = 7;
-/**
- * The limit of open files for child processes. Node raises its own limit to the maximum, and a child that inherited it
- * and closed every possible descriptor would take minutes.
- */
 const openFilesUsual = 1024n;
+/** With a higher limit, a child that closes every possible descriptor would take minutes. */
+const openFilesMax = 1_048_576n;
 /** Large enough for the C library's attribute, file action and signal set structures (336, 80 and 128 bytes). */
 const structureBytes = 512;
 
@@ -73,11 +71,48 @@ function declareSpawn(call: (declaration: string) => Call): SpawnCalls {
   };
 }
 
+/**
+ * The soft limit of open files that this process was started with, such as `LimitNOFILE` of its unit. Node raises its
+ * own to the hard limit, so the installed launcher records the original.
+ */
+function originalOpenFiles(): bigint {
+  const recorded = process.env['SYSTOLE_OPEN_FILES'] ?? '';
+  const limit = /^[1-9]\d*$/u.test(recorded) ? BigInt(recorded) : openFilesUsual;
+  return limit < openFilesMax ? limit : openFilesMax;
+}
+
+/** `streams` become standard input, output and error. `failure` is an error number, or 0. */
+function spawn(
+  c: SpawnCalls,
+  path: string,
+  args: readonly string[],
+  environment: readonly string[],
+  streams: readonly number[],
+): { readonly pid: number; readonly failure: number } {
+  const actions = Buffer.alloc(structureBytes);
+  const attributes = Buffer.alloc(structureBytes);
+  c.actionsInit(actions);
+  try {
+    for (const [target, descriptor] of streams.entries()) c.actionsDup(actions, descriptor, target);
+    c.attributesInit(attributes);
+    c.attributesDefaults(attributes, Buffer.alloc(structureBytes, 0xff));
+    c.attributesMask(attributes, Buffer.alloc(structureBytes));
+    c.attributesFlags(attributes, spawnFlags);
+    const pid = [0];
+    // C arrays of strings end with a null pointer.
+    const failure = c.spawn(pid, path, actions, attributes, [path, ...args, null], [...environment, null]);
+    return { pid: pid[0] ?? 0, failure };
+  } finally {
+    c.actionsDestroy(actions);
+  }
+}
+
 function launchBy(c: SpawnCalls): Launch {
   /** Soft and hard limit. */
   const files = new BigUint64Array(2);
   c.limit(0, openFiles, null, files);
-  if ((files[0] ?? 0n) > openFilesUsual) files[0] = openFilesUsual;
+  const wanted = originalOpenFiles();
+  if ((files[0] ?? 0n) > wanted) files[0] = wanted;
 
   const running = new Map<number, (end: ProgramEnd) => void>();
   process.on('SIGCHLD', () => {
@@ -94,6 +129,17 @@ function launchBy(c: SpawnCalls): Launch {
     }
   });
 
+  const handOver = (pipe: number): boolean => {
+    const devNull = c.open('/dev/null', readWrite | closeOnExec);
+    if (devNull < 0) return false;
+    c.control(pipe, setFlags, 0); // the discarder needs blocking reads
+    const { pid, failure } = spawn(c, discarder, [], [], [pipe, devNull, devNull]);
+    c.close(devNull);
+    if (failure === 0) running.set(pid, () => undefined);
+    else c.control(pipe, setFlags, neverWaits);
+    return failure === 0;
+  };
+
   return (program, ended) => {
     if (!program.path.includes('/')) return launchByFork(program, ended); // needs a PATH search
     const argv = [program.path, ...program.arguments];
@@ -103,9 +149,6 @@ function launchBy(c: SpawnCalls): Launch {
       return notStarted(ended, 'ERR_INVALID_ARG_VALUE', `NUL character in ${JSON.stringify(impossible)}`);
     }
     const opened: number[] = [];
-    const actions = Buffer.alloc(structureBytes);
-    const attributes = Buffer.alloc(structureBytes);
-    c.actionsInit(actions);
     try {
       const pipe = (): readonly [number, number] => {
         const ends = [-1, -1];
@@ -118,36 +161,27 @@ function launchBy(c: SpawnCalls): Launch {
       const errors = pipe();
       const devNull = input === undefined ? c.open('/dev/null', readWrite | closeOnExec) : -1;
       if (input === undefined) opened.push(devNull);
-      c.actionsDup(actions, input?.[0] ?? devNull, 0);
-      c.actionsDup(actions, output[1], 1);
-      c.actionsDup(actions, errors[1], 2);
-      c.attributesInit(attributes);
-      c.attributesDefaults(attributes, Buffer.alloc(structureBytes, 0xff));
-      c.attributesMask(attributes, Buffer.alloc(structureBytes));
-      c.attributesFlags(attributes, spawnFlags);
-      const pid = [0];
-      // C arrays of strings end with a null pointer.
-      const failure = c.spawn(pid, program.path, actions, attributes, [...argv, null], [...environment, null]);
+      const streams = [input?.[0] ?? devNull, output[1], errors[1]];
+      const { pid, failure } = spawn(c, program.path, program.arguments, environment, streams);
       // A script without a shebang line is meant for the shell. Node's launcher handles that case.
       if (failure === constants.errno.ENOEXEC) return launchByFork(program, ended);
       if (failure !== 0) {
         const code = getSystemErrorName(-failure);
         return notStarted(ended, code, `spawn ${program.path} ${code}`);
       }
-      running.set(pid[0] ?? 0, ended);
-      c.limit(pid[0], openFiles, files, null);
+      running.set(pid, ended);
+      c.limit(pid, openFiles, files, null);
       const ours = [output[0], errors[0], ...(input === undefined ? [] : [input[1]])];
       for (const kept of ours) opened.splice(opened.indexOf(kept), 1);
       return {
-        pid: pid[0],
+        pid,
         stdin: input === undefined ? undefined : new Socket({ fd: input[1], readable: false, writable: true }),
-        stdout: outputOf(c, output[0]),
-        stderr: outputOf(c, errors[0]),
+        stdout: outputOf(c, output[0], handOver),
+        stderr: outputOf(c, errors[0], handOver),
       };
     } catch (error) {
       return notStarted(ended, 'EMFILE', (error as Error).message);
     } finally {
-      c.actionsDestroy(actions);
       for (const one of opened) if (one >= 0) c.close(one);
     }
   };
@@ -161,8 +195,9 @@ const room = Buffer.allocUnsafeSlow(65_536);
  * Wraps an output pipe. Most agents exit quickly, and reading the pipe once afterwards is cheaper than creating a Node
  * socket for it.
  */
-function outputOf(c: SpawnCalls, pipe: number): Output {
+function outputOf(c: SpawnCalls, pipe: number, handOver: (pipe: number) => boolean): Output {
   return {
+    handOver: () => handOver(pipe),
     listen: () => new Socket({ fd: pipe, readable: true, writable: false }),
     take: (chunk) => {
       c.control(pipe, setFlags, neverWaits);

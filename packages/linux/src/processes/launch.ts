@@ -31,7 +31,15 @@ export interface Output {
    * if the launcher always streams.
    */
   readonly take?: (chunk: (bytes: Buffer) => void) => boolean;
+  /**
+   * Starts a `discarder` on the pipe, which must still be open. Returns false if that fails; otherwise the caller must
+   * destroy its stream immediately.
+   */
+  readonly handOver: () => boolean;
 }
+
+/** Copies a pipe to /dev/null. It outlives the daemon, and exits when the last writer closes the pipe. */
+export const discarder = '/bin/cat';
 
 interface Launched {
   /** Undefined if the program did not start. The reason is reported through `ended`. */
@@ -74,7 +82,18 @@ export const launchByFork: Launch = (program, ended) => {
   };
 };
 
-const listenedTo = (stream: Readable): Output => ({ listen: () => stream });
+const listenedTo = (stream: Readable): Output => ({
+  listen: () => stream,
+  handOver: () => {
+    try {
+      const child = spawn(discarder, { detached: true, env: {}, stdio: [stream, 'ignore', 'ignore'] });
+      child.on('error', () => undefined).unref(); // the missing pid reports the failure
+      return child.pid !== undefined;
+    } catch {
+      return false; // out of memory
+    }
+  },
+});
 
 export function notStarted(ended: (end: ProgramEnd) => void, code: string, message: string): Launched {
   queueMicrotask(() => ended({ type: 'notStarted', code, message }));

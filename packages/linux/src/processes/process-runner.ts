@@ -3,8 +3,8 @@
  * environment. Its output is read completely, but only a bounded part is kept.
  *
  * A run ends when the agent exits, not when its pipes close, because services that it starts often keep them open.
- * After a normal exit the rest of the group is left running, since it is the service. Its further output is read and
- * discarded; closing the pipe would kill it with SIGPIPE.
+ * After a normal exit the rest of the group is left running, since it is the service. Closing its pipes would kill it
+ * with SIGPIPE, so they are handed to a process that discards the output and survives a restart of the daemon.
  *
  * Timeouts do not depend on the agent's cooperation. If the agent or its children survive SIGKILL, the run is still
  * reported as ended, with their pids, and `gone` is called once they have exited.
@@ -46,6 +46,7 @@ const retryMs = 200;
 interface OpenStream {
   readonly stream: Readable;
   readonly isClosed: Promise<void>;
+  readonly handOver: () => boolean;
 }
 
 export class ProcessRunner {
@@ -147,8 +148,9 @@ export class ProcessRunner {
     ];
     const listen = (which = outputs): readonly OpenStream[] =>
       which.flatMap(({ output, text }) => {
-        const stream = output?.listen().on('data', (chunk: Buffer) => text.add(chunk));
-        return stream === undefined ? [] : [{ stream, isClosed: closed(stream) }];
+        if (output === undefined) return [];
+        const stream = output.listen().on('data', (chunk: Buffer) => text.add(chunk));
+        return [{ stream, isClosed: closed(stream), handOver: output.handOver }];
       });
     let streams = outputs.some(({ output }) => output?.take === undefined) ? listen() : undefined;
     const later = setTimeout(() => {
@@ -177,7 +179,7 @@ export class ProcessRunner {
         isReported = true;
         clearTimeout(drainTimer);
         finish(outcome);
-        for (const { stream } of last) discardOutput(stream);
+        for (const open of last) discardOutput(open);
       };
       // In a busy daemon the timer can fire before the pipes are polled, so let pending I/O run first.
       const drainTimer = setTimeout(() => setImmediate(report), drainMs);
@@ -197,7 +199,7 @@ export class ProcessRunner {
             outcome,
             processes.map((each) => each.pid),
           );
-          for (const { stream } of streams ?? listen()) discardOutput(stream);
+          for (const open of streams ?? listen()) discardOutput(open);
         },
         gone: () => {
           this.#stuckRuns.delete(effect.id);
@@ -247,7 +249,12 @@ function closed(stream: Readable): Promise<void> {
 }
 
 /** Discards further output for as long as a service holds the pipe open, without keeping the daemon alive. */
-function discardOutput(stream: Readable): void {
+function discardOutput({ stream, handOver }: OpenStream): void {
+  if (stream.destroyed || handOver()) {
+    stream.destroy();
+    return;
+  }
+  // No process can be started, so the daemon reads the pipe itself.
   stream.removeAllListeners('data').resume();
   if (stream instanceof Socket) stream.unref();
 }

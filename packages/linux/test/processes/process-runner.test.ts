@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
@@ -49,6 +49,37 @@ test('a natively started program has the usual open file limit, and can raise it
   expect(soft).toBe('1024');
   expect(Number(hard)).toBeGreaterThan(1024);
 });
+
+/** Runs a script as an agent of a separate daemon, which then exits. Returns the agent's output. */
+function runInDaemon(script: string, isNative: boolean, environment: NodeJS.ProcessEnv = {}): string {
+  const program = `const { ProcessRunner } = await import('${import.meta.resolve('../../src/processes/process-runner.ts')}');
+    const { nativeLaunch } = await import('${import.meta.resolve('../../src/native/launch.ts')}');
+    const launch = ${isNative} ? (await nativeLaunch()).calls : undefined;
+    new ProcessRunner(({ stdout }) => process.stdout.write(stdout), undefined, launch).start(${JSON.stringify(shell(script))});`;
+  const options = { encoding: 'utf8', env: { ...process.env, ...environment } } as const;
+  return spawnSync(process.execPath, ['--input-type=module', '-e', program], options).stdout.trim();
+}
+
+test('agents get the open-file limit that the daemon was started with', () => {
+  expect(runInDaemon('sleep 0.2; ulimit -Sn', true, { SYSTOLE_OPEN_FILES: '3000' })).toBe('3000');
+});
+
+test.each([true, false])(
+  "a service can write to its agent's output after the daemon exits (native: %s)",
+  async (isNative) => {
+    const directory = mkdtempSync(join(tmpdir(), 'systole-output-'));
+    const [hold, done] = [join(directory, 'hold'), join(directory, 'done')];
+    try {
+      writeFileSync(hold, '');
+      const write = 'head -c 1000000 /dev/zero';
+      runInDaemon(`(while [ -e ${hold} ]; do sleep 0.05; done; ${write} && ${write} >&2 && touch ${done}) &`, isNative);
+      rmSync(hold);
+      await expect.poll(() => existsSync(done), { timeout: 10_000 }).toBe(true);
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  },
+);
 
 const spare = 'echo -500 >/proc/self/oom_score_adj';
 const maySpare = spawnSync('sh', ['-c', spare]).status === 0;
