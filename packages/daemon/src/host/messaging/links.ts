@@ -1,5 +1,5 @@
 /** Converts the links in the configuration file to the settings of messaging and of the sockets. */
-import { isIPv6 } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
 import type { LinkConfiguration } from '@systole/messaging';
 import { addressOf, type HostAndPort } from '../../configuration/address.ts';
 import type { DaemonConfiguration, LinkSettings } from '../../configuration/configuration.ts';
@@ -7,7 +7,7 @@ import { nodeIdOf } from '@systole/kernel';
 import { localAddress } from './link-monitor.ts';
 import type { LinkSockets } from './udp.ts';
 
-/** Prepares all links. Peer addresses are matched to the other nodes by their order in the file. */
+/** Prepares all links. */
 export function preparedLinks({
   links,
   nodes,
@@ -21,12 +21,32 @@ export function preparedLinks({
   const others = nodes.filter((name) => name !== node);
   const prepared = links.map((settings) => {
     const { sockets, messaging } = prepareLink(settings);
-    const peers = peerAddresses(settings)
-      .slice(0, others.length)
-      .map((address, index) => ({ node: nodeIdOf(others[index] ?? ''), address }));
+    const peers = matchPeers(peerAddresses(settings), others, [node, messaging.host]);
     return { sockets, link: peers.length === 0 ? messaging : { ...messaging, peers } };
   });
   return { sockets: prepared.map(({ sockets }) => sockets), links: prepared.map(({ link }) => link) };
+}
+
+/**
+ * Assigns the configured addresses to the other nodes: by name if the host is named after a node, and otherwise by
+ * position. A list that is shared by all nodes also has an entry for this one, which `own` identifies.
+ */
+function matchPeers(
+  addresses: readonly HostAndPort[],
+  others: readonly string[],
+  own: readonly (string | undefined)[],
+): NonNullable<LinkConfiguration['peers']> {
+  const isNamed = ({ host }: HostAndPort, name: string | undefined): boolean =>
+    host === name || (isIP(host) === 0 && host.split('.')[0] === name);
+  const foreign = addresses.filter((address) => !own.some((name) => isNamed(address, name)));
+  // Nodes on one machine differ only in their ports.
+  const candidates = foreign.length < others.length ? addresses : foreign;
+  const named = others.map((name) => candidates.find((address) => isNamed(address, name)));
+  const unnamed = candidates.filter((address) => !named.includes(address));
+  return others.flatMap((name, index) => {
+    const address = named[index] ?? unnamed.shift();
+    return address === undefined ? [] : [{ node: nodeIdOf(name), address }];
+  });
 }
 
 /** Corosync fragments large messages itself, and fewer large datagrams are cheaper than many small ones. */
