@@ -3,11 +3,27 @@ import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { DatagramProbe } from '../lab/datagram-probe.ts';
 import { KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
+import { isFullRun } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const [address, second] = ['10.8.0.100', '10.8.0.101'];
 
 describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from keepalived', () => {
+  test.runIf(isFullRun)('the master keeps its address despite vrrp_startup_delay', async () => {
+    await using pair = await KeepalivedPair.open({
+      addresses: [address],
+      blocks: 'global_defs {\n vrrp_startup_delay 12\n}',
+    });
+    await Promise.all(pairNodes.map((node) => pair.startKeepalived(node)));
+    const file = await pair.startCluster();
+    await pair.heldBy(address, 'n1');
+    // The command rolls back and fails if the address is lost.
+    const { code, stderr } = await pair.lab.trySystole('n1', ['takeover', 'keepalived', file]);
+    expect(code, stderr).toBe(0);
+    expect(stderr).toContain('waiting up to 12 s for the startup delay');
+    await pair.heldBy(address, 'n1');
+  });
+
   test('loses no datagram in either direction, and runs no notify script on the way in', async () => {
     await using pair = await KeepalivedPair.open({
       addresses: [address, second],

@@ -1,7 +1,9 @@
 /** The decisions of a takeover from keepalived: whether it is safe, what is on hold meanwhile, and which roles are adopted. */
 import type { KeepalivedFacts, VrrpInstance } from '@systole/api';
 import { type Cib, type Configuration, isAddressAgent } from '@systole/cib';
+import { readDuration } from '@systole/kernel';
 import { type Instance, parametersOn, readClusterState } from '@systole/pe';
+import { attributesOf, stateName } from './adoption.ts';
 
 /** The state of keepalived, by node name. */
 export type KeepalivedNodes = ReadonlyMap<string, KeepalivedFacts>;
@@ -89,6 +91,17 @@ export function coverageProblems(cib: Cib, nodes: KeepalivedNodes, now: number):
     );
   });
 }
+
+/** The full durations, in milliseconds, of the checks that are only a timer and have not expired on their node. */
+export const runningTimers = (cib: Cib, now: number): readonly number[] =>
+  cib.status.nodes.flatMap((state) =>
+    resourcesOn(cib, stateName(state), now).flatMap(({ id, agent, parameters }) => {
+      const isTimer =
+        agent === 'check' && parameters.keys().every((name) => name === 'up-delay' || name === 'attribute');
+      const isRunning = isTimer && attributesOf(state)[parameters.get('attribute') ?? id] === '0';
+      return isRunning ? (readDuration(parameters.get('up-delay') ?? '')?.ms ?? []) : [];
+    }),
+  );
 
 const holdPrefix = 'takeover-keepalived-';
 

@@ -103,6 +103,14 @@ test('preempt_delay never lets the lower priority take the address, at a cold st
   expect([both([...settled, 'a ok=1'], 'a'), both([...settled, 'a ok=0'], 'a')]).toEqual(['a', 'b']);
 });
 
+test('vrrp_startup_delay keeps the address off a node that has just started, even if it is alone', () => {
+  const file = `global_defs {\nvrrp_startup_delay 5.5\n}\n${instance()}`;
+  expect(imported({ a: file }).configuration).toMatch(/up-delay=(?:5500ms|5\.5s)/u);
+  const place = cluster({ a: file, b: file });
+  const alone = (...attributes: string[]): string | undefined => place(attributes, undefined, ['a', 'b!']);
+  expect([alone(), alone('a startup-delay=0'), alone('a startup-delay=1')]).toEqual([undefined, undefined, 'a']);
+});
+
 test('a node without a file never gets the address', () => {
   expect(cluster({ a: instance(), b: instance() })([], undefined, ['a!', 'b!', 'c'])).toBeUndefined();
 });

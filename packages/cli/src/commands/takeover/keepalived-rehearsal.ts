@@ -1,7 +1,7 @@
 /** The safeguards of a takeover from keepalived: the rehearsal before the switch, and the watch after it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
-import type { KeepalivedNodes } from '@systole/takeover/keepalived';
+import { type KeepalivedNodes, runningTimers } from '@systole/takeover/keepalived';
 import { type Difference, differencesOn, losses, rehearsedOn } from '@systole/takeover/keepalived-differences';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -21,6 +21,17 @@ export interface Rehearsal {
 
 const survey = (context: Context, nodes: KeepalivedNodes): Promise<KeepalivedNodes> =>
   performPatiently(context, 'survey', [...nodes.keys()]);
+
+/** Waits for imported timers such as `vrrp_startup_delay`. Until they expire, not even the master may keep its address. */
+export async function waitForTimers(context: Context): Promise<void> {
+  const longestMs = async (): Promise<number> => Math.max(0, ...runningTimers(await liveCib(context), Date.now()));
+  const waitMs = await longestMs();
+  if (waitMs === 0) return;
+  context.remark(`waiting up to ${waitMs / 1000} s for the startup delay; keepalived keeps running`);
+  for (const end = performance.now() + waitMs + REHEARSAL_MS; performance.now() < end; await sleep(POLL_MS))
+    if ((await longestMs()) === 0) return;
+  throw new SystoleError('timedOut', 'the startup delay has not expired; check systole status, and repeat the command');
+}
 
 /** Rehearses the top-level resources `roots` on the nodes that run keepalived, or did until the takeover. */
 export async function rehearse(

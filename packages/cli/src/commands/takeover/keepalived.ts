@@ -27,7 +27,7 @@ import { present } from '../../shell/time-zone.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
 import { alone } from './alone.ts';
 import { discardHeld, rollBack } from './keepalived-back.ts';
-import { listDifferences, rehearse, watchForLosses } from './keepalived-rehearsal.ts';
+import { listDifferences, rehearse, waitForTimers, watchForLosses } from './keepalived-rehearsal.ts';
 import { IDLE_MS, isMaster, listSteps, markAdopted, namesWhere, perform, reconfigure } from './keepalived-steps.ts';
 
 export function takeOver(context: Context, args: readonly string[]): Promise<number> {
@@ -90,6 +90,7 @@ async function takeOverAlone(context: Context, file: string, watchMs: number): P
 
   context.remark(`loading ${file} in maintenance; keepalived keeps running`);
   await reconfigure(context, `takeover keepalived ${file}`, (configuration) => withHolds(load(configuration), held));
+  await waitForTimers(context);
   context.remark("rehearsing: comparing addresses, routes, IPVS rules and checks with keepalived's");
   const before = await rehearse(context, await perform(context, 'inspect'), resources);
   if (before.differences.length > 0 && !context.options.isForced) {

@@ -6,7 +6,7 @@ import { type Address, readAddress } from './addresses.ts';
 import { readRoute, readRule } from './routing.ts';
 import { commandWords, scriptUser, shellLine, userAfter } from './scripts.ts';
 import type { Directive } from './syntax.ts';
-import { type Definitions, linkTracker, readTrackers, type Tracker } from './trackers.ts';
+import { type Definitions, linkTracker, readTrackers, startupTrackers, type Tracker } from './trackers.ts';
 
 interface SyncGroup {
   readonly source: Directive;
@@ -123,6 +123,7 @@ function readInstance(
     announcements: { arp_count: setting('garp_master_repeat'), arp_refresh: setting('garp_master_refresh') },
     trackers: [
       ...[...new Set(links)].map((link) => linkTracker(source, link)),
+      ...startupTrackers(globals),
       ...effectiveTrackers(listed, priority, group),
     ],
     notify: readNotify(source, globals),

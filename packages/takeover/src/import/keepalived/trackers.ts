@@ -32,6 +32,16 @@ export const linkTracker = (source: Directive, link: string): Tracker => ({
   effect: 'fault',
 });
 
+/** `vrrp_startup_delay` becomes a timer that keeps a node ineligible after its daemon starts. */
+export function startupTrackers(globals: Directive): readonly Tracker[] {
+  const seconds = globals.number('vrrp_startup_delay', 0, secondsMax) ?? 0;
+  const source = globals.get('vrrp_startup_delay');
+  if (source === undefined || seconds === 0) return [];
+  return [
+    { source, name: 'startup-delay', parameters: { 'up-delay': duration(seconds) }, when: 'failing', effect: 'fault' },
+  ];
+}
+
 /** The trackers of an instance or sync group. */
 export function readTrackers(block: Directive, definitions: Definitions): readonly Tracker[] {
   const { children } = definitions.root;

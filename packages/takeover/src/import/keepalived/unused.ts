@@ -71,7 +71,7 @@ const explanations: readonly (readonly [keywords: string, head: Head, text: stri
     'is ignored; the parameters arp_count, arp_interval and arp_refresh control announcements',
   ],
   [
-    'vrrp_startup_delay|interface_up_down_delays',
+    'interface_up_down_delays',
     'different',
     'is not supported: a node is eligible once its link has been up for a second',
   ],
@@ -87,7 +87,7 @@ const explanations: readonly (readonly [keywords: string, head: Head, text: stri
     'is defined but not used, so it is not imported',
   ],
   [
-    'script_user|lvs_timeouts|default_interface|virtualhost|delay_loop|delay_before_retry|connect_timeout|retry|warmup|sorry_server_lvs_method',
+    'script_user|vrrp_startup_delay|lvs_timeouts|default_interface|virtualhost|delay_loop|delay_before_retry|connect_timeout|retry|warmup|sorry_server_lvs_method',
     'known',
     'has no effect here',
   ],
