@@ -23,7 +23,7 @@ import { siteEnvironment } from '@systole/takeover/site-environment';
 import { newKey, writeKey } from '../cluster/key-file.ts';
 import { DIRECTORY, readToken, writeToken } from '../cluster/setup.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
-import { outputOf, textOf } from './machine.ts';
+import { outputOf, pacemakerDropIns, textOf } from './machine.ts';
 
 /** Corosync is still using the default port, 5405. */
 const PORT = 5415;
@@ -66,8 +66,12 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     rmSync(`${file}.member`, { force: true }); // remove the membership marker of any previous node: this node is new
     writeFileSync(file, content, { mode: 0o644, flag: 'wx' });
   }
+  const { limits, dependencies } = pacemakerDropIns();
+  writeDropIn(context, 'limits', 'Service', limits);
   if (outputOf('systemctl', 'start', 'systoled') === undefined)
     context.remark(`cannot start systoled with systemctl; start it manually: systoled --config ${file}`);
+  // Only now, because starting the daemon would also start a wanted unit that Pacemaker has stopped.
+  writeDropIn(context, 'dependencies', 'Unit', dependencies);
   const token = writeToken({ cluster: settings.cluster, key, port: PORT, nodes: settings.nodes });
   const others = settings.nodes.filter((name) => name !== settings.node);
   context.answer(
@@ -76,6 +80,19 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
       ? `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.\nOn ${others.join(', ')}, run (keep the token secret):\n  systole takeover begin ${token}\nThen, on any node, run systole takeover watch or systole takeover switch`
       : `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.`,
   );
+}
+
+/** Gives `systoled.service` these settings from Pacemaker's drop-ins. The file sorts before that of `systemctl edit`. */
+function writeDropIn(context: Context, name: string, section: string, lines: readonly string[]): void {
+  if (lines.length === 0) return;
+  const directory = '/etc/systemd/system/systoled.service.d';
+  const path = join(directory, `40-pacemaker-${name}.conf`);
+  mkdirSync(directory, { recursive: true, mode: 0o755 });
+  const header = '# Copied from the drop-ins of pacemaker.service by "systole takeover begin".';
+  writeFileSync(path, [header, `[${section}]`, ...lines, ''].join('\n'), { mode: 0o644 });
+  if (outputOf('systemctl', 'daemon-reload') === undefined)
+    throw new SystoleError('failed', `systemctl daemon-reload failed after writing ${path}; repeat the command`);
+  context.remark(`note: copied the ${name} of pacemaker.service to ${path}`);
 }
 
 async function translated(): Promise<Translated> {

@@ -9,6 +9,7 @@ import { absenceOf } from '../../shell/installed-agents.ts';
 import type { TakeoverFinding } from '@systole/takeover/finding';
 import { graceFindings } from './grace.ts';
 import { scsiNodelist } from '@systole/takeover/scsi-keys';
+import { type TranslatedDropIns, translateDropIns } from '@systole/takeover/unit-drop-ins';
 import { scsiEvidence } from '../cib/scsi-evidence.ts';
 
 /** Adds the sbin directories, so that administrative programs are found for any user. */
@@ -41,6 +42,9 @@ export const checkMachine = (cib: Cib): readonly TakeoverFinding[] => [
   ...graceFindings(cib.configuration),
   ...scsiKeys(cib),
   ...units(cib),
+  ...pacemakerDropIns().findings,
+  ...dependentUnits(),
+  ...pcsBootCommands(),
   ...monitoring(),
 ];
 
@@ -109,6 +113,8 @@ function scsiKeys({ configuration }: Cib): readonly TakeoverFinding[] {
 
 const isEnabled = (unit: string): boolean => outputOf('systemctl', 'is-enabled', '--quiet', unit) !== undefined;
 
+export const hasQuorumDevice = (): boolean => isEnabled('corosync-qdevice');
+
 function units({ configuration }: Cib): readonly TakeoverFinding[] {
   const managed = allPrimitives(configuration.resources).filter(({ agent }) => agent?.class === 'systemd');
   const enabled = managed
@@ -119,7 +125,7 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
       text: `${agent?.type ?? ''} is managed by the cluster but is also enabled to start at boot`,
       cure: `systemctl disable ${agent?.type ?? ''}`,
     }));
-  const device: readonly TakeoverFinding[] = isEnabled('corosync-qdevice')
+  const device: readonly TakeoverFinding[] = hasQuorumDevice()
     ? [
         {
           head: 'known',
@@ -131,6 +137,43 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
     : [];
   return [...enabled, ...device];
 }
+
+/** The site's drop-ins for Pacemaker's unit, without the takeover's own and those that apply to every service. */
+export function pacemakerDropIns(): TranslatedDropIns {
+  const paths = (outputOf('systemctl', 'show', '--value', '--property=DropInPaths', 'pacemaker.service') ?? '')
+    .split(/\s+/u)
+    .filter((path) => /\/pacemaker\.service\.d\/(?!50-systole)/u.test(path));
+  return translateDropIns(paths.map((path) => ({ path, text: textOf(path) })));
+}
+
+/** Other units that refer to Pacemaker's. The podman agent writes such drop-ins for its containers' transient scopes. */
+function dependentUnits(): readonly TakeoverFinding[] {
+  const pathsIn = (directory: string): readonly string[] => filesIn(directory).map((name) => join(directory, name));
+  return ['/etc/systemd/system', '/run/systemd/transient']
+    .flatMap(pathsIn)
+    .flatMap((path) => (path.endsWith('.d') ? pathsIn(path) : [path]))
+    .flatMap((path): readonly TakeoverFinding[] => {
+      const lines = textOf(path).match(/^\w+=(?:.* )?pacemaker\.service\b/gmu);
+      if (lines === null) return [];
+      const text = `${path} has ${lines.join(', ')}, which does not apply to systoled.service`;
+      const cure = path.startsWith('/run/')
+        ? 'run systole cluster stop before you shut down or reboot this machine'
+        : 'after the switch, replace pacemaker.service with systoled.service there';
+      return [{ head: 'different', about: path, text, cure }];
+    });
+}
+
+const pcsBootCommands = (): readonly TakeoverFinding[] =>
+  existsSync('/usr/sbin/pcs')
+    ? [
+        {
+          head: 'known',
+          about: 'pcs',
+          text: '"pcs cluster enable" and "pcs cluster disable" will report success, but do not affect systoled',
+          cure: 'after the switch, use systole cluster enable and systole cluster disable',
+        },
+      ]
+    : [];
 
 const scriptDirectories = [
   '/etc/cron.d',
