@@ -170,6 +170,7 @@ export {
   hasGraceSetting,
   withDefaultGrace,
 } from './options/fencing-grace.ts';
+export { unfencedWaitMs } from './configuration/unfenced-wait.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
 export { type OptionProblem, optionProblems } from './options/problems.ts';
 export {
@@ -205,7 +206,7 @@ export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
 export type { Procedure } from './model/status.ts';
 export { claimTurn, describeProcedure, type TurnClaim, withProcedure } from './changes/turn.ts';
-export { mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
+export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';

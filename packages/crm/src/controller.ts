@@ -59,8 +59,6 @@ export interface ControllerState {
   readonly members: readonly ViewMember[];
   readonly isAgreed: boolean;
   readonly isSettled: boolean;
-  /** Why this node, as DC, is not planning yet, and the latest time at which it will. */
-  readonly waiting?: PlanningWait;
   /** What the DC's actions are waiting for, as last reported. */
   readonly waitingActions: WaitingActions;
   readonly isLeaving: boolean;
@@ -229,8 +227,12 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       isSettled: this.#applier.isSettled,
       waitingActions: this.#loop.waitingActions,
       isLeaving: this.#gracefulLeave.isUnderWay,
-      ...(this.#loop.waiting === undefined ? {} : { waiting: this.#loop.waiting }),
     };
+  }
+
+  /** Why the DC is not planning yet, as far as this node knows, and the latest time at which it will. */
+  get planningWait(): PlanningWait | undefined {
+    return this.#loop.waiting;
   }
 
   /** Lost nodes whose fencing is postponed by a grace period. */

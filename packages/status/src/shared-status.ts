@@ -10,7 +10,7 @@ import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts'
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import type { StatusReport } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, leftRunning } from '@systole/cib';
 import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { settingsProblems } from './settings-problems.ts';
@@ -110,7 +110,12 @@ export class SharedStatus {
   part(choose: (report: StatusReport) => StatusReport, isKnown: (resource: string) => boolean): StatusReport {
     const report = choose(this.#bare());
     const { departures, leftovers } = this.#facts();
-    const facts = { ...noFacts, departures, leftovers: leftovers.filter(({ resource }) => isKnown(resource)) };
+    const facts = {
+      ...noFacts,
+      departures,
+      leftRunning: this.#leftRunning(),
+      leftovers: leftovers.filter(({ resource }) => isKnown(resource)),
+    };
     return this.#explained(report, facts);
   }
 
@@ -155,6 +160,10 @@ export class SharedStatus {
     return { cib, isQuorate, dc, reading, until, throttledUntil: begin + requestShare * cost };
   }
 
+  #leftRunning(): ReadonlyMap<string, readonly string[]> {
+    return new Map(this.#sources.node.cib.status.nodes.map((state) => [state.name ?? state.id, leftRunning(state)]));
+  }
+
   #facts(): FindingFacts {
     const { node, now, isOverCorosync = false } = this.#sources;
     const certificateProblem = this.#sources.certificateProblem?.();
@@ -162,6 +171,7 @@ export class SharedStatus {
     return {
       ...this.#changeTimes.facts,
       ...this.#configuration.read(this.#sources),
+      leftRunning: this.#leftRunning(),
       fencing: node.fencingAssessment,
       ...(certificateProblem === undefined ? {} : { certificateProblem }),
       networkProblems: networkProblemsOf(this.#sources),

@@ -161,7 +161,8 @@ export function statusReport(
     withheldFencing: withheld,
   }: CibReading,
 ): StatusReport {
-  const { state, dc, quorum, quorumReason, loss, waiting, waitingActions } = node.controller.state;
+  const { state, dc, quorum, quorumReason, loss, waitingActions } = node.controller.state;
+  const waiting = node.controller.planningWait;
   const messaging = node.messagingStatus(now());
   const facts = peerFacts(messaging, (id) => node.nodeName(id));
   const graces = new Map(

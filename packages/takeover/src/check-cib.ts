@@ -12,12 +12,13 @@ import {
 } from '@systole/cib';
 import { readClusterState, resourceRows } from '@systole/pe';
 import { connections } from '@systole/diagnostics/lint/connections';
+import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
 import { attributesOf, stateName } from './adoption.ts';
 import type { TakeoverFinding } from './finding.ts';
 import { sbdDevices } from './sbd.ts';
 
 /** @param now Unix time in milliseconds. */
-export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
+export const checkCib = (cib: Cib, now: number, hasQuorumDevice = false): readonly TakeoverFinding[] =>
   once([
     ...remoteNodes(cib),
     ...bundles(cib, now),
@@ -30,6 +31,12 @@ export const checkCib = (cib: Cib, now: number): readonly TakeoverFinding[] =>
     ...unsettled(cib, now),
     ...expiring(cib, now),
     ...fencing(cib),
+    ...unfencedWait(cib.configuration, { hasDevice: hasQuorumDevice }).map(({ id, text, advice }): TakeoverFinding => ({
+      head: 'different',
+      about: id,
+      text: `${text}; Pacemaker does not wait`,
+      cure: `after the switch, ${advice}`,
+    })),
     ...options(cib),
     ...alerts(cib),
     ...leftovers(cib),

@@ -77,6 +77,17 @@ export const clusterOptionEffects: Effects = {
         .run(4000),
     ),
   ),
+  'unfenced-wait-max': effect(
+    '2s',
+    0,
+    1,
+    (setting) =>
+      cluster(`${property(`fencing-enabled=false ${setting}`)}\n${web('op stop timeout=100s')}`)
+        .run(3000)
+        .powerOff('n3')
+        .run(8000)
+        .where('web').length,
+  ),
   'fencing-reaction': effect('stop', 'resetSelf', 'stop', (setting) => {
     const made = new ScriptedCluster().configure(
       `${property(setting)}\nprimitive fabric stonith:fence_test meta provides=unfencing`,

@@ -5,8 +5,15 @@ import { parseBoolean } from '../model/boolean.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
+import type { NodeState } from '../model/status.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import { clusterOption } from '../options/read.ts';
+
+/** The resources that an offline member left running when its daemon was stopped gracefully. */
+export function leftRunning({ inCluster, expected, history }: NodeState): readonly string[] {
+  if (inCluster === 'true' || expected !== 'down') return [];
+  return [...new Set(history.filter(({ operations }) => operations.length > 0).map(({ id }) => resourceIdOf(id)))];
+}
 
 export function mayStillRun(
   { configuration, status }: Cib,
@@ -17,9 +24,9 @@ export function mayStillRun(
   const confirm = sh`power it off and run: systole node clearstate ${node}`;
   // A state that says nothing about the membership comes from disk, and marks a node that left resources running.
   const isMarked = state !== undefined && state.inCluster === undefined;
-  const left = state?.expected === 'down' ? state.history.filter(({ operations }) => operations.length > 0) : [];
+  const left = state === undefined ? [] : leftRunning(state);
   if (isMarked || left.length > 0) {
-    const resources = [...new Set(left.map(({ id }) => resourceIdOf(id)))].join(', ') || 'resources';
+    const resources = left.join(', ') || 'resources';
     return {
       text: `${node} may still be running ${resources}, because its daemon was stopped in maintenance or with unmanaged resources`,
       advice: `start its daemon and end the maintenance, or ${confirm}`,

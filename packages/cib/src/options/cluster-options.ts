@@ -33,6 +33,11 @@ export const clusterOptions = {
     default: '0',
     help: 'How long to wait for a lost node that is still powered on, such as a paused virtual machine, before fencing it',
   },
+  'unfenced-wait-max': {
+    type: duration,
+    defaultHelp: 'no limit',
+    help: 'With fencing disabled, the longest that recovery waits for a lost node to stop its resources. A resource that takes longer to stop runs twice in a split brain',
+  },
   'fencing-reaction': {
     type: choice(['stop', 'panic']),
     default: 'panic',

@@ -12,7 +12,7 @@ import type { CrmContext } from '../contract/crm-context.ts';
 import type { DcTransitions } from './dc-transitions.ts';
 import { TransitionDelay } from './transition-delay.ts';
 import { noWaitingActions, waitingActions } from './waiting-actions.ts';
-import type { PlanningReadiness } from './planning-readiness.ts';
+import { exclusivityBarrier, type PlanningReadiness } from './planning-readiness.ts';
 import { report } from '../contract/reports.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
@@ -81,7 +81,12 @@ export class DcLoop {
 
   /** Why the DC is not planning yet, and the latest time at which it will. */
   get waiting(): PlanningWait | undefined {
-    return this.state === 'dc.integrating' ? this.#waiting : undefined;
+    if (this.state === 'dc.integrating') return this.#waiting;
+    const { quorum, context } = this.#parts;
+    if (this.state !== 'following' || quorum.state !== 'held') return undefined;
+    // The wait without fencing can last minutes. Every member has the facts to calculate it.
+    const barrier = exclusivityBarrier({ cib: context.cib(), exclusiveAt: quorum.exclusiveAt, now: context.now });
+    return barrier && { reason: barrier.reason, until: later(context.now, barrier.delayMs) };
   }
 
   get waitingActions(): WaitingActions {

@@ -179,8 +179,13 @@ function unseenNodesBarrier({ cib, firstQuorateAt, now }: PartitionState): Plann
 }
 
 /** Without fencing, waits until a lost node must have noticed its loss of quorum and stopped its resources. */
-function exclusivityBarrier({ cib, exclusiveAt, now }: PartitionState): PlanningBarrier | undefined {
+export function exclusivityBarrier({
+  cib,
+  exclusiveAt,
+  now,
+}: Pick<PartitionState, 'cib' | 'exclusiveAt' | 'now'>): Extract<PlanningBarrier, { type: 'wait' }> | undefined {
   if (exclusiveAt === undefined || clusterOption(cib.configuration, 'fencing-enabled')) return undefined;
+  if (allAllowDuplicates(cib.configuration)) return undefined;
   const last = stoppingTime(cib);
   const delayMs = elapsed(now, exclusiveAt) + (last?.ms ?? 0);
   if (delayMs <= 0) return undefined;

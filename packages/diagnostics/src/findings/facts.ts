@@ -9,6 +9,8 @@ import type { AuthorOf } from './author.ts';
 export interface FindingFacts {
   /** How each offline node left the cluster. */
   readonly departures: ReadonlyMap<string, Departure>;
+  /** The resources that each offline node left running when its daemon was stopped. */
+  readonly leftRunning?: ReadonlyMap<string, readonly string[]>;
   /** When quorum was lost, as Unix time in milliseconds; absent while the partition has quorum. */
   readonly quorumLostAt?: number;
   /** Whether the cluster uses Corosync for messaging and it is not running on this node. */

@@ -180,7 +180,10 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
 }
 
 /** Reports resources that should be running but are not, although the cluster is idle. */
-function unplacedFindings(report: StatusReport, { endings, leftovers }: FindingFacts): readonly StatusFinding[] {
+function unplacedFindings(
+  report: StatusReport,
+  { endings, leftovers, leftRunning }: FindingFacts,
+): readonly StatusFinding[] {
   if (report.transition.state !== 'idle' || !report.quorate || report.modes?.includes('stop-all') === true) return [];
   const running = new Set(
     report.resources.filter(({ nodes, inside }) => nodes.length > 0 && inside === undefined).map((row) => row.id),
@@ -190,6 +193,7 @@ function unplacedFindings(report: StatusReport, { endings, leftovers }: FindingF
       role === 'Stopped' && !failed && !running.has(id) && !flags.includes('disabled') && !flags.includes('blocked'),
   );
   const rows = new Map(idle.filter((row) => !awaitsTicket(row)).map((row) => [resourceIdOf(row.id), row]));
+  for (const id of [...(leftRunning?.values() ?? [])].flat()) rows.delete(id);
   const nowhere = groupNames([...rows.keys()]).map((names): StatusFinding => {
     const [name = ''] = names;
     const isAlone = names.length === 1;

@@ -8,6 +8,7 @@ import { lostQuorum } from './lost-quorum.ts';
 import { instruction, inWords, remedyStep } from './phrases.ts';
 import { Situation, summaryOf } from './situation.ts';
 import { stoppedServices } from './stopped-services.ts';
+import { postponedServices, unmonitoredServices } from './unfenced-services.ts';
 
 /** Returns the incidents that the daemon reported, or derives them if it is an older release that reports none. */
 export const statusIncidents = (report: StatusReport, now: number): readonly Incident[] =>
@@ -19,9 +20,15 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
   if (findings.length === 0) return [];
   const situation = new Situation(report, findings, now, facts);
   // The order matters: an earlier incident claims the findings and stopped services that it explains.
-  const incidents = [lostQuorum, failedResources, lostNodes, stoppedServices, remaining].flatMap((find) =>
-    find(situation),
-  );
+  const incidents = [
+    lostQuorum,
+    failedResources,
+    unmonitoredServices,
+    lostNodes,
+    postponedServices,
+    stoppedServices,
+    remaining,
+  ].flatMap((find) => find(situation));
   return incidents.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
 }
 

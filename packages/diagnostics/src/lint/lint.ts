@@ -27,6 +27,7 @@ import { configurationViolations } from './rules.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
+import { unfencedWait } from './unfenced-wait.ts';
 
 /** Facts about the cluster that are not in the configuration. */
 export interface LintFacts extends QuorumFacts {
@@ -62,6 +63,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...(allAllowDuplicates(configuration) && !clusterOption(configuration, 'fencing-enabled')
       ? []
       : fencing(items, primitives)),
+    ...unfencedWait(configuration, facts),
     ...grace(configuration, items, primitives),
     ...unconfirmedCycles(configuration),
     ...conflictingPlugs(configuration),

@@ -19,7 +19,7 @@ export interface QuorumFacts {
   readonly hasDevice?: boolean;
 }
 
-export const quorumFacts = ({ quorum: { isTwoNode, device } }: StatusReport): QuorumFacts => ({
+export const quorumFacts = ({ quorum: { isTwoNode, device } }: Pick<StatusReport, 'quorum'>): QuorumFacts => ({
   ...(isTwoNode === undefined ? {} : { isTwoNode }),
   hasDevice: device !== undefined,
 });

@@ -165,3 +165,27 @@ test.for([
 ] as const)('the first cause of "%s" with the output %j', ([reason, output, expected]) =>
   expect(firstCause(reason, output)).toBe(expected),
 );
+
+describe('without fencing', () => {
+  const offline = { nodes: [node('n1'), node('n2', { state: 'offline' })], resources: [stopped('www')] };
+
+  test('a postponed recovery is an outage with an end time', () => {
+    const waitsFor = { reason: 'n2 may still be stopping www', until: now + 60_000 };
+    const departures = new Map([['n2', { at: now, text: 'it was lost', isLost: true as const }]]);
+    const transition = { state: 'busy', controller: 'following', waitsFor } as const;
+    expect(incidents({ ...offline, transition }, { departures })).toMatchObject([
+      {
+        level: 'down',
+        title: 'www is probably down',
+        reason: expect.stringContaining('recovery waits until') as string,
+      },
+      { title: 'n2 is offline' },
+    ]);
+  });
+
+  test('a service that a stopped daemon left running is not reported as down', () => {
+    expect(incidents(offline, { leftRunning: new Map([['n2', ['www']]]) })).toMatchObject([
+      { level: 'warning', title: 'www is not monitored', reason: 'the daemon on n2 was stopped' },
+    ]);
+  });
+});

@@ -3,6 +3,8 @@ import type { WeakPoint } from '@systole/api';
 import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
 import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
 import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
+import { quorumFacts } from '@systole/diagnostics/lint/split';
+import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
 import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
@@ -26,7 +28,11 @@ function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   if (clusterOption(facts.cib.configuration, 'fencing-enabled') || membersIn(facts, 'online').length < 2) return [];
   const text =
     'fencing is disabled, so a node that hangs or is cut off may run a second copy of its resources (split brain)';
-  return [{ text, fix: enableFencing }];
+  const waits = unfencedWait(facts.cib.configuration, quorumFacts(facts.report)).map((wait) => ({
+    text: wait.text,
+    fix: wait.advice,
+  }));
+  return [{ text, fix: enableFencing }, ...waits];
 }
 
 function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {

@@ -15,7 +15,7 @@ import { type Answers, compareEngines, restless } from '@systole/takeover/compar
 import type { Head, TakeoverFinding } from '@systole/takeover/finding';
 import { planOf, questionsFor } from '@systole/takeover/questions';
 import { PacemakersEngine } from './crm-simulate.ts';
-import { checkMachine, pacemakersCib } from './machine.ts';
+import { checkMachine, hasQuorumDevice, pacemakersCib } from './machine.ts';
 
 const heads: Readonly<Record<Head, string>> = {
   lost: 'Blockers (resolve these before the switch):',
@@ -45,7 +45,7 @@ export async function findingsOf(context: Context, xml: string, name = ownName):
   const { cib, notes } = readCibXml(xml, name);
   return [
     ...notes.map(noteFinding),
-    ...checkCib(cib, Date.now()),
+    ...checkCib(cib, Date.now(), name === ownName && hasQuorumDevice()),
     ...runtimeDifferences(cib.configuration),
     ...(await engineFindings(context, xml, cib)),
   ];
