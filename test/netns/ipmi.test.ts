@@ -154,10 +154,10 @@ describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
   );
 
   test.skipIf(!isThorough)(
-    'reboots in one step while a member runs the previous release, and in two afterwards',
+    'reboots in one step while a member runs 0.3.0, and in two afterwards',
     async ({ skip }) => {
       skip((await withoutRelease()) !== undefined);
-      const { programs } = await buildReleased();
+      const { programs } = await buildReleased('fc944fb6');
       await withBoards(onePerNode('power_wait=0'), async ({ lab }) => {
         const events = (): readonly unknown[] => lab.log.map(({ event }) => event);
         await lab.systole('n2', '--wait', 'cluster', 'stop');

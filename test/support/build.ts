@@ -37,8 +37,8 @@ export const buildNamesPackage = (): Promise<string> => packed('names', 'debian'
 /** Builds the RPM, like `npm run package:rpm`. */
 export const buildRpm = (): Promise<string> => packed('rpm');
 
-/** The commit of the latest release, 0.3.0. */
-const released = 'fc944fb6';
+/** The commit of the latest release, 0.4.0. */
+const released = 'e982bc9e';
 
 /** Where the tests that need root keep what is slow to build and does not change. */
 export const labCache = '/var/cache/systole-lab';
@@ -63,15 +63,15 @@ npm ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error
 mv "$("$4" packaging/debian.ts --quick)" released.deb
 `;
 
-/** Builds the latest release with its own dependencies and packaging scripts, unless it is in the cache. */
-export async function buildReleased(): Promise<Release> {
-  const directory = join(labCache, released);
+/** Builds a release with its own dependencies and packaging scripts, unless it is in the cache. */
+export async function buildReleased(commit = released): Promise<Release> {
+  const directory = join(labCache, commit);
   if (!existsSync(directory)) {
     mkdirSync(labCache, { recursive: true });
     const work = mkdtempSync(`${directory}-`);
     try {
       chmodSync(work, 0o755);
-      await run(['sh', '-ec', buildRelease, 'sh', root, released, work, process.execPath], { timeoutMs });
+      await run(['sh', '-ec', buildRelease, 'sh', root, commit, work, process.execPath], { timeoutMs });
       if (!existsSync(directory)) renameSync(work, directory); // another test file may have been faster
     } finally {
       rmSync(work, { recursive: true, force: true });

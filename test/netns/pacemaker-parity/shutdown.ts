@@ -92,5 +92,11 @@ export const shutdown: readonly Row[] = [
         (cluster.calls('app start').at(-1)?.time ?? 0) - (cluster.calls(String.raw`app \w+ n1`).at(-1)?.time ?? 0);
       return outageMs > 30_000 ? 'after the stop timeout' : 'immediately';
     },
+    deliberate: {
+      pacemaker: 'immediately',
+      systole: 'after the stop timeout',
+      documented: 'Failover with fencing disabled',
+      reported: 'Pacemaker does not wait',
+    },
   },
 ];
