@@ -6,7 +6,7 @@ import type { ActionPlan } from '../graph/action-plan.ts';
 import type { BundleInstance, Node } from '../cluster-state/nodes-and-instances.ts';
 import { whyUnsupported } from '../read-configuration/unsupported-connections.ts';
 import { NOT_RUNNING, RUNNING_PROMOTED } from './exit-codes.ts';
-import { remoteState } from './remote-state.ts';
+import { mayMigrateLive, remoteState } from './remote-state.ts';
 import { orderAfterUnfencing } from './unfencing.ts';
 import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
@@ -146,7 +146,11 @@ function isGuestStaying(plan: ActionPlan, subject: Subject, node: Node): boolean
   }
   const isMoving =
     guest.role > Role.stopped && guest.assigned !== undefined && !guest.of.activeNodes.includes(guest.assigned);
-  const isStopping = guest.isFailed || guest.nextRole === Role.stopped || isMoving;
+  // A live migration leaves the guest's resources running. Plain clones may run there and elsewhere, and are often the
+  // storage that the migration needs, so they do not wait for it.
+  const isPlainClone = top.kind === 'clone' && !top.of.isUnique && !top.of.isPromotable;
+  const keepsRunning = mayMigrateLive(plan, guest) && !isPlainClone;
+  const isStopping = guest.isFailed || guest.nextRole === Role.stopped || (isMoving && !keepsRunning);
   // An unreachable guest is not fenced, so its probes can be skipped only if it is certain to be stopped.
   const willStop = isOutOfReach
     ? isStopping && guest.isManaged

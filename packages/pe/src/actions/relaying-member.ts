@@ -3,6 +3,7 @@
  * runs.
  */
 import { currentNode } from './primitive.ts';
+import { isProbeBeforeMigration } from './remote-state.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import type { ActionDraft } from '../graph/plan-elements.ts';
 import type { ActionPlan } from '../graph/action-plan.ts';
@@ -18,6 +19,7 @@ export function viaFor(plan: ActionPlan, draft: ActionDraft): Node | undefined {
   const began = currentNode(plan, connection);
   const ends = connection.assigned;
   if (began === undefined || ends === undefined || began === ends) return began ?? ends;
+  if (isProbeBeforeMigration(plan, draft)) return began;
   // A partially migrated connection is already on its target.
   const isHalfway = connection.launcher === undefined && connection.migration !== undefined;
   const operation = draft.operation === 'notify' ? draft.extra.get('notify_operation') : draft.operation;

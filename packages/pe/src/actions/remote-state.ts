@@ -1,5 +1,6 @@
 /** The expected state of a remote node's connection during this transition. */
 import type { ActionPlan } from '../graph/action-plan.ts';
+import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 import { Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { currentNode } from './primitive.ts';
@@ -31,4 +32,19 @@ export function remoteState(plan: ActionPlan, node: Node): RemoteState {
   if (host === undefined) return 'unknown';
   if (plan.isUnclean(host) || !plan.isOnline(host)) return 'resting';
   return connection.of.activeNodes.length > 1 && connection.migration !== undefined ? 'resting' : 'alive';
+}
+
+/** Whether a guest's virtual machine is moving, and may do so without stopping. Always false outside a live cluster. */
+export const mayMigrateLive = (plan: ActionPlan, { of, assigned, isFailed }: Subject): boolean =>
+  plan.clusterState.options.isLive &&
+  of.allowsMigration &&
+  !isFailed &&
+  assigned !== undefined &&
+  !of.activeNodes.includes(assigned);
+
+/** A connected guest is probed before it migrates, because stops that precede the migration may wait for the probe. */
+export function isProbeBeforeMigration(plan: ActionPlan, { operation, intervalMs, node }: ActionDraft): boolean {
+  if (operation !== 'monitor' || intervalMs > 0 || node?.isOnline !== true) return false;
+  const launcher = plan.launcherOf(node);
+  return launcher !== undefined && mayMigrateLive(plan, launcher);
 }

@@ -8,7 +8,7 @@ import type { ActionPlan } from '../graph/action-plan.ts';
 import { isPrimitive, primitive, Role } from '../graph/subject.ts';
 import type { Node } from '../cluster-state/nodes-and-instances.ts';
 import { currentNode } from './primitive.ts';
-import { remoteState } from './remote-state.ts';
+import { isProbeBeforeMigration, remoteState } from './remote-state.ts';
 import type { ActionDraft, Subject } from '../graph/plan-elements.ts';
 
 type Kind = 'up' | 'stop' | 'demote' | 'monitor' | 'recurring' | 'other';
@@ -138,6 +138,12 @@ function orderWhileCutOff(
 /** Orders an action on a guest node, which starts and stops with its launcher (the virtual machine or container). */
 function orderInGuest(plan: ActionPlan, draft: ActionDraft, connection: Subject, launcher: Subject): void {
   if (launcher.isFailed && draft.node !== undefined) plan.mustFence(draft.node, 'container failed');
+  if (isProbeBeforeMigration(plan, draft)) {
+    thenStop(plan, draft, connection, OrderFlag.ordered);
+    for (const subject of [connection, launcher])
+      plan.order({ draft }, { subject, key: 'migrate_to_0' }, OrderFlag.ordered | OrderFlag.guestAllowed);
+    return;
+  }
   switch (kindOf(draft)) {
     case 'up':
       startThen(plan, launcher, draft, OrderFlag.firstImpliesThen);

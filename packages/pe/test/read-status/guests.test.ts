@@ -13,12 +13,18 @@ const started = (resource: string, more = '', agent = 'provider="pacemaker" type
 const withWeb = `in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm>`;
 
 /** The decision for a cluster with `histories` on node a and `guest` as the status entry of g1. */
-function decide(histories: string, settings: Record<string, string>, guest = withWeb, web = dummy('web')) {
+function decide(
+  histories: string,
+  settings: Record<string, string>,
+  guest = withWeb,
+  web = dummy('web'),
+  constraints = '',
+) {
   const vm = dummy('vm', meta('vm', { 'remote-node': 'g1', ...settings }));
   const imported = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o1" name="systole-guest-nodes" value="true"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
-    <resources><primitive id="power" class="stonith" type="fence_test"/>${vm}${web}</resources><constraints/></configuration><status>
+    <resources><primitive id="power" class="stonith" type="fence_test"/>${vm}${web}</resources><constraints>${constraints}</constraints></configuration><status>
     <node_state id="1" uname="a" ${member}><lrm id="1"><lrm_resources>${histories}</lrm_resources></lrm></node_state>
     <node_state id="2" uname="b" ${member}><lrm id="2"><lrm_resources/></lrm></node_state>
     ${guest === '' ? '' : `<node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>`}
@@ -79,4 +85,19 @@ describe.for([
       expect.arrayContaining(['vm_monitor_0 on a', 'vm_monitor_0 on b']),
     );
   });
+});
+
+test.for([
+  ['disconnected', '', 'b'],
+  ['connected', started('g1', '', 'provider="pacemaker" type="remote"'), 'a'],
+] as const)('a guest that migrates while %s is probed before its resources start elsewhere', ([, connection, via]) => {
+  const constraints = ['vm', 'web']
+    .map((id) => `<rsc_location id="l-${id}" rsc="${id}" node="b" score="50"/>`)
+    .join('');
+  const decision = decide(started('vm') + connection, { 'allow-migrate': 'true' }, '>', dummy('web'), constraints);
+  const planned = decision.transition.actions;
+  expect(planned.map(({ key }) => key)).toContain('vm_migrate_to_0');
+  expect(planned.find(({ key, node }) => key === 'web_monitor_0' && node === 'g1')?.via).toBe(via);
+  expect(waitsFor(decision, 'web_start_0')).toContain('web_monitor_0 on g1');
+  expect(decision.messages).toEqual([]);
 });
