@@ -113,3 +113,16 @@ test('a restored cluster refuses an old machine, which reports the reason', () =
   expect(text).toMatch(/n3 +quorum lost: the cluster was restored from a backup|n3 .*superseded/);
   expect(text.split('restores the cluster')[1]).not.toContain('3 of 3 members');
 });
+
+test.for(['stop', 'freeze', 'suicide', 'ignore'] as const)(
+  'several old machines yield to a restored cluster, with no-quorum-policy=%s',
+  (noQuorumPolicy) => {
+    const text = transcriptOf(
+      { nodes: 5, noQuorumPolicy },
+      [2, operator({ type: 'restore', old: [4, 5], oldAfterMs: 4000 })],
+      [8, { kind: 'replay' }],
+    ).split('restores the cluster')[1];
+    for (const node of ['n4', 'n5']) expect(text).toMatch(new RegExp(`${node} +quorum lost: the cluster was restored`));
+    expect(text).not.toMatch(/n[45] +fencing n|start of web0 on n[45]/);
+  },
+);

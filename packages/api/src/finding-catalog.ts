@@ -65,6 +65,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'peer.otherCluster': 'A peer is configured with a different cluster name.',
   'peer.silent':
     'There is no quorum, and no packets arrive from a peer. Check its daemon, the firewalls and multicast.',
+  'peer.restored': 'A machine that was restored from a backup is ignored, because it has no quorum or no resources.',
   'peer.superseded': 'A machine from before the cluster was restored from a backup is running, and is kept out.',
   'peer.unknown': 'A machine is trying to join under a name that is not a member of the cluster.',
   'peer.wrongKey': 'A peer has a different cluster key.',

@@ -220,3 +220,4 @@ export {
   parseLinkProblem,
 } from './configuration/floating-addresses.ts';
 export { standbyMeta, standbySettings } from './configuration/standby-settings.ts';
+export { withClusterOptions } from './options/override.ts';

@@ -93,6 +93,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#context = Object.assign(new StepContext<CrmEffect>(options.now), {
       cib: () => this.cib,
       quorum: () => this.#quorum.state,
+      isSuperseded: () => this.#quorum.isSuperseded,
+      ignoresQuorum: () => this.ignoresQuorum,
       quorumReason: () => this.#quorum.reason,
       isQuorumHeldNow: () => this.#quorum.isHeldNow,
       isAgreed: () => this.#agreement.isReached,
@@ -247,6 +249,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get sharesFencingRecords(): boolean {
     return this.#agreement.commonFeatureSet >= sharesFencingRecords;
+  }
+
+  /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */
+  get ignoresQuorum(): boolean {
+    return this.#quorum.policy(this.cib) === 'ignore';
   }
 
   /** Whether all members can add a node and change the quorum settings while they run. */
@@ -471,16 +478,17 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   // ---- quorum -----------------------------------------------------------------------------------------------------
 
   #quorumChanged(input: Extract<CrmInput, { type: 'quorum' }>): void {
+    const wasSuperseded = this.#quorum.isSuperseded;
     const before = this.#quorum.changed(input, this.#context.now);
     const { state, reason, soloVoters } = input;
     this.#agreement.confirm(soloVoters && { type: 'voters', soloVoters });
-    if (before !== state) {
+    if (before !== state || wasSuperseded !== this.#quorum.isSuperseded) {
       const level = state === 'lost' ? 'warn' : state === 'held' ? 'info' : 'debug';
       this.#report(level, `quorum.${state}`, `quorum ${state}: ${reason}`);
       if (state !== 'uncertain') this.#loop.statusChanged(`quorum ${state}`);
     }
     // Another partition may take over the remote nodes. Their resources keep running.
-    if (state === 'lost' && clusterOption(this.cib.configuration, 'no-quorum-policy') !== 'ignore')
+    if (state === 'lost' && !this.ignoresQuorum)
       this.#context.emit({ type: 'releaseRemotes', reason: 'this member has no quorum' });
     if (state !== before && [state, before].includes('lost')) this.#grace.permits.revoke();
     if (state !== before) this.#isResetDue = state === 'lost';

@@ -118,7 +118,7 @@ class MessagingEngine implements Engine {
       this.#peers,
       (peer, link, to) => this.#outbox.toAddress(link, to, { type: 'staleIncarnation', mustExceed: peer.incarnation }),
       ({ node }) => this.#isElsewhere(node),
-      (by, generation) => this.#waitingForName.superseded(by, generation),
+      (by, generation) => this.#yieldTo(by, generation),
       duplicateNodes,
       this.#names,
     );
@@ -234,7 +234,7 @@ class MessagingEngine implements Engine {
     if (input.type !== 'datagram') this.#mustFlush = true;
     switch (input.type) {
       case 'datagram':
-        if (this.#phase === 'running') this.#datagram(input);
+        if (this.#phase === 'running' && !this.#context.isSuperseded) this.#datagram(input);
         return;
       case 'submit':
         return this.#submit(input);
@@ -279,6 +279,9 @@ class MessagingEngine implements Engine {
         return this.#deviceVerdict(input);
       case 'quorumMemory':
         return this.#operatorDecided(input.memory);
+      case 'resources':
+        this.#context.hasResources = input.present;
+        return;
       case 'caughtUp':
         return this.#quorum.caughtUp();
       case 'remembers':
@@ -507,6 +510,17 @@ class MessagingEngine implements Engine {
     this.#quorum.evaluate();
     this.#membership.scheduleEvaluation();
     this.#membership.wantHeartbeat = true;
+    this.#mustFlush = true;
+  }
+
+  /** Gives way to a restored cluster. From now on this node receives nothing, and none of its views has quorum. */
+  #yieldTo(by: NodeId, generation: number): void {
+    this.#context.isSuperseded = true;
+    this.#context.report('superseded', { by, generation });
+    this.#outbox.newSession();
+    this.#quorum.reconfigured();
+    this.#quorum.evaluate();
+    this.#membership.scheduleEvaluation();
     this.#mustFlush = true;
   }
 

@@ -10,7 +10,7 @@
  * nothing acts on stale state.
  */
 import type { AlertsOptions } from '@systole/alerts/context';
-import { type Cib, clusterOption, emptyCib } from '@systole/cib';
+import { type Cib, emptyCib } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import {
   elapsed,
@@ -208,9 +208,7 @@ export class ClusterNode {
         self,
         cib: () => this.#crm.cib,
         termOf: (node) => remoteTerm(this.#crm.cib, node),
-        mayHold: () =>
-          this.#crm.state.quorum === 'held' ||
-          clusterOption(this.#crm.cib.configuration, 'no-quorum-policy') === 'ignore',
+        mayHold: () => this.#crm.state.quorum === 'held' || this.#crm.ignoresQuorum,
       },
       now,
     );

@@ -42,7 +42,8 @@ function rejections({ rejectedSenders = [] }: EngineStatus, peers: readonly Peer
     ({ reason, node }) => reason === 'otherCluster' && missing(node) === undefined,
   );
   return rejectedSenders.flatMap(({ reason, node, host }): readonly NetworkProblem[] => {
-    if (reason === 'unknownNode' || reason === 'ownName') return [{ type: reason, host }];
+    if (reason === 'unknownNode' || reason === 'ownName' || reason === 'laterGeneration')
+      return [{ type: reason, host }];
     if (reason === 'olderGeneration')
       return [{ type: reason, peer: peers.find((one) => one.node === node)?.name ?? 'this node', host }];
     const peer = missing(node);

@@ -50,6 +50,8 @@ export type CrmInput =
       readonly exclusiveAfterMs?: number;
       /** The voters that have quorum by themselves, in two-node mode. Absent while the membership is changing. */
       readonly soloVoters?: readonly string[];
+      /** A cluster that was restored from a backup has replaced this one. */
+      readonly isSuperseded?: boolean;
     }
   /** A message delivered in total order. `message` is unvalidated wire data. */
   | {

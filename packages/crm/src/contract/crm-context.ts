@@ -13,6 +13,10 @@ export interface CrmContext extends StepContext<CrmEffect> {
   readonly quorumReason: () => string;
   /** Whether quorum is held at this instant, as opposed to at the last `quorum` input. */
   readonly isQuorumHeldNow: () => boolean;
+  /** Whether a cluster that was restored from a backup has replaced this one. */
+  readonly isSuperseded: () => boolean;
+  /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */
+  readonly ignoresQuorum: () => boolean;
   /** Whether the members of this view have agreed on one CIB. */
   readonly isAgreed: () => boolean;
   /** Sends a message in total order, and returns its id. */

@@ -1,5 +1,5 @@
 /** Turns the actions of a transition into commands for members and requests to the fencer, unless that is unsafe now. */
-import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
+import { watchdogTimeoutMs } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -111,9 +111,7 @@ export class ActionDispatcher {
       return sent;
     }
     // Never fence without quorum at this instant, whatever the plan says.
-    const mayFence =
-      this.#context.isQuorumHeldNow() ||
-      clusterOption(this.#context.cib().configuration, 'no-quorum-policy') === 'ignore';
+    const mayFence = this.#context.isQuorumHeldNow() || this.#context.ignoresQuorum();
     if (!mayFence) {
       const text = `not fencing ${node}: this partition has no quorum`;
       this.#context.emit(report('error', 'fencing.refused', text, { target: node }));

@@ -199,6 +199,7 @@ export class DcLoop {
       cib: context.cib(),
       view: view(),
       quorum: quorum.state,
+      isSuperseded: quorum.isSuperseded,
       firstQuorateAt: quorum.firstHeldAt,
       exclusiveAt: quorum.exclusiveAt,
       quorumWait: this.#parts.grace.quorumWait(),

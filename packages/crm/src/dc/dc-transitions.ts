@@ -17,6 +17,7 @@ import { isLost, nodeId, nodeState } from '../status/node-state.ts';
 import { ActionDispatcher } from './action-dispatcher.ts';
 import { Backoff } from './backoff.ts';
 import { ConcurrentChanges } from './concurrent-changes.ts';
+import { withEverythingStopped } from './everything-stopped.ts';
 import { withFinalProbe, withStopsFirst } from './final-probe.ts';
 import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
 import { withGuestsFenced } from './guest-fencing.ts';
@@ -190,7 +191,8 @@ export class DcTransitions {
   #ask(about: Cib): void {
     this.changes.runStarted();
     this.#scheduleId += 1;
-    const cib = withClusterFacts(withConstraints(about, this.#recoveryBans), this.#options.watchdogMs);
+    const known = withClusterFacts(withConstraints(about, this.#recoveryBans), this.#options.watchdogMs);
+    const cib = this.#context.isSuperseded() ? withEverythingStopped(known) : known;
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
   }
 

@@ -30,6 +30,8 @@ export interface PartitionState {
   readonly cib: Cib;
   readonly view: View | undefined;
   readonly quorum: QuorumState;
+  /** A restored cluster has replaced this one, so the plan only stops resources. */
+  readonly isSuperseded?: boolean;
   /** When this run of the daemon was first in a quorate partition. */
   readonly firstQuorateAt: Instant | undefined;
   /** The time from which no other partition can still consider itself quorate. */
@@ -102,7 +104,7 @@ export class PlanningReadiness {
     // Nodes can be added only with quorum. If resources may start without it, those of a member that is missing from
     // the configuration would be started a second time. The next quorum change, view or CIB change repeats this check.
     if (quorum !== 'held') {
-      if (!isQuorumIgnored(cib)) return clear;
+      if (!isQuorumIgnored(cib) || partition.isSuperseded === true) return clear;
       if (unknownOf(cib, namesIn(view)).length > 0) return announced;
       // This partition may fence too, so it gives booting nodes as much time as a quorate one would.
       this.#firstActingAt ??= partition.firstQuorateAt ?? now;

@@ -6,15 +6,7 @@
  * fenced, when a fence device reports that it is off, or when the time is up. `dc/grace-plan.ts` decides what the DC does
  * in the meantime.
  */
-import {
-  type Cib,
-  clusterOption,
-  failCountName,
-  fencingGraceMs,
-  machineName,
-  type NodeState,
-  watchdogTimeoutMs,
-} from '@systole/cib';
+import { type Cib, failCountName, fencingGraceMs, machineName, type NodeState, watchdogTimeoutMs } from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -92,8 +84,8 @@ export class FencingGrace {
   /** The periods that the DC plans with. A partition without quorum fences nothing, and plans with the real status. */
   forPlanning(): readonly PlannedAbsence[] {
     this.#follow();
-    const { cib, quorum } = this.#parts.context;
-    return quorum() === 'held' || clusterOption(cib().configuration, 'no-quorum-policy') === 'ignore'
+    const { ignoresQuorum, quorum } = this.#parts.context;
+    return quorum() === 'held' || ignoresQuorum()
       ? this.periods.map((period) => ({ ...period, permits: this.permits.of(period.node) }))
       : [];
   }
@@ -107,7 +99,7 @@ export class FencingGrace {
     const { options, context } = this.#parts;
     const { configuration, status } = context.cib();
     if (this.#absences.size === 0 && this.#voteLostAt === undefined) return undefined;
-    if (clusterOption(configuration, 'no-quorum-policy') === 'ignore') return undefined;
+    if (context.ignoresQuorum() || context.isSuperseded()) return undefined;
     if (status.nodes.some((state) => transientAttributes(state).has('shutdown'))) return undefined;
     const waits = this.periods
       .filter(({ isRemote }) => !isRemote)

@@ -11,6 +11,7 @@ export class LocalQuorum {
   readonly #options: Pick<CrmOptions, 'isQuorumHeldNow'>;
   #state: QuorumState = 'unknown';
   #reason = 'this node has not joined the cluster yet';
+  #isSuperseded = false;
   #exclusiveAt: Instant | undefined;
   #firstHeldAt: Instant | undefined;
 
@@ -24,6 +25,16 @@ export class LocalQuorum {
 
   get reason(): string {
     return this.#reason;
+  }
+
+  /** Whether a restored cluster has replaced this one. */
+  get isSuperseded(): boolean {
+    return this.#isSuperseded;
+  }
+
+  /** The `no-quorum-policy` that applies to this node. */
+  policy(cib: Cib): string {
+    return this.#isSuperseded ? 'stop' : clusterOption(cib.configuration, 'no-quorum-policy');
   }
 
   /** The time from which no other partition can still consider itself quorate. */
@@ -46,10 +57,14 @@ export class LocalQuorum {
   }
 
   /** Updates the state, and returns the previous one. */
-  changed({ state, reason, exclusiveAfterMs }: Extract<CrmInput, { type: 'quorum' }>, now: Instant): QuorumState {
+  changed(
+    { state, reason, exclusiveAfterMs, isSuperseded = false }: Extract<CrmInput, { type: 'quorum' }>,
+    now: Instant,
+  ): QuorumState {
     const before = this.#state;
     this.#state = state;
     this.#reason = reason;
+    this.#isSuperseded = isSuperseded;
     if (state === 'held' && before !== 'held') {
       this.#exclusiveAt = exclusiveAfterMs === undefined ? undefined : later(now, exclusiveAfterMs);
       this.#firstHeldAt ??= now;
@@ -60,7 +75,7 @@ export class LocalQuorum {
   /** Whether an operation that activates a resource may start on this node now. */
   mayStart(cib: Cib, operation: string): boolean {
     if (this.#state === 'held') return this.isHeldNow;
-    const policy = clusterOption(cib.configuration, 'no-quorum-policy');
+    const policy = this.policy(cib);
     if (this.#state !== 'lost') return false;
     return policy === 'ignore' || policy === 'freeze' || (policy === 'demote' && operation !== 'promote');
   }
@@ -71,7 +86,7 @@ export class LocalQuorum {
    * reset.
    */
   resetReason(cib: Cib): string | undefined {
-    const policy = clusterOption(cib.configuration, 'no-quorum-policy');
+    const policy = this.policy(cib);
     const isAsked = policy === 'fence' && clusterOption(cib.configuration, 'fencing-enabled');
     if (!isAsked || this.#firstHeldAt === undefined) return undefined;
     return `quorum is lost (${this.#reason}), and no-quorum-policy is ${policy}`;

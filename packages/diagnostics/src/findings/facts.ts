@@ -50,7 +50,7 @@ export interface FindingFacts {
 export type NetworkProblem =
   | { readonly type: 'superseded' }
   | { readonly type: 'wrongKey' | 'otherCluster' | 'olderGeneration'; readonly peer: string; readonly host: string }
-  | { readonly type: 'unknownNode' | 'ownName'; readonly host: string }
+  | { readonly type: 'unknownNode' | 'ownName' | 'laterGeneration'; readonly host: string }
   | { readonly type: 'oneWay'; readonly peers: readonly string[]; readonly ports: string }
   /** `groups` is empty unless the peers can only be found by multicast. */
   | {

@@ -8,7 +8,7 @@ import { listed } from './names.ts';
 export const networkFindings = (self: string, problems: readonly NetworkProblem[] = []): readonly StatusFinding[] =>
   problems.map((problem) => ({ level: 'warning', about: {}, cures: [], ...describe(self, problem) }));
 
-const rejoin = 'stop its daemon, delete /etc/systole and /var/lib/systole, and run systole restore BACKUP there';
+const rejoin = 'stop its daemon, move /etc/systole and /var/lib/systole aside, and run systole restore BACKUP there';
 
 function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'code' | 'text' | 'advice'> {
   switch (problem.type) {
@@ -29,14 +29,21 @@ function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'c
     case 'superseded':
       return {
         code: 'node.superseded',
-        text: `${self} is kept out: the cluster was restored from a backup without this machine, so its configuration is obsolete`,
-        advice: `power this machine off, or let it join: ${rejoin}`,
+        text: `${self} is kept out: the cluster was restored from a backup without this machine, so it stops its resources`,
+        advice: `power this machine off, or let it join: ${rejoin}. To resume the old cluster instead, power off the restored machines, run systole cluster stop on all old nodes, and then systole cluster start`,
       };
     case 'olderGeneration':
       return {
         code: 'peer.superseded',
         text: `the machine at ${problem.host}, which was ${problem.peer} before the cluster was restored from a backup, is kept out`,
         advice: `power it off, or let it join: ${rejoin}`,
+      };
+    case 'laterGeneration':
+      return {
+        code: 'peer.restored',
+        text: `the machine at ${problem.host} was restored from a backup of this cluster; it is ignored because it has no quorum or no resources`,
+        advice:
+          'power it off, unless it is meant to replace this cluster: once it has both, this cluster stops its resources',
       };
     case 'unknownNode':
       return {

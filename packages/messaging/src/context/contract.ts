@@ -93,6 +93,8 @@ export type QuorumState = {
   readonly reason: string;
   /** The quorum decision behind this state. Absent while no view is active. */
   readonly decision?: Decision;
+  /** For `lost`: a restored cluster has replaced this one, so the node must stop its resources whatever the policy. */
+  readonly isSuperseded?: true;
 };
 
 export type EngineInput =
@@ -158,6 +160,8 @@ export type EngineInput =
   | { readonly type: 'remembers'; readonly view?: number }
   /** The application has received the state of a quorate view. It may not be on disk yet. */
   | { readonly type: 'caughtUp' }
+  /** Whether the cluster configuration has resources. A restored cluster without any does not replace the old one. */
+  | { readonly type: 'resources'; readonly present: boolean }
   /** The operator readmits a flap-damped node immediately, or lets another machine take over its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
   /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */
@@ -309,7 +313,7 @@ export interface PeerLinkStatus {
 
 /** A machine whose datagrams keep being rejected. */
 export interface RejectedSender {
-  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName' | 'olderGeneration';
+  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName' | 'olderGeneration' | 'laterGeneration';
   /** The node id that the datagrams claim. */
   readonly node: NodeId;
   readonly host: string;
@@ -355,7 +359,7 @@ export interface EngineStatus {
   readonly quorum: QuorumState;
   /** Another machine is using this node's name, so this node is waiting. */
   readonly isNameTaken?: boolean;
-  /** The cluster was restored from a backup without this machine, which stays idle. `isNameTaken` is set too. */
+  /** The cluster was restored from a backup without this machine, which stays idle. */
   readonly isSuperseded?: boolean;
   /** No name conflict is confirmed: this node is only checking for one, because its address has changed. */
   readonly isNameUntold?: boolean;

@@ -63,7 +63,9 @@ export class EngineContext extends StepContext<EngineEffect> {
    */
   nameTakenUntil: number | undefined;
   generation: Generation;
-  /** A node of a later generation has been heard. This node then waits as if its name were taken, until it restarts. */
+  /** Whether the cluster configuration has resources, as last reported by the application. */
+  hasResources = false;
+  /** A later generation has replaced this cluster. This node stays alone and without quorum until it restarts. */
   isSuperseded = false;
 
   constructor(options: EngineOptions) {

@@ -5,9 +5,12 @@
  *
  * A node without history has no generation, and joins any. It takes the generation of its first quorate view. A new one
  * starts only if no member of that view has any history, so restoring one node of a running cluster changes nothing.
+ *
+ * A node yields to a later generation only if that has quorum and resources (`isInService`).
  */
 import type { QuorumReport } from '@systole/kernel';
 import type { Member } from '../view/view.ts';
+import type { Frame } from '../wire/frames.ts';
 import type { Prefix } from '../wire/packet.ts';
 import type { SavedRecord } from './contract.ts';
 
@@ -18,6 +21,8 @@ export const noGeneration = 0;
 /** Prefix flags. A node without a generation sends `firstGeneration`, because earlier releases accept no other. */
 const hasNoneFlag = 2;
 const isRestoredFlag = 4;
+/** The sender's cluster was restored, and has no resources. Release 0.4.0 never sets this flag. */
+const isEmptyFlag = 8;
 
 export interface Generation {
   readonly number: number;
@@ -33,10 +38,13 @@ export const savedGeneration = (saved: SavedRecord | undefined): Generation => (
   isRestored: saved?.isRestored === true,
 });
 
-export const writeGeneration = ({ number, isRestored }: Generation): Pick<Prefix, 'generation' | 'flags'> =>
+export const writeGeneration = (
+  { number, isRestored }: Generation,
+  hasResources: boolean,
+): Pick<Prefix, 'generation' | 'flags'> =>
   number === noGeneration
     ? { generation: firstGeneration, flags: hasNoneFlag | (isRestored ? isRestoredFlag : 0) }
-    : { generation: number, flags: 0 };
+    : { generation: number, flags: number === firstGeneration || hasResources ? 0 : isEmptyFlag };
 
 export const readGeneration = ({ generation, flags }: Prefix): Generation => ({
   number: (flags & hasNoneFlag) === 0 ? generation : noGeneration,
@@ -57,3 +65,7 @@ export function generationOfView(
     return Math.max(firstGeneration + 1, ...members.map(({ incarnation }) => Math.floor(incarnation / 1000)));
   return reports.some(({ memory }) => memory.hasForgotten === true) ? noGeneration : firstGeneration;
 }
+
+/** Whether a datagram comes from a restored cluster that has quorum, and into which the operator has loaded resources. */
+export const isInService = ({ flags }: Prefix, frames: readonly Frame[]): boolean =>
+  (flags & isEmptyFlag) === 0 && frames.some((frame) => frame.type === 'heartbeat' && frame.active && frame.quorate);

@@ -362,6 +362,10 @@ export class Membership {
     this.#scheduleEvaluation(this.#context.now + this.#context.timing.heartbeatMs);
     if (this.initiator.attempt !== undefined || this.acceptedAttempt !== undefined || this.isLeaving) return;
     if (this.#context.nameTakenUntil !== undefined || this.#stalledChange.isIsolated) return;
+    if (this.#context.isSuperseded) {
+      if (this.frozen || this.view.members.length > 1) this.#initiate([this.#context.self]);
+      return;
+    }
     if (this.isHolding) return this.#scheduleEvaluation(Math.max(this.judgeFrom, this.#context.now + 10));
     if (this.#context.now < this.initiator.backoffUntil) return this.#scheduleEvaluation(this.initiator.backoffUntil);
     this.#considerLaggards();

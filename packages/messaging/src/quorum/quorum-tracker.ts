@@ -38,6 +38,8 @@ const exclusiveAfter = (leaseMs: number): number => Math.ceil(1.01 * leaseMs) + 
  */
 const deviceWaitMs = 2000;
 
+const supersededReason = 'the cluster was restored from a backup without this machine';
+
 export class QuorumTracker {
   readonly #context: EngineContext;
   readonly #peers: Peers;
@@ -222,6 +224,11 @@ export class QuorumTracker {
       ...(this.#newestOn === undefined ? {} : { newestOn: this.#newestOn }),
     };
     const decision = this.#context.policy.decide({ ...input, deviceGranted: this.#deviceGranted });
+    if (this.#context.isSuperseded) {
+      this.decision = { ...decision, ok: false, reason: supersededReason, memory: this.memory };
+      this.#isDeviceNeeded = false;
+      return this.evaluate();
+    }
     this.decision = decision;
     this.hasBeenQuorate ||= decision.ok;
     const isOtherwiseOk = (): boolean =>
@@ -377,11 +384,9 @@ export class QuorumTracker {
     this.#isStale = false;
     if (view === undefined) return;
     const decision = this.decision;
-    if (this.#context.nameTakenUntil !== undefined) {
+    if (this.#context.isSuperseded || this.#context.nameTakenUntil !== undefined) {
       this.#leaseEnds = forever;
-      const reason = this.#context.isSuperseded
-        ? 'the cluster was restored from a backup without this machine'
-        : "another machine is using this node's name";
+      const reason = this.#context.isSuperseded ? supersededReason : "another machine is using this node's name";
       return this.#become('lost', view, reason);
     }
     if (this.#frozen) {
@@ -438,6 +443,7 @@ export class QuorumTracker {
       view: view.tag,
       since: before.state === state ? before.since : this.#context.now,
       ...(exclusive ? { exclusiveAfterMs: Math.max(lease, this.#deviceExclusiveMs) } : {}),
+      ...(this.#context.isSuperseded ? { isSuperseded: true } : {}),
       reason,
       ...(this.decision === undefined || this.#frozen ? {} : { decision: this.decision }),
     };

@@ -4,7 +4,7 @@
  * rate-limited per claimed sender.
  */
 import type { NodeId } from '@systole/kernel';
-import { type Generation, noGeneration, readGeneration } from '../context/generation.ts';
+import { isInService, noGeneration, readGeneration } from '../context/generation.ts';
 import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, forever } from '../context/engine-context.ts';
 import type { DuplicateNodeDetector } from './duplicate-node.ts';
@@ -104,8 +104,7 @@ export class DatagramReceiver {
     }
 
     const prefix = readPrefix(plain);
-    const generation = readGeneration(prefix);
-    if (this.#isOtherGeneration(generation, header, datagram.from)) return undefined;
+    if (this.#isOtherGeneration(plain, header, datagram.from)) return undefined;
     const isEarlier = prefix.incarnation < peer.incarnation;
     if (prefix.incarnation === noIncarnation || prefix.incarnation > peer.incarnation) {
       const isExpectedElsewhere =
@@ -146,7 +145,7 @@ export class DatagramReceiver {
     session.window.mark(header.counter);
     if (known === undefined) this.#noteKey(peer, header.keyId);
     this.#noteProtocol(peer, prefix);
-    peer.generation = generation;
+    peer.generation = readGeneration(prefix);
 
     const link = peer.links[header.link] as PeerLink;
     if (datagram.via === 'multicast') link.lastMulticast = this.#context.arrivedAt;
@@ -166,11 +165,14 @@ export class DatagramReceiver {
     };
   }
 
-  #isOtherGeneration({ number }: Generation, header: Header, from: Address): boolean {
+  #isOtherGeneration(plain: Uint8Array, header: Header, from: Address): boolean {
+    const prefix = readPrefix(plain);
+    const { number } = readGeneration(prefix);
     const own = this.#context.generation.number;
     if (number === own || number === noGeneration || own === noGeneration) return false;
-    if (number > own) this.#superseded(header.sender, number);
-    else this.rejected.add('olderGeneration', header, from);
+    if (number < own) this.rejected.add('olderGeneration', header, from);
+    else if (isInService(prefix, decodeFrames(plain, prefixBytes) ?? [])) this.#superseded(header.sender, number);
+    else this.rejected.add('laterGeneration', header, from);
     return true;
   }
 
@@ -225,7 +227,7 @@ export class DatagramReceiver {
         header,
         bytes,
         from,
-        (prefix) => this.#isOtherGeneration(readGeneration(prefix), header, from),
+        (plain) => this.#isOtherGeneration(plain, header, from),
         () => this.rejected.add('ownName', header, from),
       );
     } else if (this.#peers.get(header.sender) === undefined) {

@@ -10,7 +10,7 @@ import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, never } from '../context/engine-context.ts';
 import type { Frame, HeartbeatFrame } from '../wire/frames.ts';
 import type { Outbox } from './outbox.ts';
-import { type Header, type Prefix, prefixBytes, readPrefix } from '../wire/packet.ts';
+import { type Header, prefixBytes, readPrefix } from '../wire/packet.ts';
 import type { Peers } from '../peers/peers.ts';
 import { nearestSerial } from '../wire/serial-number.ts';
 import type { Address } from '../view/view.ts';
@@ -50,7 +50,7 @@ export class DuplicateNodeDetector {
     header: Header,
     bytes: Uint8Array,
     from: Address,
-    isOtherGeneration: (prefix: Prefix) => boolean,
+    isOtherGeneration: (plain: Uint8Array) => boolean,
     onForeign: () => void,
   ): void {
     const { now, configuration, counters, incarnation, seal, self } = this.#context;
@@ -60,9 +60,8 @@ export class DuplicateNodeDetector {
     if (key === undefined) return;
     const plain = seal.cipher(key, configuration.clusterName, self, header.session).open(bytes, header.counter);
     if (plain === undefined || plain.length < prefixBytes) return;
-    const prefix = readPrefix(plain);
-    if (isOtherGeneration(prefix)) return;
-    const theirs = prefix.incarnation;
+    if (isOtherGeneration(plain)) return;
+    const theirs = readPrefix(plain).incarnation;
     if (theirs !== incarnation) onForeign();
     if (this.#context.nameTakenUntil !== undefined) {
       // Traffic from the name's holder shows that it is alive, even if no other member remains to report that.

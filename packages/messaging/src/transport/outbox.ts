@@ -48,6 +48,7 @@ export class Outbox {
   #sessionSince = 0;
   #describes: Configuration | undefined;
   #describesGeneration: Generation | undefined;
+  #describesResources = false;
   #counter = 0;
   /** The header and prefix shared by all datagrams of the session. The link and counter are filled in per datagram. */
   readonly #head = new Uint8Array(headerBytes + prefixBytes);
@@ -80,16 +81,18 @@ export class Outbox {
 
   /** Writes the prefix from the current configuration. Must be called again when the configuration changes. */
   #describeSelf(): void {
-    const { incarnation, nameTakenUntil, configuration, generation } = this.#context;
+    const { incarnation, nameTakenUntil, configuration, generation, hasResources, isSuperseded } = this.#context;
     writePrefix(this.#head, headerBytes, {
-      incarnation: nameTakenUntil === undefined ? incarnation : noIncarnation,
+      // Without an incarnation, no peer takes this machine for a node that it could form a view with.
+      incarnation: nameTakenUntil === undefined && !isSuperseded ? incarnation : noIncarnation,
       sessionNumber: this.#sessionNumber,
       protocolMin: configuration.protocol.min,
       protocolMax: configuration.protocol.max,
-      ...writeGeneration(generation),
+      ...writeGeneration(generation, hasResources),
     });
     this.#describes = configuration;
     this.#describesGeneration = generation;
+    this.#describesResources = hasResources;
   }
 
   /** Whether a datagram belongs to this node's current session, meaning that it is our own multicast looped back. */
@@ -170,7 +173,12 @@ export class Outbox {
     if (this.#count === 0) return;
     if (this.#counter >= sessionDatagramsMax || this.#context.now - this.#sessionSince >= sessionMsMax)
       this.newSession();
-    if (this.#describes !== this.#context.configuration || this.#describesGeneration !== this.#context.generation)
+    const { configuration, generation, hasResources } = this.#context;
+    if (
+      this.#describes !== configuration ||
+      this.#describesGeneration !== generation ||
+      this.#describesResources !== hasResources
+    )
       this.#describeSelf();
     const budget = this.#links.budget();
     for (const [where, frames] of this.#frames)

@@ -12,7 +12,7 @@
  * active view with other nodes ignores rejections.
  */
 import type { NodeId } from '@systole/kernel';
-import { type EngineContext, forever, never } from '../context/engine-context.ts';
+import { type EngineContext, never } from '../context/engine-context.ts';
 import type { Peer } from '../peers/peers.ts';
 
 /** The incarnation used in name queries. No running daemon has it. */
@@ -46,16 +46,6 @@ export class WaitingForName {
     this.#context.report('nameAsked', {});
   }
 
-  /** Handles a datagram of a later generation. The restored cluster has all names, whether or not their nodes are running. */
-  superseded(by: NodeId, generation: number): void {
-    if (this.#context.isSuperseded) return;
-    this.#context.isSuperseded = true;
-    this.#context.nameTakenUntil = forever;
-    this.isUntold = false;
-    this.#context.report('superseded', { by, generation });
-    this.#changed();
-  }
-
   /** Handles a peer's report that another machine is using this node's name. */
   claimReceived({ node, listsMe }: Peer): void {
     if (!listsMe || this.#context.nameTakenUntil !== undefined) this.heard(node);
@@ -63,8 +53,7 @@ export class WaitingForName {
 
   /** Handles evidence of a name conflict that came from the machine named `by`. */
   heard(by: NodeId): void {
-    const { now, nameTakenUntil, isSuperseded } = this.#context;
-    if (isSuperseded) return;
+    const { now, nameTakenUntil } = this.#context;
     if (nameTakenUntil !== undefined) {
       this.#context.nameTakenUntil = now + claimTimeoutMs;
       this.#report(by);

@@ -39,7 +39,7 @@ export interface Prefix {
   readonly protocolMax: number;
   /** See `context/generation.ts`. */
   readonly generation: number;
-  /** Bit 0: answer by unicast on this link. Bits 1 and 2 qualify the generation. */
+  /** Bit 0: answer by unicast on this link. Bits 1 to 3 qualify the generation. */
   readonly flags: number;
 }
 

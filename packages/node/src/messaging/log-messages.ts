@@ -86,7 +86,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
     case 'superseded':
       return {
         level: 'error',
-        text: `${node('by')} reports that the cluster was restored from a backup without this machine, whose configuration is therefore obsolete: it stays idle. To let it join, stop its daemon, delete /etc/systole and /var/lib/systole, and run systole restore`,
+        text: `${node('by')} reports that the cluster was restored from a backup without this machine: this node stops its resources and stays idle. For how to rejoin, or to resume the old cluster, run systole status`,
       };
     case 'nameAsked':
       return info("this node's address has changed: checking whether another machine uses its name");

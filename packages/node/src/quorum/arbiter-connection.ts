@@ -98,12 +98,12 @@ export class ArbiterConnection {
 
   /** Call whenever the engine's view, activity or voter base may have changed. Returns undefined if nothing has. */
   update(status: EngineStatus, now: Instant): readonly ArbiterConnectionEffect[] | undefined {
-    const { node, mode, memory, learners = [], awaitsNote, isNameTaken = false } = status;
+    const { node, mode, memory, learners = [], awaitsNote, isNameTaken = false, isSuperseded = false } = status;
     const reported = mode === 'left' || learners.includes(node) ? asBystander(status) : status;
     const { view, active } = reported;
     const { members, lineage, storedOn } = deviceView(reported);
     this.#hasBeenActive ||= status.active;
-    this.#isSilent = isNameTaken || !this.#hasBeenActive;
+    this.#isSilent = isNameTaken || isSuperseded || !this.#hasBeenActive;
     const present = viewKey(view.tag);
     // Once a view has acknowledged something alone, the arbiter must remember that for as long as the view lasts.
     if (awaitsNote) this.#alone = present;

@@ -27,6 +27,7 @@ export class CrmRouter {
   readonly #parts: CrmRouterParts;
   readonly #context: NodeContext;
   #hasCaughtUp = false;
+  #hasResources = false;
 
   constructor(parts: CrmRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -85,6 +86,7 @@ export class CrmRouter {
         this.#parts.persistence.confirmed();
         if (!this.#hasCaughtUp) enqueue({ for: 'messaging', input: { type: 'caughtUp' } });
         this.#hasCaughtUp = true;
+        this.#reportResources();
         break;
       case 'schedule':
       case 'keepInput':
@@ -142,6 +144,14 @@ export class CrmRouter {
     const hasChanged = fencerRouter.configurationChanged(before, after, { isWhole });
     if (hasChanged && messaging.view !== undefined) messaging.updateFencer();
     settings.knowNodes(after);
+    this.#reportResources();
+  }
+
+  #reportResources(): void {
+    const present = this.#parts.crm.cib.configuration.resources.length > 0;
+    if (present !== this.#hasResources)
+      this.#context.enqueue({ for: 'messaging', input: { type: 'resources', present } });
+    this.#hasResources = present;
   }
 }
 

@@ -286,7 +286,8 @@ export class MessagingRouter {
     const after = exclusiveAfterMs === undefined ? {} : { exclusiveAfterMs };
     const pair = decision?.exclusive === false ? votersWithVotes(decision.memory.base) : [];
     const solo = decision === undefined ? {} : { soloVoters: pair.map(this.#parts.nameOf) };
-    this.#context.enqueue({ for: 'crm', input: { type: 'quorum', state, reason, ...after, ...solo } });
+    const superseded = quorum.isSuperseded === true ? { isSuperseded: true } : {};
+    this.#context.enqueue({ for: 'crm', input: { type: 'quorum', state, reason, ...after, ...solo, ...superseded } });
     this.#context.enqueue({ for: 'locks' });
     this.updateFencer();
   }

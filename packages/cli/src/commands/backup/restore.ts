@@ -120,7 +120,7 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   if (existsSync(state) && readdirSync(state).length > 0)
     throw new SystoleError(
       'refused',
-      `${state} holds the state of an earlier node; stop its daemon and delete the directory first`,
+      `${state} holds the state of an earlier node; stop its daemon and move the directory aside first`,
     );
   const files = filesOf(backup, directory);
   const conflict = files.find((one) => existsSync(one.path) && !readFileSync(one.path).equals(one.content));

@@ -17,7 +17,7 @@ export interface MemberChange {
 export const bothNeededStep =
   'With two nodes, quorum needs both, so losing either node stops all resources. Add an arbiter (systole quorum device add), or set up fencing and enable two-node mode: systole quorum set two_node auto';
 
-const retire = 'run systole cluster disable, and delete /etc/systole and /var/lib/systole';
+const retire = 'run systole cluster disable, and move /etc/systole and /var/lib/systole aside';
 
 /** @param addresses The new machine's addresses, if the operator gave them. */
 export function stepsToJoin(change: MemberChange, addresses: readonly string[], isReplacement: boolean): string[] {
