@@ -250,7 +250,7 @@ class MessagingEngine implements Engine {
       case 'linkChanged':
         return this.#links.changed(input.link, input.up, input.mtu);
       case 'sendFailed':
-        return this.#links.sendFailed(input.link, input.code);
+        return this.#links.sendFailed(input.link, input.code, input.host);
       case 'gone':
         if (this.#peers.gone(input.link, input.hosts)) {
           this.#membership.scheduleEvaluation();

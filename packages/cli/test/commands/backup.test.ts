@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Backup, packBackup, unpackBackup } from '../../src/commands/backup/archive.ts';
 import { restoredSettings, type RestoreTarget } from '../../src/commands/backup/restored-settings.ts';
+import { testSettings } from '../../src/commands/backup/test-cluster.ts';
 import {
   markerOf,
   newInvitation,
@@ -82,6 +83,23 @@ describe("another node's settings", () => {
     expect(restored({ local, peers: [['10.9.0.1', '10.9.0.2', '10.9.0.3']] })).toMatchObject({
       links: [{ address: '10.9.0.3', peers: ['10.9.0.1', '10.9.0.2'] }, {}],
     });
+  });
+
+  test('list the addresses that --peers has replaced', () => {
+    const target = { local: ['10.9.0.3/24', '10.0.1.3/24'], peers: [['10.0.0.1', '10.9.0.2', '10.9.0.3']] };
+    expect(restored(target)).toMatchObject({ former_peers: { 0: ['10.0.0.2', '10.0.0.3'] } });
+  });
+
+  test('share no name or device with the original in a test cluster', () => {
+    const original = {
+      cluster: 'web',
+      wire_name: 'old',
+      former_peers: { 0: ['10.0.0.1'] },
+      quorum: { device: { disk: '/dev/sdb' } },
+      disks: { devices: ['/dev/sdc'] },
+      site: { name: 'east' },
+    };
+    expect(parse(testSettings(JSON.stringify(original), 'web'))).toEqual({ cluster: 'web-restore-test', quorum: {} });
   });
 
   test('need --peers in the order of the nodes, and at most once per unicast link', () => {

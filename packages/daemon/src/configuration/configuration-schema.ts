@@ -304,6 +304,10 @@ export const configurationSchema = Type.Object(
       Type.Array(link, { minItems: 1, maxItems: 8 }),
       'One to eight networks that connect the nodes. Required unless `messaging` is set.',
     ),
+    former_peers: optional(
+      Type.Record(Type.String({ pattern: '^[0-7]$' }), Type.Array(text), { additionalProperties: false }),
+      'Addresses of the machines that this cluster has replaced, by link number. They are notified, so that they stop their resources. `systole restore --peers` writes this setting.',
+    ),
     messaging: optional(Type.Literal('corosync'), 'Send cluster traffic through Corosync instead of `links`.'),
     link_mode: optional(
       Type.Union([Type.Literal('passive'), Type.Literal('active'), Type.Literal('rotate')]),

@@ -17,6 +17,8 @@ type File = SettingsFile<WrittenConfiguration>;
 
 /** A link with its defaults filled in. */
 export interface LinkSettings {
+  /** The addresses of the machines that a restore has replaced. */
+  readonly formerPeers?: readonly string[];
   readonly id: number;
   readonly address?: string;
   readonly interface?: string;
@@ -160,7 +162,10 @@ function linksOf(file: File, isOverCorosync: boolean): readonly LinkSettings[] {
     );
   if (!isOverCorosync && written === undefined)
     file.refuse([], 'must have links, or messaging: corosync to use Corosync');
-  const links = (written ?? []).map(linkSettings);
+  const links = (written ?? []).map(linkSettings).map((link) => {
+    const formerPeers = file.written.former_peers?.[link.id];
+    return formerPeers === undefined ? link : { ...link, formerPeers };
+  });
   for (const [index, { id, address, interface: device, multicast, peers }] of links.entries()) {
     const at = ['links', index];
     if ((address === undefined) === (device === undefined))

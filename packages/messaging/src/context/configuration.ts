@@ -41,6 +41,8 @@ export interface LinkConfiguration {
   readonly group?: string;
   /** Statically configured unicast addresses. Other addresses are learned from authenticated datagrams. */
   readonly peers?: readonly { readonly node: NodeId; readonly address: Address }[];
+  /** The machines that a restore has replaced. They get a heartbeat every second, so that they yield. */
+  readonly formerPeers?: readonly Address[];
 }
 
 /** The timers that the operator configures, in milliseconds. */

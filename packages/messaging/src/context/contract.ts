@@ -118,7 +118,7 @@ export type EngineInput =
   | { readonly type: 'leave'; readonly reason: string }
   | { readonly type: 'reconfigure'; readonly configuration: Configuration }
   | { readonly type: 'linkChanged'; readonly link: number; readonly up: boolean; readonly mtu: number }
-  | { readonly type: 'sendFailed'; readonly link: number; readonly code: string }
+  | { readonly type: 'sendFailed'; readonly link: number; readonly code: string; readonly host?: string }
   /** The transport knows that these hosts are unreachable, so there is no need to wait for the heartbeat timeout. */
   | { readonly type: 'gone'; readonly link: number; readonly hosts: readonly string[] }
   /** The wall clock jumped ahead of the monotonic clock: the machine was suspended, or its clock was set. */

@@ -155,6 +155,7 @@ export class HeartbeatSender {
     this.#last = frame;
     const canWait = this.#urgentBeats <= 0 && membership.isDeferrable;
     this.#outbox.toAll(frame, isSecond, canWait);
+    if (isSecond && frame.quorate && this.#context.hasResources) this.#outbox.toFormerPeers(frame);
     this.#toRepeat = canWait && !this.#wasWoken && !membership.isLeaving ? frame : undefined;
     this.#wasWoken = false;
     this.#lastHeartbeat = now;

@@ -116,9 +116,11 @@ export class Links {
     if (up) state.failures = 0;
   }
 
-  sendFailed(link: number, code: string): void {
+  sendFailed(link: number, code: string, to?: string): void {
     const state = this.#states.find(({ configuration }) => configuration.id === link);
     if (state === undefined) return;
+    // The network of a replaced machine may no longer exist, which says nothing about the link.
+    if (state.configuration.formerPeers?.some(({ host }) => host === to) === true) return;
     this.#context.counters.sendFailures += 1;
     state.failures += 1;
     state.failuresTotal += 1;

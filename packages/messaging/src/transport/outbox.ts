@@ -157,6 +157,12 @@ export class Outbox {
     this.#count += 1;
   }
 
+  /** Sends to the machines that a restore has replaced. */
+  toFormerPeers(frame: Frame): void {
+    for (const { id, formerPeers = [] } of this.#context.configuration.links)
+      for (const address of formerPeers) this.toAddress(id, address, frame);
+  }
+
   #add(where: number, frame: Uint8Array, isMembership: boolean): void {
     if (this.#count >= outboxFrames && !isMembership) {
       this.#context.counters.framesDropped += 1; // dropped data frames are retransmitted later

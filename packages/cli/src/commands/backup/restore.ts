@@ -25,10 +25,12 @@ import { configurationAfter } from '../cib/import.ts';
 import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
 import { restoreOwnership } from './ownership.ts';
 import { restoredSettings } from './restored-settings.ts';
+import { testClusterName, testConfiguration, testKey, testSettings } from './test-cluster.ts';
 import { restoreOptions } from '../../options/root.ts';
 
 interface MachineOptions {
   readonly node?: string;
+  readonly test?: boolean;
   readonly address?: string;
   readonly peers?: readonly string[];
 }
@@ -42,16 +44,17 @@ export async function restore(context: Context, args: readonly string[]): Promis
   const { cib } = readCibXml(backup.configuration, file);
   const path = values.dir === undefined ? nodeFilePath(context) : resolve(values.dir, 'systole.yaml');
   if (!existsSync(path)) return restoreMachine(context, backup, path, values, file);
-  if (Object.keys(values).length > 0)
+  if (Object.keys(values).some((name) => name !== 'test'))
     throw new SystoleError(
       'refused',
       `${path} already exists, so this machine is a node; to restore the configuration, omit the options`,
     );
-  await restoreConfiguration(context, backup, cib, file);
+  await restoreConfiguration(context, backup, cib, file, values.test === true);
 }
 
 interface WrittenSettings {
   readonly state?: string;
+  readonly key?: string;
   readonly quorum?: { readonly device?: { readonly arbiter?: unknown } };
 }
 
@@ -100,7 +103,9 @@ function writeAll(context: Context, backup: Backup, directory: string, files: re
 }
 
 function restoreMachine(context: Context, backup: Backup, path: string, given: MachineOptions, file: string): void {
-  const { cluster, nodes } = backup;
+  const { nodes } = backup;
+  const isTest = given.test === true;
+  const cluster = isTest ? testClusterName(backup.cluster) : backup.cluster;
   const node = given.node ?? hostname().split('.')[0] ?? '';
   if (!nodes.includes(node))
     throw new UsageError(
@@ -108,13 +113,14 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
       `  Use --node with one of: ${nodes.join(', ')}`,
     );
   const directory = dirname(path);
-  const settings = restoredSettings(backup, {
+  const adapted = restoredSettings(backup, {
     node,
     directory,
     local: Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? [])),
     addresses: given.address?.split(',') ?? [],
     peers: (given.peers ?? []).map((list) => list.split(',')),
   });
+  const settings = isTest ? testSettings(adapted, backup.cluster) : adapted;
   const written = parse(settings) as WrittenSettings;
   const state = resolve(directory, written.state ?? '/var/lib/systole');
   if (existsSync(state) && readdirSync(state).length > 0)
@@ -122,7 +128,10 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
       'refused',
       `${state} holds the state of an earlier node; stop its daemon and move the directory aside first`,
     );
-  const files = filesOf(backup, directory);
+  const key = resolve(directory, written.key ?? '/etc/systole/key');
+  const files = filesOf(backup, directory).map((one) =>
+    isTest && one.path === key ? { ...one, content: testKey(one.content) } : one,
+  );
   const conflict = files.find((one) => existsSync(one.path) && !readFileSync(one.path).equals(one.content));
   if (conflict !== undefined)
     throw new SystoleError('refused', `${conflict.path} exists and differs from the backup; move it away first`);
@@ -145,14 +154,14 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   }
   const others = nodes.filter((one) => one !== node);
   const steps = [
-    'Make sure that the old machines are powered off',
+    ...(isTest ? [] : ['Make sure that the old machines are powered off']),
     // A running arbiter takes a known node at a new address for a clone, and ignores it.
     ...(written.quorum?.device?.arbiter === undefined
       ? []
       : ['On the arbiter, run: systemctl restart systole-arbiter']),
     ...(others.length === 0 ? [] : [`Run this restore on ${others.join(', ')}, unless you already have`]),
     'On every node, run: systole cluster enable && systole cluster start',
-    `When all nodes are online and the services' data is in place, run this on one node: systole --wait restore ${file}`,
+    `When all nodes are online and the services' data is in place, run this on one node: systole --wait restore ${isTest ? '--test ' : ''}${file}`,
   ];
   context.answer(
     { ...facts, nextSteps: steps },
@@ -160,12 +169,23 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   );
 }
 
-async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, file: string): Promise<void> {
+async function restoreConfiguration(
+  context: Context,
+  backup: Backup,
+  saved: Cib,
+  file: string,
+  expectsTest: boolean,
+): Promise<void> {
   const { cluster, quorate } = await context.client.status();
+  // A test cluster never gets the original's fence devices, even if the operator forgets --test.
+  const isTest = cluster !== backup.cluster && cluster === testClusterName(backup.cluster);
+  if (expectsTest && !isTest)
+    throw new SystoleError('refused', `this is a node of cluster ${cluster}; run restore --test on spare machines`);
+  const cib = isTest ? { ...saved, configuration: testConfiguration(saved.configuration) } : saved;
   if (!quorate)
     throw new SystoleError('noQuorum', 'restoring the configuration requires quorum; start the other nodes first');
   const { isForced, isDryRun } = context.options;
-  if (cluster !== backup.cluster && !isForced)
+  if (cluster !== backup.cluster && !isTest && !isForced)
     throw new SystoleError(
       'refused',
       `${file} is a backup of cluster ${backup.cluster}, and this is ${cluster}; use --force to restore it anyway`,
@@ -191,6 +211,7 @@ async function restoreConfiguration(context: Context, backup: Backup, cib: Cib, 
   }
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');
   if (committed === undefined) return;
+  if (isTest) context.remark('this test cluster has no fence devices, alerts or tickets, and starts no resources');
   const isRebuilt = after.live.configuration.resources.length === 0;
   const steps =
     isRebuilt && allPrimitives(cib.configuration.resources).some(({ agent }) => agent?.class === 'stonith')

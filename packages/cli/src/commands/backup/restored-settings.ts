@@ -88,19 +88,32 @@ export function restoredSettings(backup: Backup, target: RestoreTarget): string 
     throw new UsageError(
       `expected at most one --peers per unicast link (${unicast.length}), found ${target.peers.length}`,
     );
-  const { nodes = [] } = document.toJS() as { readonly nodes?: readonly string[] };
+  const { nodes = [], former_peers: formerPeers = {} } = document.toJS() as {
+    readonly former_peers?: Record<number, readonly string[]>;
+    readonly nodes?: readonly string[];
+  };
   for (const peers of target.peers) checkPeers(peers, nodes, target);
   for (const [index, link] of list.entries()) {
     // Keep the addresses in the order of the nodes, which `cluster remove` relies on.
-    const { address, peers } = link.toJSON() as { readonly address?: string; readonly peers?: readonly string[] };
+    const {
+      id = index,
+      address,
+      peers,
+    } = link.toJSON() as { readonly id?: number; readonly address?: string; readonly peers?: readonly string[] };
     const at = Math.max(0, nodes.indexOf(backup.node));
     if (address !== undefined && peers !== undefined) {
       const [first, ...others] = peers.toSpliced(at, 0, address);
       link.set('address', first);
       link.set('peers', others);
     }
-    adaptLink(link, index, target, target.peers[unicast.indexOf(link)]);
+    const replaced = target.peers[unicast.indexOf(link)];
+    adaptLink(link, index, target, replaced);
+    if (replaced === undefined) continue;
+    const known = new Set([formerPeers[id], address, peers].flatMap((one) => one ?? []));
+    formerPeers[id] = [...known].filter((one) => !replaced.includes(one));
   }
+  if (Object.values(formerPeers).flat().length > 0) document.set('former_peers', formerPeers);
+  else document.delete('former_peers');
   visit(document, {
     Scalar: (_, scalar) => {
       if (typeof scalar.value === 'string' && scalar.value.startsWith(`${backup.directory}/`))

@@ -38,8 +38,8 @@ export class LinkMonitor {
     this.#hasNetworkChanged = hasNetworkChanged;
     this.#events = {
       ...events,
-      failed: (link, code) => {
-        events.failed(link, code);
+      failed: (link, code, host) => {
+        events.failed(link, code, host);
         this.check();
       },
     };

@@ -75,6 +75,9 @@ function prepareLink(settings: LinkSettings): { readonly sockets: LinkSockets; r
       family: isIPv6(multicast ?? (address === '' ? addressOf(peer, port).host : address)) ? 6 : 4,
       ...(host === '' ? {} : { host }),
       ...(isLoopback ? {} : { port }),
+      ...(settings.formerPeers === undefined
+        ? {}
+        : { formerPeers: settings.formerPeers.map((one) => addressOf(one, port)) }),
       ...(multicast === undefined ? {} : { group: multicast }),
     },
   };

@@ -471,7 +471,8 @@ async function start(data: MessagingThreadData): Promise<void> {
       ? new LinkMonitor(
           {
             received: (datagrams) => loop.read(datagrams),
-            failed: (link, code) => give({ type: 'sendFailed', link, code }),
+            failed: (link, code, host) =>
+              give({ type: 'sendFailed', link, code, ...(host === undefined ? {} : { host }) }),
             changed: (link, up, mtu) => give({ type: 'linkChanged', link, up, mtu }),
             problem: problemWith,
           },

@@ -56,7 +56,7 @@ export interface UdpEvents {
   /** Called with the datagrams from one socket read. */
   readonly received: (datagrams: readonly Datagram[]) => void;
   /** A send or a socket failed: `ENETUNREACH`, `EPERM`, `EADDRNOTAVAIL`, … */
-  readonly failed: (link: number, code: string) => void;
+  readonly failed: (link: number, code: string, host?: string) => void;
 }
 
 /** Destinations are always IP addresses, so skip Node's lookup and the turn of the event loop that it takes. */
@@ -151,7 +151,12 @@ export class Link {
     // Hand the rest to Node, which waits for buffer space and reports errors.
     for (const bytes of datagrams.slice(sent)) {
       socket.send(bytes, port, host, (error) => {
-        if (error !== null) this.#events.failed(link, (error as NodeJS.ErrnoException).code ?? 'UNKNOWN');
+        if (error !== null)
+          this.#events.failed(
+            link,
+            (error as NodeJS.ErrnoException).code ?? 'UNKNOWN',
+            to === 'multicast' ? undefined : to.host,
+          );
       });
     }
     return false;
