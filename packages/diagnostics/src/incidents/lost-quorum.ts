@@ -6,15 +6,14 @@ import { isDown, namesOf } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.offline', 'node.grace', 'resource.nowhere']);
+const localCauses: ReadonlySet<string> = new Set(['link.sendFails', 'corosync.stopped', 'node.superseded']);
 
 export function lostQuorum(situation: Situation): readonly Incident[] {
   const [lost] = situation.claimFindings(({ code }) => code === 'quorum.lost');
   if (lost === undefined) return [];
   const { node, nodes, quorum } = situation.report;
   const absent = situation.claimFindings(({ code }) => absences.has(code));
-  const causes = situation.claimFindings(
-    ({ code }) => code.startsWith('peer.') || code === 'link.sendFails' || code === 'corosync.stopped',
-  );
+  const causes = situation.claimFindings(({ code }) => code.startsWith('peer.') || localCauses.has(code));
   situation.claimStopped(() => true);
   const down = namesOf(situation.services.all.filter(isDown));
   const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
