@@ -183,6 +183,7 @@ export class CarelessOperator {
 
   *#repairAll(): Procedure {
     const { events } = this.#parts;
+    yield* sleep(events, 0); // the laws must see the end of the faults before the first repair
     for (let calm = 0; calm < 3; yield* sleep(events, POLL_MS)) {
       this.#reinstallObsolete();
       const terminal = this.#roster.terminal();
