@@ -93,6 +93,8 @@ export type QuorumState = {
   readonly reason: string;
   /** The quorum decision behind this state. Absent while no view is active. */
   readonly decision?: Decision;
+  /** For `lost`: a restored cluster has replaced this one, so the node must stop its resources whatever the policy. */
+  readonly isSuperseded?: true;
 };
 
 export type EngineInput =
@@ -116,7 +118,7 @@ export type EngineInput =
   | { readonly type: 'leave'; readonly reason: string }
   | { readonly type: 'reconfigure'; readonly configuration: Configuration }
   | { readonly type: 'linkChanged'; readonly link: number; readonly up: boolean; readonly mtu: number }
-  | { readonly type: 'sendFailed'; readonly link: number; readonly code: string }
+  | { readonly type: 'sendFailed'; readonly link: number; readonly code: string; readonly host?: string }
   /** The transport knows that these hosts are unreachable, so there is no need to wait for the heartbeat timeout. */
   | { readonly type: 'gone'; readonly link: number; readonly hosts: readonly string[] }
   /** The wall clock jumped ahead of the monotonic clock: the machine was suspended, or its clock was set. */
@@ -158,6 +160,8 @@ export type EngineInput =
   | { readonly type: 'remembers'; readonly view?: number }
   /** The application has received the state of a quorate view. It may not be on disk yet. */
   | { readonly type: 'caughtUp' }
+  /** Whether the cluster configuration has resources. A restored cluster without any does not replace the old one. */
+  | { readonly type: 'resources'; readonly present: boolean }
   /** The operator readmits a flap-damped node immediately, or lets another machine take over its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
   /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */
@@ -309,7 +313,7 @@ export interface PeerLinkStatus {
 
 /** A machine whose datagrams keep being rejected. */
 export interface RejectedSender {
-  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName' | 'olderGeneration';
+  readonly reason: 'otherCluster' | 'wrongKey' | 'unknownNode' | 'ownName' | 'olderGeneration' | 'laterGeneration';
   /** The node id that the datagrams claim. */
   readonly node: NodeId;
   readonly host: string;
@@ -355,7 +359,7 @@ export interface EngineStatus {
   readonly quorum: QuorumState;
   /** Another machine is using this node's name, so this node is waiting. */
   readonly isNameTaken?: boolean;
-  /** The cluster was restored from a backup without this machine, which stays idle. `isNameTaken` is set too. */
+  /** The cluster was restored from a backup without this machine, which stays idle. */
   readonly isSuperseded?: boolean;
   /** No name conflict is confirmed: this node is only checking for one, because its address has changed. */
   readonly isNameUntold?: boolean;
