@@ -60,22 +60,7 @@ function check(
   configuration: Configuration,
   id: string,
   context: RuleContext,
-): { readonly code: number; readonly verdict?: string; readonly problem?: string } {
-  const rule = references(configuration).rule(id);
-  if (rule === undefined) return { code: exitCodes.noSuch, problem: 'Rule not found' };
-  const [date, ...others] = dateExpressions(rule);
-  const unsupported = (problem: string): ReturnType<typeof check> => ({ code: exitCodes.unsupported, problem });
-  if (date === undefined) return unsupported('Rule does not have a date expression');
-  if (others.length > 0) return unsupported('Rule has more than one date expression');
-  // Without a year, a date specification recurs forever: it neither expires nor waits for its first day.
-  if (date.operation === 'date_spec' && date.dateSpec?.['years'] === undefined) {
-    return unsupported('Rule must either not use date_spec, or use date_spec with years= but not moon=');
-  }
-  const verdict = verdictOf(date, context);
-  return verdict === undefined
-    ? { code: indeterminate, problem: 'its date expression is incomplete or invalid' }
-    : { code: verdict[0], verdict: verdict[1] };
-}
+): { readonly code: number; readonly verdict?: string; readonly problem?: string } { throw new Error('REWRITE'); }
 
 const dateExpressions = ({ expressions }: Rule): readonly DateExpression[] =>
   expressions.flatMap((expression) => {

@@ -41,16 +41,6 @@ export const lastFailureId = (resource: string): string => `${resource}_last_fai
 const isMigration = (operation: string): boolean => operation === 'migrate_to' || operation === 'migrate_from';
 const isReload = (operation: string): boolean => operation === 'reload' || operation === 'reload-agent';
 
-/**
- * A successful reload is recorded as a start with the new parameters. For a promoted instance it is recorded as a
- * promote, or a second instance would be promoted. A failed reload is recorded as a failed monitor.
- */
-function recordedOperation({ request, result, isPromoted }: Run): string {
-  if (!isReload(request.operation)) return request.operation;
-  if (result.status !== executionStatus.done) return 'monitor';
-  return isPromoted === true ? 'promote' : 'start';
-}
-
 /** Whether the result is the expected one. A degraded service still works, so 190 is equivalent to 0, and 191 to 8. */
 export function hasSucceeded(result: AgentResult, expected: number): boolean {
   if (result.status === executionStatus.pending) return true;
@@ -85,23 +75,7 @@ export interface Run {
   readonly failureContext?: FailureContext;
 }
 
-/** Returns the run's primary record, followed by any copy that is stored under another id. */
-export function recordsOf(run: Run): readonly [OperationRecord, ...OperationRecord[]] {
-  const { request, result } = run;
-  const operation = recordedOperation(run);
-  const key = operationKey(request.resource, operation, request.intervalMs);
-  const failed = !hasSucceeded(result, request.expectedExitCode);
-  const record = body(run, operation, key, failed);
-  if (request.operation === 'notify') return [{ ...record, id: notifyId(request) }];
-  if (isMigration(request.operation)) return [{ ...record, id: key }];
-  if (failed && request.intervalMs > 0) return [{ ...record, id: lastFailureId(request.resource) }];
-  if (failed)
-    return [
-      { ...record, id: lastId(request.resource) },
-      { ...record, id: lastFailureId(request.resource) },
-    ];
-  return [{ ...record, id: request.intervalMs > 0 ? key : lastId(request.resource) }];
-}
+export function recordsOf(run: Run): readonly [OperationRecord, ...OperationRecord[]] { throw new Error('REWRITE'); }
 
 /** The record of an operation that has been accepted and has no result yet. */
 export function pendingRecord(request: Execute, node: string): OperationRecord {

@@ -64,91 +64,9 @@ function evaluateExpression(expression: Expression, context: RuleContext): boole
   }
 }
 
-function evaluateAttribute(expression: AttributeExpression, context: RuleContext): boolean {
-  const actual = context.nodeAttributes?.get(withSubmatches(expression.attribute, context.submatches));
-  if (expression.operation === 'defined') return expression.value === undefined && actual !== undefined;
-  if (expression.operation === 'not_defined') return expression.value === undefined && actual === undefined;
-  if (expression.value === undefined) return false;
-  const reference = referenceValue(expression.value, expression.valueSource, context);
-  const isOrder = expression.operation !== 'eq' && expression.operation !== 'ne';
-  if (isOrder && (actual === undefined || reference === undefined)) return false;
-  const type = expression.valueType ?? (isOrder ? numberType(actual, reference) : 'string');
-  const order = compareValues(actual, reference, type);
-  switch (expression.operation) {
-    case 'eq':
-      return order === 0;
-    case 'ne':
-      return order !== 0;
-    case 'lt':
-      return order < 0;
-    case 'lte':
-      return order <= 0;
-    case 'gt':
-      return order > 0;
-    case 'gte':
-      return order >= 0;
-  }
-}
+function evaluateAttribute(expression: AttributeExpression, context: RuleContext): boolean { throw new Error('REWRITE'); }
 
-const numberType = (...values: readonly (string | undefined)[]): ValueType =>
-  values.some((value) => value?.includes('.')) ? 'number' : 'integer';
-
-const withSubmatches = (name: string, submatches: RuleContext['submatches']): string =>
-  submatches === undefined ? name : name.replace(/%(\d)/g, (_, digit: string) => submatches[Number(digit)] ?? '');
-
-function referenceValue(
-  value: string,
-  source: AttributeExpression['valueSource'],
-  context: RuleContext,
-): string | undefined {
-  if (source === 'param') return context.parameters?.get(value);
-  return source === 'meta' ? context.meta?.get(value) : value;
-}
-
-function evaluateDate(expression: DateExpression, context: RuleContext): boolean {
-  const zone = context.timeZone ?? 'UTC';
-  const point = (text: string | undefined): number | undefined =>
-    text === undefined ? undefined : parseDateTime(text, zone);
-  const start = point(expression.start);
-  if (expression.start !== undefined && start === undefined) return false;
-  const writtenEnd = point(expression.end);
-  if (expression.end !== undefined && writtenEnd === undefined) return false;
-
-  switch (expression.operation) {
-    case 'date_spec': {
-      if (expression.dateSpec === undefined) return false;
-      const { holds, changeAt } = evaluateSpecification(expression.dateSpec, context.now, zone);
-      if (changeAt < Infinity) context.noteChange?.(changeAt);
-      return holds;
-    }
-    case 'gt':
-      return start !== undefined && isAfter(start, context);
-    case 'lt':
-      if (writtenEnd === undefined || context.now >= writtenEnd) return false;
-      context.noteChange?.(writtenEnd);
-      return true;
-    case 'in_range': {
-      if (start === undefined && writtenEnd === undefined) return false;
-      const hasDuration = writtenEnd === undefined && expression.duration !== undefined;
-      const lasting = hasDuration && start !== undefined ? addDuration(start, expression.duration, zone) : undefined;
-      const end = hasDuration ? lasting : writtenEnd;
-      if (hasDuration && end === undefined) return false;
-      if (start !== undefined && context.now < start) {
-        context.noteChange?.(start);
-        return false;
-      }
-      if (end !== undefined && context.now > end) return false;
-      if (end !== undefined) context.noteChange?.(end + 1);
-      return true;
-    }
-  }
-}
-
-function isAfter(start: number, context: RuleContext): boolean {
-  if (context.now > start) return true;
-  context.noteChange?.(start + 1);
-  return false;
-}
+function evaluateDate(expression: DateExpression, context: RuleContext): boolean { throw new Error('REWRITE'); }
 
 function evaluateResource(expression: ResourceExpression, agent: Partial<AgentName>): boolean {
   const fits = (wanted: string | undefined, actual: string | undefined): boolean =>

@@ -7,29 +7,12 @@ export interface MergeOptions {
   readonly firstId?: string;
 }
 
-/**
- * Adds the values of the sets whose rules are true to `into`, highest score first. Among sets with equal scores the
- * later one wins, as in Pacemaker 3, so that a primitive's sets override its template's. An existing value is kept,
- * except that the legacy value `#default` removes it.
- */
 export function mergeSets(
   sets: readonly AttributeSet[],
   context: RuleContext,
   into: Map<string, string>,
   options: MergeOptions = {},
-): void {
-  if (sets.length === 0) return;
-  for (const set of inOrder(sets, context, options.firstId)) {
-    if (set.rule !== undefined && !evaluateRule(set.rule, context)) continue;
-    for (const written of set.pairs) {
-      const pair = written.idRef === undefined ? written : context.references.pair(written.idRef);
-      const name = written.name ?? pair?.name;
-      if (name === undefined || pair?.value === undefined) continue;
-      if (pair.value.startsWith('#') && pair.value.toLowerCase() === '#default') into.delete(name);
-      else if (!into.has(name)) into.set(name, pair.value);
-    }
-  }
-}
+): void { throw new Error('REWRITE'); }
 
 function inOrder(sets: readonly AttributeSet[], context: RuleContext, firstId?: string): readonly AttributeSet[] {
   const resolved = sets.some((set) => set.idRef !== undefined)

@@ -76,38 +76,7 @@ function isEditable(old: Element, now: Element): boolean {
   return (!isAmbiguous(old) && !isAmbiguous(now)) || content(old) === content(now);
 }
 
-/** Applies the changes of a `<diff>` to a document in place. Returns the reason if one of them does not apply. */
-export function applyPatch(root: Element, patch: Element): string | undefined {
-  const insertions: { readonly parent: Element; readonly element: Element; readonly position: number }[] = [];
-  for (const change of patch.children.filter(({ name }) => name === 'change')) {
-    const { operation = '', path = '', position } = change.attributes;
-    // Comments are kept only as part of the element that is created with them.
-    if (path.endsWith('/comment')) continue;
-    const [target, parent] = resolve(root, path);
-    if (target === undefined) {
-      if (operation === 'delete') continue;
-      return `${path} does not exist`;
-    }
-    const at = position === undefined ? Infinity : Number(position);
-    if (operation === 'create') {
-      insertions.push(...change.children.map((element) => ({ parent: target, element, position: at })));
-    } else if (operation === 'modify') {
-      const [result] = change.children.find(({ name }) => name === 'change-result')?.children ?? [];
-      if (result === undefined) return `the change of ${path} has no <change-result>`;
-      target.attributes = result.attributes;
-    } else if ((operation === 'delete' || operation === 'move') && parent !== undefined) {
-      parent.children = parent.children.filter((child) => child !== target);
-      if (operation === 'delete') continue;
-      // Later changes may address the element or its content, so it waits at the end until its position is final.
-      parent.children.push(target);
-      insertions.push({ parent, element: target, position: at });
-    } else return `cannot ${operation} ${path}`;
-  }
-  for (const { parent, element, position } of insertions.toSorted((a, b) => a.position - b.position || 0)) {
-    parent.children = parent.children.filter((child) => child !== element).toSpliced(position, 0, element);
-  }
-  return undefined;
-}
+export function applyPatch(root: Element, patch: Element): string | undefined { throw new Error('REWRITE'); }
 
 /** The element at a path, and its parent. */
 function resolve(root: Element, path: string): readonly [element?: Element | undefined, parent?: Element | undefined] {

@@ -208,21 +208,7 @@ function upgradeRole(reading: Reading, role: Element): Element {
   return role;
 }
 
-function upgradePermission(reading: Reading, element: Element): Element {
-  const { id, ref, tag, xpath, attribute } = element.attributes;
-  const attributes: Record<string, string> = { ...(id === undefined ? {} : { id }), kind: element.name };
-  if (ref !== undefined) {
-    attributes['reference'] = ref;
-    if (attribute !== undefined) reading.note('ignored', element, '"attribute" has no effect together with "ref"');
-  } else if (tag !== undefined) {
-    attributes['object-type'] = tag;
-    if (attribute !== undefined) attributes['attribute'] = attribute;
-  } else if (xpath !== undefined) {
-    attributes['xpath'] = attribute === undefined ? xpath : `${xpath}[@${attribute}]`;
-  }
-  reading.note('upgraded', element, 'became <acl_permission>');
-  return { ...makeElement('acl_permission', attributes), line: element.line };
-}
+function upgradePermission(reading: Reading, element: Element): Element { throw new Error('REWRITE'); }
 
 // --- resources and constraints (up to 2.10) --------------------------------------------------------------------
 

@@ -103,21 +103,7 @@ export interface ResourceCounts {
   readonly blocked: number;
 }
 
-/** Counts primitive instances, including the parts of bundles. A deleted resource counts while it is still active. */
-export function countResources({ roots }: ClusterState): ResourceCounts {
-  const counts = { all: 0, disabled: 0, blocked: 0 };
-  const count = (instance: Instance): void => {
-    if (instance.children.length > 0) {
-      for (const child of instance.children) count(child);
-    } else if (!instance.isRemoved || isActiveRole(instance.role)) {
-      counts.all += 1;
-      if (isDisabled(instance)) counts.disabled += 1;
-      if (instance.isBlocked) counts.blocked += 1;
-    }
-  };
-  for (const root of roots) count(root);
-  return counts;
-}
+export function countResources({ roots }: ClusterState): ResourceCounts { throw new Error('REWRITE'); }
 
 /** The nodes and resources that `--node` and `--resource` select. */
 export interface Scope {
@@ -203,17 +189,7 @@ export const shownAttributes = (
     }))
     .filter(({ attributes }) => attributes.length > 0);
 
-function expectedOf(state: ClusterState, node: Node, attribute: string): number | undefined {
-  for (const instance of node.running) {
-    if (!/^pingd?$/.test(instance.agent.type)) continue;
-    const parameters = parametersOn(state, instance, node);
-    if ((parameters.get('name') ?? 'pingd') !== attribute) continue;
-    const hosts = (parameters.get('host_list') ?? '').split(/\s+/).filter((host) => host !== '');
-    const multiplier = Number(parameters.get('multiplier') ?? 1);
-    return hosts.length * (Number.isInteger(multiplier) ? multiplier : 1);
-  }
-  return undefined;
-}
+function expectedOf(state: ClusterState, node: Node, attribute: string): number | undefined { throw new Error('REWRITE'); }
 
 interface ShownTicket {
   readonly id: string;

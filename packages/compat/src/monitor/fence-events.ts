@@ -28,31 +28,7 @@ export function latestEvents(rows: readonly FencingRow[]): readonly FencingRow[]
 
 const actionNames: Readonly<Record<string, string>> = { on: 'unfencing', off: 'turning off' };
 
-export function eventText(row: FencingRow, { timeZone, isDetailed, isFullHistory }: EventStyle): string {
-  const status = eventStatus(row);
-  const state = status === 'success' ? 'successful' : status;
-  const subject = `${actionNames[row.action] ?? row.action} of ${row.target}`;
-  const outcome = status === 'failed' ? `${state} (${row.outcome ?? row.reason})` : state;
-  const completed = completedAt(row, timeZone);
-  const delegate = status === 'pending' ? undefined : row.originator;
-  if (isDetailed) {
-    const fields = [
-      ...(delegate === undefined ? [] : [`delegate=${delegate}`]),
-      `client=${row.client}`,
-      `origin=${row.originator}`,
-      ...(completed === undefined ? [] : [`${isFullHistory ? 'completed' : `last-${state}`}='${completed}'`]),
-    ];
-    return `${subject} ${outcome}: ${fields.join(', ')}`;
-  }
-  return [
-    subject,
-    ...(delegate === undefined ? [] : [`by ${delegate}`]),
-    `for ${row.client}@${row.originator}`,
-    ...(isFullHistory || status === 'pending' ? [] : ['last']),
-    outcome,
-    ...(completed === undefined ? [] : [`at ${completed}`]),
-  ].join(' ');
-}
+export function eventText(row: FencingRow, { timeZone, isDetailed, isFullHistory }: EventStyle): string { throw new Error('REWRITE'); }
 
 export function eventElement(row: FencingRow, timeZone: string): XmlOutput {
   const status = eventStatus(row);

@@ -52,43 +52,13 @@ const primitive = (facts: MonitorFacts, instance: PrimitiveInstance, isDetailed:
     ? []
     : [item(resourceLine(facts, instance, printedId(instance), currentNode(instance) ?? instance.pending?.node))];
 
-/**
- * Formats `web (ocf:heartbeat:nginx): FAILED n1 (blocked)`. The node is omitted if the line is listed under its node.
- */
 export function resourceLine(
   { state }: MonitorFacts,
   instance: PrimitiveInstance,
   name: string,
   current: Node | undefined,
   isUnderNode = false,
-): string {
-  const isMultiple = instance.activeNodes.length > 1;
-  const node = isUnderNode || isMultiple ? undefined : (current ?? instance.lock?.node);
-  const role = presentRole(instance);
-  const probe = role === 'Stopped' ? failedProbe(state, instance, node) : undefined;
-  const flags = flagsOf(instance, node);
-  return [
-    `${name}\t(${agentOf(instance)}):\t`,
-    ...(instance.isRemoved ? ['ORPHANED'] : []),
-    ...(instance.isFailed ? ['FAILED', ...(role === 'Promoted' ? [role] : [])] : [roleOf(instance)]),
-    ...(node === undefined ? [] : [node.name]),
-    ...(probe === undefined ? [] : [`(${exitLabel(probe.exitCode)}) `]),
-    ...(flags.length === 0 ? [] : [`(${flags.join(', ')})`]),
-    ...(isMultiple && !isUnderNode ? [`[ ${instance.activeNodes.map((one) => one.name).join(' ')} ]`] : []),
-  ].join(' ');
-}
-
-function flagsOf(instance: PrimitiveInstance, node: Node | undefined): readonly string[] {
-  const isStopped = instance.meta.get('target-role')?.toLowerCase() === 'stopped';
-  return [
-    ...(node !== undefined && !node.isOnline && node.isUnclean ? ['UNCLEAN'] : []),
-    ...(node !== undefined && node === instance.lock?.node ? ['LOCKED'] : []),
-    ...(instance.pending?.operation === 'monitor' ? ['Monitoring'] : []),
-    ...(isStopped ? ['disabled'] : isDisabled(instance) ? [`target-role:${targetRole(instance)}`] : []),
-    ...(instance.isBlocked ? ['blocked'] : instance.isManaged ? [] : ['unmanaged']),
-    ...(instance.hasIgnoredFailure ? ['failure ignored'] : []),
-  ];
-}
+): string { throw new Error('REWRITE'); }
 
 const inBrackets = (words: readonly string[]): string => (words.length === 0 ? '' : ` (${words.join(', ')})`);
 
@@ -115,83 +85,7 @@ function group(facts: MonitorFacts, instance: GroupInstance, options: ListOption
 const primitivesOf = (instance: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
   instance.kind === 'group' ? instance.children : [instance];
 
-/** The node of a healthy instance: one that is managed and fully active on a single node that is not unclean. */
-function healthyHost(instance: PrimitiveInstance | GroupInstance): Node | undefined {
-  const members = primitivesOf(instance);
-  const parts: readonly Instance[] = [instance, ...members];
-  if (instance.kind === 'primitive' && instance.pending !== undefined) return undefined;
-  if (!isActive(instance, true) || parts.some((one) => one.isRemoved || !one.isManaged || one.isFailed))
-    return undefined;
-  const [host, ...more] = new Set(members.flatMap(({ activeNodes }) => activeNodes));
-  return more.length > 0 || (host?.isOnline === false && host.isUnclean) ? undefined : host;
-}
-
-function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] {
-  const { scope, hasInactive, isDetailed } = options;
-  const single: Item[] = [];
-  const promoted: string[] = [];
-  const started: string[] = [];
-  for (const child of instance.children) {
-    if (!scope.isResource(child)) continue;
-    const host = healthyHost(child);
-    const isRunning = isActive(child, false);
-    if (instance.isUnique || isDetailed) {
-      const isElsewhere = child.activeNodes.length > 0 && !child.activeNodes.some(scope.isNode);
-      if (!isElsewhere && (isRunning || !child.isRemoved || isDetailed))
-        single.push(...resourceItems(facts, child, options));
-    } else if (host !== undefined) {
-      if (!scope.isNode(host)) continue;
-      const isPromoted = primitivesOf(child).some((one) => rank(one.role) === rank('Promoted'));
-      (isPromoted ? promoted : started).push(host.name);
-    } else if (isRunning || (child.kind === 'primitive' && child.pending !== undefined)) {
-      single.push(...resourceItems(facts, child, options));
-    }
-  }
-  const named = (label: string, names: readonly string[]): readonly Item[] =>
-    names.length === 0 ? [] : [item(`${label}: [ ${sorted(facts, names).join(' ')} ]`)];
-  const isDemotionForced = isDisabled(instance) && targetRole(instance)?.toLowerCase() !== 'stopped';
-  const items = [
-    ...single,
-    ...named('Promoted', promoted),
-    ...named(instance.isPromotable ? `Unpromoted${isDemotionForced ? ' (target-role)' : ''}` : 'Started', started),
-    ...(hasInactive && !instance.isUnique && !isDetailed && instance.max > promoted.length + started.length
-      ? stoppedItems(facts, instance, scope, named)
-      : []),
-  ];
-  if (items.length === 0) return [];
-  const marks = [
-    ...(instance.isPromotable ? ['promotable'] : []),
-    ...(instance.isUnique ? ['unique'] : []),
-    ...(instance.isManaged ? [] : ['unmanaged']),
-    ...(isDisabled(instance) ? ['disabled'] : []),
-  ];
-  const member = instance.children[0]?.configId ?? '';
-  return [heading(`Clone Set: ${instance.id} [${member}]${inBrackets(marks)}`, items)];
-}
-
-const sorted = ({ state }: MonitorFacts, names: readonly string[]): readonly string[] =>
-  names.toSorted((a, b) => (state.nodeByName.get(a)?.index ?? 0) - (state.nodeByName.get(b)?.index ?? 0));
-
-/** The allowed nodes that have no instance, grouped by the reason. */
-function stoppedItems(
-  facts: MonitorFacts,
-  instance: CloneInstance,
-  { isNode }: Scope,
-  named: (label: string, names: readonly string[]) => readonly Item[],
-): readonly Item[] {
-  const running = new Set(instance.activeNodes);
-  const possible = instance.allowed.size > 0 ? [...instance.allowed.keys()] : [...instance.probedNodes];
-  const reasons = new Map<string, string[]>();
-  for (const node of possible) {
-    if (running.has(node) || !isNode(node)) continue;
-    const probe = failedProbe(facts.state, instance, node);
-    const isOff = targetRole(instance)?.toLowerCase() === 'stopped';
-    const reason =
-      probe === undefined ? (isOff ? 'Stopped (disabled)' : 'Stopped') : `Stopped (${exitLabel(probe.exitCode)})`;
-    reasons.set(reason, [...(reasons.get(reason) ?? []), node.name]);
-  }
-  return [...reasons.keys()].toSorted().flatMap((reason) => named(reason, reasons.get(reason) ?? []));
-}
+function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] { throw new Error('REWRITE'); }
 
 /** A replica is listed with its guest node's name, its primitive's role and its container's node. */
 function bundle(facts: MonitorFacts, instance: BundleInstance, { scope, isDetailed }: ListOptions): readonly Item[] {

@@ -175,40 +175,9 @@ function nodeItem(
   return heading(text, [heading('Resources', items)]);
 }
 
-/** The most urgent state of the node. */
-function nodeStatus(node: Node): string {
-  const { isOnline, isPending, isUnclean, isStandby, isStandbyByFailure, isMaintenance } = node;
-  if (isUnclean) return `UNCLEAN (${isOnline ? 'online' : isPending ? 'pending' : 'offline'})`;
-  if (isPending) return 'pending';
-  if (isStandbyByFailure && isOnline) return 'standby (on-fail)';
-  if (isStandby && isOnline) return node.running.length > 0 ? 'standby (with active resources)' : 'standby';
-  if (isStandby) return 'OFFLINE (standby)';
-  if (isMaintenance) return isOnline ? 'maintenance' : 'OFFLINE (maintenance)';
-  return isOnline ? 'online' : 'OFFLINE';
-}
+function nodeStatus(node: Node): string { throw new Error('REWRITE'); }
 
-function resourceSection(facts: MonitorFacts, request: TextRequest): readonly string[] {
-  const { isByNode, hasInactive, isBrief, scope } = request;
-  if (isByNode && !hasInactive) return [];
-  const isListed = (root: Instance): boolean => {
-    const isWhole = isActive(root, true);
-    if (root.isRemoved && !isWhole) return false;
-    if (isByNode) return !isWhole;
-    if (isBrief && root.kind === 'primitive') return false;
-    const isAnywhere = isActive(root, false);
-    return (isAnywhere || hasInactive) && (!isAnywhere || runsOn(root, scope));
-  };
-  const items = [
-    ...(isBrief && !isByNode ? briefItems(facts.state.roots, request) : []),
-    ...facts.state.roots.filter(isListed).flatMap((root) => resourceItems(facts, root, request)),
-  ];
-  const [title, none] = isByNode
-    ? ['Inactive Resources', 'No inactive resources']
-    : hasInactive
-      ? ['Full List of Resources', 'No resources']
-      : ['Active Resources', 'No active resources'];
-  return section(title, items.length === 0 ? [item(none)] : items);
-}
+function resourceSection(facts: MonitorFacts, request: TextRequest): readonly string[] { throw new Error('REWRITE'); }
 
 const attributeItems = (facts: MonitorFacts, { scope, isDetailed }: TextRequest): readonly Item[] =>
   shownAttributes(facts.state, scope).map(({ node, attributes }) =>
@@ -283,24 +252,6 @@ function operationText(record: OperationRecord, hasTiming: boolean, timeZone: st
   return `${start}: ${fields.join(' ')} (${exitLabel(exitCode)})`;
 }
 
-/** Formats `60s`, `1m35.134s` or `20ms`. A unit is used only if the duration exceeds one of it. */
-function shortDuration(milliseconds: number): string {
-  const parts: string[] = [];
-  let left = milliseconds;
-  for (const [unit, size] of [
-    ['d', 86_400_000],
-    ['h', 3_600_000],
-    ['m', 60_000],
-  ] as const) {
-    if (left <= size) continue;
-    parts.push(`${Math.floor(left / size)}${unit}`);
-    left %= size;
-  }
-  if (left > 1000) parts.push(left % 1000 === 0 ? `${left / 1000}s` : `${(left / 1000).toFixed(3)}s`);
-  else if (left > 0 || parts.length === 0) parts.push(`${left}ms`);
-  return parts.join('');
-}
-
 function failureDetails(node: Node, record: OperationRecord, timeZone: string): string {
   const { exitCode, exitReason = '', lastChange, queueMs, execMs } = record;
   return [
@@ -314,22 +265,7 @@ function failureDetails(node: Node, record: OperationRecord, timeZone: string): 
 }
 
 const failureItems = ({ state, timeZone }: MonitorFacts, { scope, hasFailureDetails }: TextRequest): readonly Item[] =>
-  failedRecords(state, scope).map(({ instance, node, record }) => {
-    if (hasFailureDetails) return item(failureDetails(node, record, timeZone));
-    const suffix = `_${record.operation}_${record.intervalMs}`;
-    const key = record.key ?? record.id;
-    const resource = key.endsWith(suffix) ? key.slice(0, -suffix.length) : printedId(instance);
-    const interval = record.intervalMs === 0 ? '' : `${shortDuration(record.intervalMs)}-interval `;
-    const reason = record.exitReason ?? '';
-    const outcome =
-      record.status === 0
-        ? `returned '${exitLabel(record.exitCode)}'${reason === '' ? '' : ` (${reason})`}`
-        : `could not be executed (${statusLabel(record.status)}${reason === '' ? '' : `: ${reason}`})`;
-    const at = record.lastChange === undefined ? '' : ` at ${calendarDate(record.lastChange, timeZone)}`;
-    const after = (record.execMs ?? 0) === 0 ? '' : ` after ${shortDuration(record.execMs ?? 0)}`;
-    const operation = isProbe(record) ? 'probe' : record.operation;
-    return item(`${resource} ${interval}${operation} on ${node.name} ${outcome}${at}${after}`);
-  });
+  { throw new Error('REWRITE'); }
 
 /** The fencing events with one of these outcomes. */
 function fencingItems(

@@ -34,61 +34,11 @@ export function placementOf(
 const promotedNodes = (resource: Instance): readonly Node[] =>
   resource.isPromotable && resource.kind === 'clone' ? resource.children.filter(isPromoted).flatMap(activeNodesOf) : [];
 
-function notice({ args, context }: ResourceCall, { until }: Placement, ...lines: readonly string[]): CommandOutput {
-  const expiry =
-    until === undefined
-      ? []
-      : [`Migration will take effect until: ${dateWithOffset(Math.floor(until / 1000), context.timeZone)}`];
-  return args.has('quiet') ? success() : success(...expiry, ...lines);
-}
+function notice({ args, context }: ResourceCall, { until }: Placement, ...lines: readonly string[]): CommandOutput { throw new Error('REWRITE'); }
 
-const banWarning = (id: string, { name }: Node, { role }: Placement): string =>
-  `WARNING: Creating rsc_location constraint '${banId(id, name)}' with a score of -INFINITY for resource ${id} on ${name}.\n` +
-  `\t${id} cannot ${role === 'Promoted' ? 'be promoted' : 'run'} on ${name}, even if no other node is left, until the constraint is removed with --clear.`;
+export function ban(call: CallAbout): Output { throw new Error('REWRITE'); }
 
-/** Without `--node`, bans the resource from the one node on which it is active or promoted. */
-export function ban(call: CallAbout): Output {
-  const { context, resource } = call;
-  const id = resource.configId;
-  const active = activeNodesOf(resource);
-  const candidates = active.length === 1 ? active : promotedNodes(resource);
-  const node = call.node ?? (candidates.length === 1 ? candidates[0] : undefined);
-  if (node === undefined)
-    return failure(exitCodes.usage, `${id} is active on ${active.length} nodes; specify the node with --node`);
-  const placement = placementOf(call);
-  if ('code' in placement) return placement;
-  return changeDraft(context, changeOptions(call, `ban ${id} from ${node.name}`), (draft) => {
-    banResource(draft, id, { ...placement, node: node.name });
-    return notice(call, placement, banWarning(id, node, placement));
-  });
-}
-
-export function move(call: CallAbout): Output {
-  const { args, context, node } = call;
-  if (node === undefined) return ban(call);
-  const top = topOf(call.resource, false);
-  const isPromotedRole = args.has('promoted') && top.isPromotable;
-  const resource = isPromotedRole ? top : call.resource;
-  const id = resource.configId;
-  const promoted = promotedNodes(resource);
-  const sources = isPromotedRole || promoted.length > 0 ? promoted : activeNodesOf(resource);
-  if (sources.length > 1 && (resource.kind !== 'clone' || promoted.length > 0))
-    return failure(exitCodes.multiple, `${id} is active on several nodes; use --ban to move it away from one of them`);
-  const source = sources.length === 1 ? sources[0] : undefined;
-  const isForced = args.has('force');
-  if (source === node && !isForced)
-    return failure(exitCodes.exists, `${id} is already on ${node.name}; use --force to keep it there`);
-  const placement = placementOf(call, isPromotedRole);
-  if ('code' in placement) return placement;
-  const ignored =
-    args.has('promoted') && !isPromotedRole ? [`Ignoring --promoted option: ${id} is not promotable`] : [];
-  return changeDraft(context, changeOptions(call, `move ${id} to ${node.name}`), (draft) => {
-    moveResource(draft, id, { ...placement, node: node.name, at: [] });
-    if (!isForced || source === undefined || source === node) return notice(call, placement, ...ignored);
-    banResource(draft, id, { ...placement, node: source.name });
-    return notice(call, placement, ...ignored, banWarning(id, source, placement));
-  });
-}
+export function move(call: CallAbout): Output { throw new Error('REWRITE'); }
 
 export function clear(call: ResourceCall): Output {
   const { args, context, resource, node } = call;
