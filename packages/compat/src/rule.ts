@@ -1,6 +1,5 @@
 /** `crm_rule --check`: whether a date rule is in effect. `pcs` uses the exit status to hide expired constraints. */
 import {
-  type Configuration,
   type DateExpression,
   evaluateRule,
   parseDateTime,
@@ -45,22 +44,42 @@ function run(call: Call<keyof typeof options>, context: CommandContext): Command
 
   const { configuration } = cib;
   const ruleContext = { now, timeZone, references: references(configuration) };
-  const results = ids.map((id) => ({ id, ...check(configuration, id, ruleContext) }));
+  const results = ids.map((id) => ({ id, ...check(id, ruleContext) }));
   return {
     code: results.findLast(({ code }) => code !== exitCodes.ok)?.code ?? exitCodes.ok,
     out: results.flatMap(({ id, verdict }) => (verdict === undefined ? [] : [`Rule ${id} ${verdict}`])),
     errors: results.flatMap(({ id, problem }) =>
-      problem === undefined ? [] : [`Could not determine whether rule ${id} is in effect: ${problem}`],
+      problem === undefined ? [] : [`cannot check rule ${id}: ${problem}`],
     ),
     xml: results.map(({ id, code }) => element('rule-check', { 'rule-id': id, rc: String(code) })),
   };
 }
 
+/** A specification without years recurs forever, so it has no beginning or end to report. */
+const isBounded = ({ operation, dateSpec }: DateExpression): boolean =>
+  operation !== 'date_spec' || dateSpec?.['years'] !== undefined;
+
+const problems = {
+  unknown: { code: exitCodes.noSuch, problem: 'it does not exist' },
+  unsupported: {
+    code: exitCodes.unsupported,
+    problem: 'it must contain exactly one date expression, and a date_spec must include years',
+  },
+  invalid: { code: indeterminate, problem: 'its date expression is incomplete or invalid' },
+} as const;
+
 function check(
-  configuration: Configuration,
   id: string,
   context: RuleContext,
-): { readonly code: number; readonly verdict?: string; readonly problem?: string } { throw new Error('REWRITE'); }
+): { readonly code: number; readonly verdict?: string; readonly problem?: string } {
+  const rule = context.references.rule(id);
+  if (rule === undefined) return problems.unknown;
+  const dates = dateExpressions(rule);
+  const date = dates.length === 1 ? dates.find(isBounded) : undefined;
+  if (date === undefined) return problems.unsupported;
+  const verdict = verdictOf(date, context);
+  return verdict === undefined ? problems.invalid : { code: verdict[0], verdict: verdict[1] };
+}
 
 const dateExpressions = ({ expressions }: Rule): readonly DateExpression[] =>
   expressions.flatMap((expression) => {

@@ -39,7 +39,7 @@ function run({ args }: Call<keyof typeof options>, context: CommandContext): Com
   ];
   const details = args.has('verbose') ? messages.map(({ level, text: message }) => `${level}: ${message}`) : [];
   if (!messages.some(({ level }) => level === 'error')) return { ...success(), errors: details, ...saved };
-  const verdict = 'Errors found during check: config not valid';
+  const verdict = 'the configuration is invalid';
   const hint = args.has('verbose') ? [] : ['-V may provide more details'];
   return { ...failure(exitCodes.invalidConfiguration, ...details, verdict, ...hint), ...saved };
 }

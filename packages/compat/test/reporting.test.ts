@@ -84,8 +84,8 @@ describe('iso8601', () => {
 test.for([
   ['-X 106', 'Quorum required'],
   ['-nX 78', 'CRM_EX_CONFIG - Invalid configuration'],
-  ['-r -- -1017', 'Operation requires quorum'],
-  ['203', 'Update does not conform to the configured schema'],
+  ['-r -- -1017', 'The partition has no quorum'],
+  ['203', 'The change would make the CIB invalid'],
   ['105', 'No such object'],
 ])('crm_error %s', async ([line, expected]) => {
   expect((await run(`crm_error ${line}`)).out).toEqual([expected]);

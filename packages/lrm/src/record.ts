@@ -5,8 +5,6 @@
  * for its latest failure. Migrations have their own records, because both nodes' results are needed later. A failed
  * recurring operation updates only the failure record. Its last success remains, so that the policy engine still sees
  * it as scheduled.
- *
- * The semantics follow Pacemaker's pcmk__create_history_xml and controld_cib.c.
  */
 import {
   type FailureContext,
@@ -75,7 +73,49 @@ export interface Run {
   readonly failureContext?: FailureContext;
 }
 
-export function recordsOf(run: Run): readonly [OperationRecord, ...OperationRecord[]] { throw new Error('REWRITE'); }
+/** The purposes for which the history keeps a record. A new record replaces the one in the same slot. */
+type Slot = 'latest' | 'failure' | 'operation' | 'notification';
+
+const slotIds: Readonly<Record<Slot, (request: Execute, key: string) => string>> = {
+  latest: ({ resource }) => lastId(resource),
+  failure: ({ resource }) => lastFailureId(resource),
+  operation: (_request, key) => key,
+  notification: (request) => notifyId(request),
+};
+
+/** The slots that an operation writes to, by outcome. */
+type Slots = Readonly<Record<'success' | 'failure', readonly [Slot, ...Slot[]]>>;
+
+const oneTimeSlots: Slots = { success: ['latest'], failure: ['latest', 'failure'] };
+const recurringSlots: Slots = { success: ['operation'], failure: ['failure'] };
+const always = (slot: Slot): Slots => ({ success: [slot], failure: [slot] });
+const dedicatedSlots: ReadonlyMap<string, Slots> = new Map([
+  ['migrate_to', always('operation')],
+  ['migrate_from', always('operation')],
+  ['notify', always('notification')],
+]);
+
+/**
+ * A reload replaces the record from which the policy engine reads the role, so it is recorded as the operation that
+ * leads to that role. A reload that did not run to completion establishes no role, and is recorded as a monitor.
+ */
+function reloadAlias({ result, isPromoted = false }: Run): string {
+  const activation = isPromoted ? 'promote' : 'start';
+  return result.status === executionStatus.done ? activation : 'monitor';
+}
+
+/** The records that a run writes to the history. They differ only in their ids. */
+export function recordsOf(run: Run): readonly [OperationRecord, ...OperationRecord[]] {
+  const { request } = run;
+  const failed = !hasSucceeded(run.result, request.expectedExitCode);
+  const slots = dedicatedSlots.get(request.operation) ?? (request.intervalMs > 0 ? recurringSlots : oneTimeSlots);
+  const [first, ...others] = failed ? slots.failure : slots.success;
+  const operation = isReload(request.operation) ? reloadAlias(run) : request.operation;
+  const key = operationKey(request.resource, operation, request.intervalMs);
+  const content = body(run, operation, key, failed);
+  const recordIn = (slot: Slot): OperationRecord => ({ ...content, id: slotIds[slot](request, key) });
+  return [recordIn(first), ...others.map(recordIn)];
+}
 
 /** The record of an operation that has been accepted and has no result yet. */
 export function pendingRecord(request: Execute, node: string): OperationRecord {

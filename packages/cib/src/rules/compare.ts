@@ -1,8 +1,28 @@
 /** Compares attribute values in rules as strings, integers, numbers or versions. */
+import { byCodeUnit } from '@systole/kernel';
 
 export type ValueType = 'string' | 'integer' | 'number' | 'version';
 
-export function compareValues(a: string | undefined, b: string | undefined, type: ValueType): number { throw new Error('REWRITE'); }
+type Comparator = (a: string, b: string) => number;
+
+const alphabetically: Comparator = (a, b) => byCodeUnit(a.toLowerCase(), b.toLowerCase());
+
+/** Compares by value if both texts have the given syntax, and alphabetically otherwise. */
+const numerically =
+  (syntax: RegExp): Comparator =>
+  (a, b) =>
+    syntax.test(a) && syntax.test(b) ? Number(a) - Number(b) : alphabetically(a, b);
+
+const comparators: Readonly<Record<ValueType, Comparator>> = {
+  string: alphabetically,
+  integer: numerically(/^\s*[+-]?\d+$/),
+  number: numerically(/^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i),
+  version: compareVersionTexts,
+};
+
+/** Negative if `a` sorts before `b`, positive if after. A missing value sorts first. */
+export const compareValues = (a: string | undefined, b: string | undefined, type: ValueType): number =>
+  a !== undefined && b !== undefined ? comparators[type](a, b) : Number(b === undefined) - Number(a === undefined);
 
 /** Compares the leading dotted numbers, treating missing parts as 0: `1.2` is less than `1.10`. */
 export function compareVersionTexts(a: string, b: string): number {

@@ -2,7 +2,7 @@
  * Evaluates a rule at a given time for a node, resource or operation. As in Pacemaker, an expression is false if it is
  * malformed or if its input is unavailable, such as node attributes without a node.
  *
- * Semantics: Pacemaker Explained, "Rules"; details from Pacemaker's lib/common/rules.c.
+ * Semantics: Pacemaker Explained, "Rules".
  */
 import type {
   AttributeExpression,
@@ -14,9 +14,8 @@ import type {
 } from '../model/attributes.ts';
 import { readDuration } from '@systole/kernel';
 import type { AgentName } from '../model/resources.ts';
-import { addDuration, parseDateTime } from './calendar.ts';
 import { compareValues, type ValueType } from './compare.ts';
-import { evaluateSpecification } from './date-specification.ts';
+import { dateOutcome } from './date-expression.ts';
 import type { References } from './references.ts';
 
 export interface RuleContext {
@@ -64,9 +63,63 @@ function evaluateExpression(expression: Expression, context: RuleContext): boole
   }
 }
 
-function evaluateAttribute(expression: AttributeExpression, context: RuleContext): boolean { throw new Error('REWRITE'); }
+/** Tests the value of a node attribute, which is undefined if the node does not have the attribute. */
+type Operator = (actual: string | undefined, expression: AttributeExpression, context: RuleContext) => boolean;
 
-function evaluateDate(expression: DateExpression, context: RuleContext): boolean { throw new Error('REWRITE'); }
+/** A presence test is malformed if it has a value. */
+const presence =
+  (isExpected: boolean): Operator =>
+  (actual, { value }) =>
+    value === undefined && (actual !== undefined) === isExpected;
+
+/** Two missing values are equal. */
+const equality =
+  (isExpected: boolean): Operator =>
+  (actual, expression, context) =>
+    expression.value !== undefined &&
+    (compareValues(actual, operandOf(expression, context), expression.valueType ?? 'string') === 0) === isExpected;
+
+/** A missing value is neither less nor greater than another. */
+const ordering =
+  (accepts: (order: number) => boolean): Operator =>
+  (actual, expression, context) => {
+    const operand = operandOf(expression, context);
+    if (actual === undefined || operand === undefined) return false;
+    return accepts(compareValues(actual, operand, expression.valueType ?? numericType(actual, operand)));
+  };
+
+const numericType = (a: string, b: string): ValueType => (a.includes('.') || b.includes('.') ? 'number' : 'integer');
+
+const operators: Readonly<Record<AttributeExpression['operation'], Operator>> = {
+  defined: presence(true),
+  not_defined: presence(false),
+  eq: equality(true),
+  ne: equality(false),
+  lt: ordering((order) => order < 0),
+  lte: ordering((order) => order <= 0),
+  gt: ordering((order) => order > 0),
+  gte: ordering((order) => order >= 0),
+};
+
+const valueSources = { param: 'parameters', meta: 'meta' } as const;
+
+const operandOf = ({ value, valueSource = 'literal' }: AttributeExpression, context: RuleContext): string | undefined =>
+  value === undefined || valueSource === 'literal' ? value : context[valueSources[valueSource]]?.get(value);
+
+const expandName = (name: string, { submatches }: RuleContext): string =>
+  submatches === undefined ? name : name.replaceAll(/%(\d)/g, (_, digit: string) => submatches[Number(digit)] ?? '');
+
+function evaluateAttribute(expression: AttributeExpression, context: RuleContext): boolean {
+  const actual = context.nodeAttributes?.get(expandName(expression.attribute, context));
+  return operators[expression.operation](actual, expression, context);
+}
+
+function evaluateDate(expression: DateExpression, { now, timeZone = 'UTC', noteChange }: RuleContext): boolean {
+  const outcome = dateOutcome(expression, now, timeZone);
+  if (outcome === undefined) return false;
+  if (outcome.changeAt < Infinity) noteChange?.(outcome.changeAt);
+  return outcome.holds;
+}
 
 function evaluateResource(expression: ResourceExpression, agent: Partial<AgentName>): boolean {
   const fits = (wanted: string | undefined, actual: string | undefined): boolean =>

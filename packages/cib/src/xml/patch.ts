@@ -76,7 +76,66 @@ function isEditable(old: Element, now: Element): boolean {
   return (!isAmbiguous(old) && !isAmbiguous(now)) || content(old) === content(now);
 }
 
-export function applyPatch(root: Element, patch: Element): string | undefined { throw new Error('REWRITE'); }
+/** An element that is waiting for its place among the children of `parent`. */
+interface Insertion {
+  readonly parent: Element;
+  readonly child: Element;
+  readonly position: number;
+}
+
+/** Edits the target of a `<change>`. Returns the insertions that remain, an error, or undefined if it does not apply. */
+type Editor = (
+  change: Element,
+  target: Element,
+  parent: Element | undefined,
+) => readonly Insertion[] | string | undefined;
+
+const insertions = ({ attributes }: Element, parent: Element, children: readonly Element[]): readonly Insertion[] =>
+  children.map((child) => ({ parent, child, position: Number(attributes['position'] ?? Infinity) }));
+
+const editors: ReadonlyMap<string | undefined, Editor> = new Map<string, Editor>([
+  ['create', (change, target) => insertions(change, target, change.children)],
+  ['move', (change, target, parent) => parent && insertions(change, parent, [target])],
+  ['delete', (_change, target, parent) => parent && detach(parent, target)],
+  ['modify', replaceAttributes],
+]);
+
+function detach(parent: Element, child: Element): readonly [] {
+  parent.children = parent.children.filter((other) => other !== child);
+  return [];
+}
+
+function replaceAttributes(change: Element, target: Element): readonly [] | string {
+  const result = change.children.find(({ name }) => name === 'change-result')?.children[0];
+  if (result === undefined) return `the change of ${change.attributes['path']} has no <change-result>`;
+  target.attributes = result.attributes;
+  return [];
+}
+
+function applyChange(root: Element, change: Element): readonly Insertion[] | string {
+  const { operation, path = '' } = change.attributes;
+  const [target, parent] = resolve(root, path);
+  if (target === undefined) return operation === 'delete' ? [] : `${path} does not exist`;
+  return editors.get(operation)?.(change, target, parent) ?? `cannot ${operation} ${path}`;
+}
+
+/**
+ * Applies a patch in place. Returns an error message if it does not fit; `root` must then be discarded. Paths refer to
+ * the old document and positions to the new one, so elements are inserted last, from left to right.
+ */
+export function applyPatch(root: Element, patch: Element): string | undefined {
+  const results = patch.children.filter(({ name }) => name === 'change').map((change) => applyChange(root, change));
+  const error = results.find((result) => typeof result === 'string');
+  if (error !== undefined) return error;
+  const waiting = results.filter((result) => typeof result !== 'string').flat();
+  for (const { parent, child } of waiting) detach(parent, child);
+  for (const { parent, child, position } of waiting.toSorted((a, b) => a.position - b.position)) {
+    // A patch may move the same element twice.
+    detach(parent, child);
+    parent.children.splice(position, 0, child);
+  }
+  return undefined;
+}
 
 /** The element at a path, and its parent. */
 function resolve(root: Element, path: string): readonly [element?: Element | undefined, parent?: Element | undefined] {

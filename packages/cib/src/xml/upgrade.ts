@@ -5,7 +5,7 @@
  * Semantics: Pacemaker's upgrade transformations (1.3 to 2.0 for ACLs; 2.10 to 3.0 for options, resources and
  * operations; 3.10 to 4.0 for option names).
  */
-import { describe, type Reading } from './reading.ts';
+import { describe, maybe, type Reading } from './reading.ts';
 import type { Element } from './element.ts';
 import { makeElement } from './tree.ts';
 
@@ -208,7 +208,29 @@ function upgradeRole(reading: Reading, role: Element): Element {
   return role;
 }
 
-function upgradePermission(reading: Reading, element: Element): Element { throw new Error('REWRITE'); }
+type Selector = (value: string, attribute: string | undefined) => Readonly<Record<string, string>>;
+
+/** The current form of each way to select the subject of a permission. Only the first one present is used. */
+const selectors: Readonly<Record<string, Selector>> = {
+  ref: (reference) => ({ reference }),
+  tag: (tag, attribute) => ({ 'object-type': tag, ...maybe('attribute', attribute) }),
+  xpath: (xpath, attribute) => ({ xpath: attribute === undefined ? xpath : `${xpath}[@${attribute}]` }),
+};
+
+function upgradePermission(reading: Reading, element: Element): Element {
+  const { id, ref, attribute } = element.attributes;
+  const [subject] = Object.entries(selectors).flatMap(([name, convert]) => {
+    const value = element.attributes[name];
+    return value === undefined ? [] : [convert(value, attribute)];
+  });
+  if (ref !== undefined && attribute !== undefined)
+    reading.note('ignored', element, '"attribute" has no effect together with "ref"');
+  reading.note('upgraded', element, 'became <acl_permission>');
+  return {
+    ...makeElement('acl_permission', { ...maybe('id', id), kind: element.name, ...subject }),
+    line: element.line,
+  };
+}
 
 // --- resources and constraints (up to 2.10) --------------------------------------------------------------------
 

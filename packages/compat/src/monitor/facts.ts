@@ -103,7 +103,17 @@ export interface ResourceCounts {
   readonly blocked: number;
 }
 
-export function countResources({ roots }: ClusterState): ResourceCounts { throw new Error('REWRITE'); }
+/** Counts the instances of primitives that are configured or still active. */
+export function countResources({ instances }: ClusterState): ResourceCounts {
+  const configured = instances.filter(
+    ({ kind, isRemoved, role }) => kind === 'primitive' && (!isRemoved || isActiveRole(role)),
+  );
+  return {
+    all: configured.length,
+    disabled: configured.filter(isDisabled).length,
+    blocked: configured.filter(({ isBlocked }) => isBlocked).length,
+  };
+}
 
 /** The nodes and resources that `--node` and `--resource` select. */
 export interface Scope {
@@ -189,7 +199,16 @@ export const shownAttributes = (
     }))
     .filter(({ attributes }) => attributes.length > 0);
 
-function expectedOf(state: ClusterState, node: Node, attribute: string): number | undefined { throw new Error('REWRITE'); }
+const pingAgents: ReadonlySet<string> = new Set(['ping', 'pingd']);
+
+/** A `ping` resource sets its attribute to the number of hosts that respond, times its multiplier. */
+function expectedOf(state: ClusterState, node: Node, attribute: string): number | undefined {
+  const writer = node.running
+    .filter(({ agent }) => pingAgents.has(agent.type))
+    .map((instance) => parametersOn(state, instance, node))
+    .find((parameters) => (parameters.get('name') ?? 'pingd') === attribute);
+  return writer && (writer.get('host_list')?.match(/\S+/g)?.length ?? 0) * (Number(writer.get('multiplier')) || 1);
+}
 
 interface ShownTicket {
   readonly id: string;

@@ -3,6 +3,7 @@ import type { FencingRow } from '@systole/api';
 import type { XmlOutput } from '@systole/cib';
 import { dateWithOffset } from '../call/dates.ts';
 import { element } from '../call/result-xml.ts';
+import { optional } from './list.ts';
 
 export interface EventStyle {
   readonly timeZone: string;
@@ -28,7 +29,31 @@ export function latestEvents(rows: readonly FencingRow[]): readonly FencingRow[]
 
 const actionNames: Readonly<Record<string, string>> = { on: 'unfencing', off: 'turning off' };
 
-export function eventText(row: FencingRow, { timeZone, isDetailed, isFullHistory }: EventStyle): string { throw new Error('REWRITE'); }
+/** `latest` marks an event that stands for all earlier ones of its kind. */
+type Outcome = (row: FencingRow) => { word: string; latest?: string; delegate?: string; reason?: string };
+
+const outcomes: Readonly<Record<ReturnType<typeof eventStatus>, Outcome>> = {
+  pending: () => ({ word: 'pending' }),
+  success: (row) => ({ word: 'successful', latest: 'last', delegate: row.originator }),
+  failed: (row) => ({ word: 'failed', latest: 'last', delegate: row.originator, reason: row.outcome ?? row.reason }),
+};
+
+export function eventText(row: FencingRow, { timeZone, isDetailed, isFullHistory }: EventStyle): string {
+  const { word, latest, delegate, reason } = outcomes[eventStatus(row)](row);
+  const subject = `${actionNames[row.action] ?? row.action} of ${row.target}`;
+  const result = word + optional` (${reason})`;
+  const time = completedAt(row, timeZone);
+  const [qualifier, timeField] = isFullHistory ? ['', 'completed'] : [optional`${latest} `, `last-${word}`];
+  const parts = isDetailed
+    ? [
+        ` ${result}: `,
+        optional`delegate=${delegate}, `,
+        `client=${row.client}, origin=${row.originator}`,
+        optional`, ${timeField}='${time}'`,
+      ]
+    : [optional` by ${delegate}`, ` for ${row.client}@${row.originator} `, qualifier, result, optional` at ${time}`];
+  return subject + parts.join('');
+}
 
 export function eventElement(row: FencingRow, timeZone: string): XmlOutput {
   const status = eventStatus(row);

@@ -21,3 +21,11 @@ function linesOf({ text, items, isBare }: Item, indent: string): readonly string
 /** A titled list. It is omitted if it has no items. */
 export const section = (title: string, items: readonly Item[]): readonly string[] =>
   items.length === 0 ? [] : [`${title}:`, ...items.flatMap((one) => linesOf(one, '  '))];
+
+/** The labels whose condition is true, in the order given. */
+export const labelsOf = (conditions: Readonly<Record<string, boolean>>): readonly string[] =>
+  Object.keys(conditions).filter((label) => conditions[label] === true);
+
+/** A template for an optional part of a line. The result is empty if any value is undefined or empty. */
+export const optional = (texts: TemplateStringsArray, ...values: readonly (string | undefined)[]): string =>
+  values.some((value) => value === undefined || value === '') ? '' : String.raw({ raw: texts }, ...values);

@@ -8,20 +8,10 @@ import {
   isActive,
   type Node,
   type PrimitiveInstance,
-  rank,
 } from '@systole/pe';
-import {
-  agentOf,
-  isDisabled,
-  type MonitorFacts,
-  presentRole,
-  printedId,
-  roleOf,
-  type Scope,
-  targetRole,
-} from './facts.ts';
+import { agentOf, isDisabled, type MonitorFacts, printedId, roleOf, type Scope, targetRole } from './facts.ts';
 import { failedProbe } from './histories.ts';
-import { heading, type Item, item } from './list.ts';
+import { heading, type Item, item, labelsOf, optional } from './list.ts';
 import { exitLabel } from './labels.ts';
 
 export interface ListOptions {
@@ -52,13 +42,58 @@ const primitive = (facts: MonitorFacts, instance: PrimitiveInstance, isDetailed:
     ? []
     : [item(resourceLine(facts, instance, printedId(instance), currentNode(instance) ?? instance.pending?.node))];
 
+/** `NAME (AGENT): STATE NODE (NOTES)`. Under a node's heading, the location is omitted. */
 export function resourceLine(
   { state }: MonitorFacts,
   instance: PrimitiveInstance,
   name: string,
   current: Node | undefined,
   isUnderNode = false,
-): string { throw new Error('REWRITE'); }
+): string {
+  const { node, notes = [], nodes } = isUnderNode ? nowhere : locationOf(instance, current);
+  const probe = failedProbe(state, instance, current);
+  return [
+    `${name}\t(${agentOf(instance)}):\t ${stateWords(instance).join(' ')}`,
+    optional` ${node?.name}`,
+    optional` (${probe && exitLabel(probe.exitCode)}) `,
+    inBrackets([...notes, ...notesOn(instance)]),
+    optional` ${nodes && nodeList(nodes)}`,
+  ].join('');
+}
+
+/** Either one node with notes about it, or several nodes. */
+interface Location {
+  readonly node?: Node;
+  readonly notes?: readonly string[];
+  readonly nodes?: readonly Node[];
+}
+
+const nowhere: Location = {};
+
+function locationOf({ activeNodes, lock }: PrimitiveInstance, current: Node | undefined): Location {
+  if (activeNodes.length > 1) return { nodes: activeNodes };
+  const node = current ?? lock?.node;
+  if (node === undefined) return nowhere;
+  return { node, notes: labelsOf({ UNCLEAN: node.isUnclean && !node.isOnline, LOCKED: node === lock?.node }) };
+}
+
+const nodeList = (nodes: readonly Node[]): string => `[ ${nodes.map(({ name }) => name).join(' ')} ]`;
+
+const stateWords = (instance: PrimitiveInstance): readonly string[] => [
+  ...labelsOf({ ORPHANED: instance.isRemoved }),
+  ...(instance.isFailed ? labelsOf({ FAILED: true, Promoted: instance.role === 'Promoted' }) : [roleOf(instance)]),
+];
+
+const hasStoppedTarget = (instance: Instance): boolean => targetRole(instance)?.toLowerCase() === 'stopped';
+
+const notesOn = (instance: PrimitiveInstance): readonly string[] =>
+  labelsOf({
+    Monitoring: instance.pending?.operation === 'monitor',
+    [hasStoppedTarget(instance) ? 'disabled' : `target-role:${targetRole(instance)}`]: isDisabled(instance),
+    blocked: instance.isBlocked,
+    unmanaged: !instance.isManaged && !instance.isBlocked,
+    'failure ignored': instance.hasIgnoredFailure,
+  });
 
 const inBrackets = (words: readonly string[]): string => (words.length === 0 ? '' : ` (${words.join(', ')})`);
 
@@ -85,7 +120,77 @@ function group(facts: MonitorFacts, instance: GroupInstance, options: ListOption
 const primitivesOf = (instance: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
   instance.kind === 'group' ? instance.children : [instance];
 
-function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] { throw new Error('REWRITE'); }
+type CloneMember = CloneInstance['children'][number];
+
+/** Whether the role and the node are all there is to report about a primitive. */
+const isRoutine = (part: PrimitiveInstance): boolean =>
+  isActive(part, true) &&
+  part.isManaged &&
+  !part.isFailed &&
+  !part.isRemoved &&
+  !part.hasIgnoredFailure &&
+  part.pending === undefined &&
+  part.activeNodes.every(({ isOnline, isUnclean }) => isOnline || !isUnclean);
+
+/** An instance has its own line, is a node name in the line of its role, or is not listed. */
+function presentationOf(member: CloneMember, isItemized: boolean): 'separate' | 'summarized' | 'hidden' {
+  const parts = primitivesOf(member);
+  if (!isActive(member, false))
+    return isItemized || parts.some(({ pending }) => pending !== undefined) ? 'separate' : 'hidden';
+  return !isItemized && parts.every(isRoutine) ? 'summarized' : 'separate';
+}
+
+type LabelledNode = readonly [label: string, node: Node];
+
+/** One line for each label. Labels and nodes are sorted by name. */
+const nodesByLabel = (entries: readonly LabelledNode[]): readonly Item[] =>
+  [...Map.groupBy(entries, ([label]) => label)]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([label, same]) =>
+      item(`${label}: ${nodeList(same.map(([, node]) => node).toSorted((a, b) => a.index - b.index))}`),
+    );
+
+function roleLabel(instance: CloneInstance, member: CloneMember): string {
+  if (primitivesOf(member).some(({ role }) => role === 'Promoted')) return 'Promoted';
+  if (!instance.isPromotable) return 'Started';
+  return /^(?:unpromoted|slave)$/i.test(targetRole(instance) ?? '') ? 'Unpromoted (target-role)' : 'Unpromoted';
+}
+
+/** The nodes on which a clone is reported as stopped. */
+function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonly LabelledNode[] {
+  const label = hasStoppedTarget(instance) ? 'Stopped (disabled)' : 'Stopped';
+  return state.nodes
+    .filter((node) => !instance.activeNodes.includes(node) && (node.kind !== 'guest' || node.isOnline))
+    .map((node) => {
+      const probe = failedProbe(state, instance, node);
+      return [probe === undefined ? label : `Stopped (${exitLabel(probe.exitCode)})`, node];
+    });
+}
+
+function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] {
+  const { scope } = options;
+  const isItemized = options.isDetailed || instance.isUnique;
+  const members = instance.children.filter(scope.isResource);
+  const { separate = [], summarized = [] } = Object.groupBy(members, (member) => presentationOf(member, isItemized));
+  const running = summarized.flatMap((member) =>
+    member.activeNodes.slice(0, 1).map((node): LabelledNode => [roleLabel(instance, member), node]),
+  );
+  const hasVacancies = options.hasInactive && !isItemized && running.length < instance.max;
+  const stopped = hasVacancies ? stoppedNodes(facts, instance).filter(([, node]) => scope.isNode(node)) : [];
+  const items = [
+    ...separate.flatMap((member) => resourceItems(facts, member, options)),
+    ...nodesByLabel(running.filter(([, node]) => scope.isNode(node))),
+    ...nodesByLabel(stopped),
+  ];
+  const notes = labelsOf({
+    promotable: instance.isPromotable,
+    unique: instance.isUnique,
+    unmanaged: !instance.isManaged,
+    disabled: isDisabled(instance),
+  });
+  const title = `Clone Set: ${instance.id} [${instance.children[0]?.configId ?? ''}]${inBrackets(notes)}`;
+  return items.length === 0 ? [] : [heading(title, items)];
+}
 
 /** A replica is listed with its guest node's name, its primitive's role and its container's node. */
 function bundle(facts: MonitorFacts, instance: BundleInstance, { scope, isDetailed }: ListOptions): readonly Item[] {

@@ -20,9 +20,9 @@ import {
   versionOf,
 } from './facts.ts';
 import { eventStatus, eventText, latestEvents } from './fence-events.ts';
-import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
+import { type FailedRecord, failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
-import { heading, type Item, item, section } from './list.ts';
+import { heading, type Item, item, optional, section } from './list.ts';
 import type { Section, Selection } from './sections.ts';
 import { briefItems, resourceItems, resourceLine } from './text-resources.ts';
 
@@ -127,9 +127,9 @@ export function managementNotice({ options: { isMaintenance, stopsAll } }: Clust
   return isMaintenance
     ? [
         '              *** Resource management is DISABLED ***',
-        '  The cluster will not attempt to start, stop or recover services',
+        '  Maintenance mode is on: resources are not started, stopped or recovered',
       ]
-    : ['    *** Resource management is DISABLED ***', '  The cluster will keep all resources stopped'];
+    : ['    *** Resource management is DISABLED ***', '  No resource may run while stop-all-resources is set'];
 }
 
 function nodeItems(facts: MonitorFacts, request: TextRequest): readonly Item[] {
@@ -175,9 +175,56 @@ function nodeItem(
   return heading(text, [heading('Resources', items)]);
 }
 
-function nodeStatus(node: Node): string { throw new Error('REWRITE'); }
+/** Node conditions, most significant first, with their labels for an online and an offline node. */
+const nodeLabels: readonly (readonly [applies: (node: Node) => boolean, online: string, offline?: string])[] = [
+  [(node) => node.isUnclean && node.isPending, 'UNCLEAN (online)', 'UNCLEAN (pending)'],
+  [(node) => node.isUnclean, 'UNCLEAN (online)', 'UNCLEAN (offline)'],
+  [(node) => node.isPending, 'pending', 'pending'],
+  [(node) => node.isStandbyByFailure, 'standby (on-fail)'],
+  [(node) => node.isStandby && node.running.length > 0, 'standby (with active resources)'],
+  [(node) => node.isStandby, 'standby', 'OFFLINE (standby)'],
+  [(node) => node.isMaintenance, 'maintenance', 'OFFLINE (maintenance)'],
+];
 
-function resourceSection(facts: MonitorFacts, request: TextRequest): readonly string[] { throw new Error('REWRITE'); }
+function nodeStatus(node: Node): string {
+  const [column, plain] = node.isOnline ? ([1, 'online'] as const) : ([2, 'OFFLINE'] as const);
+  return nodeLabels.find((row) => row[0](node) && row[column] !== undefined)?.[column] ?? plain;
+}
+
+interface ResourceView {
+  readonly title: string;
+  readonly ifEmpty: string;
+  readonly includes: (root: Instance) => boolean;
+}
+
+const resourceViews: Readonly<Record<'all' | 'active' | 'inactive', ResourceView>> = {
+  all: { title: 'Full List of Resources', ifEmpty: 'No resources', includes: () => true },
+  active: { title: 'Active Resources', ifEmpty: 'No active resources', includes: (root) => isActive(root, false) },
+  inactive: {
+    title: 'Inactive Resources',
+    ifEmpty: 'No inactive resources',
+    includes: (root) => !isActive(root, true),
+  },
+};
+
+function resourceSection(facts: MonitorFacts, request: TextRequest): readonly string[] {
+  const { scope, isByNode, hasInactive } = request;
+  // Grouped by node, the active resources are already in the node list.
+  if (isByNode && !hasInactive) return [];
+  const { title, ifEmpty, includes } = resourceViews[isByNode ? 'inactive' : hasInactive ? 'all' : 'active'];
+  const { roots } = facts.state;
+  const tallied = new Set<Instance>(
+    request.isBrief && !isByNode ? roots.filter(({ kind }) => kind === 'primitive') : [],
+  );
+  const isRelevant = (root: Instance): boolean =>
+    isActive(root, false) ? isByNode || runsOn(root, scope) : !root.isRemoved;
+  const listed = roots.filter((root) => includes(root) && isRelevant(root) && !tallied.has(root));
+  const items = [
+    ...briefItems([...tallied], request),
+    ...listed.flatMap((root) => resourceItems(facts, root, request)),
+  ];
+  return section(title, items.length > 0 ? items : [item(ifEmpty)]);
+}
 
 const attributeItems = (facts: MonitorFacts, { scope, isDetailed }: TextRequest): readonly Item[] =>
   shownAttributes(facts.state, scope).map(({ node, attributes }) =>
@@ -264,8 +311,37 @@ function failureDetails(node: Node, record: OperationRecord, timeZone: string): 
   ].join(', ');
 }
 
+const timeUnits = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['m', 60_000],
+] as const;
+
+/** `500ms`, `60s`, `1m30.009s`; empty for zero. A unit is used only for more than one of it. */
+function durationText(ms: number): string {
+  const [unit, size] = timeUnits.find(([, length]) => ms > length) ?? [];
+  if (size !== undefined) return `${Math.floor(ms / size)}${unit}${durationText(ms % size)}`;
+  if (ms > 1000) return `${(ms / 1000).toFixed(3).replace('.000', '')}s`;
+  return ms > 0 ? `${ms}ms` : '';
+}
+
+function failureSentence({ instance, node, record }: FailedRecord, timeZone: string): string {
+  const { key = record.id, status, exitReason, lastChange } = record;
+  const resource = /^(.+?)_(?:migrate_to|migrate_from|[^_]+)_\d+$/.exec(key)?.[1] ?? instance.id;
+  const operation =
+    optional`${durationText(record.intervalMs)}-interval ` + (isProbe(record) ? 'probe' : record.operation);
+  const outcome =
+    status === 0
+      ? `returned '${exitLabel(record.exitCode)}'${optional` (${exitReason})`}`
+      : `could not be executed (${statusLabel(status)}${optional`: ${exitReason}`})`;
+  const time = lastChange === undefined ? '' : ` at ${calendarDate(lastChange, timeZone)}`;
+  return `${resource} ${operation} on ${node.name} ${outcome}${time}${optional` after ${durationText(record.execMs ?? 0)}`}`;
+}
+
 const failureItems = ({ state, timeZone }: MonitorFacts, { scope, hasFailureDetails }: TextRequest): readonly Item[] =>
-  { throw new Error('REWRITE'); }
+  failedRecords(state, scope).map((failed) =>
+    item(hasFailureDetails ? failureDetails(failed.node, failed.record, timeZone) : failureSentence(failed, timeZone)),
+  );
 
 /** The fencing events with one of these outcomes. */
 function fencingItems(

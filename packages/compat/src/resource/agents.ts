@@ -111,7 +111,7 @@ export function runAgent(call: ResourceCall): CommandOutput {
   const streams = Object.entries({ stdout, stderr }).filter(([, text]) => text !== '');
   const overriding = [...overrides].map(
     ([name, value]) =>
-      `Overriding the cluster configuration${resource === undefined ? '' : ` for '${resource}'`} with '${name}' = '${value}'`,
+      `Using ${name}=${value}${resource === undefined ? '' : ` for ${resource}`} instead of the configured value`,
   );
   const children = [
     element(

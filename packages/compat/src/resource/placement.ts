@@ -34,11 +34,84 @@ export function placementOf(
 const promotedNodes = (resource: Instance): readonly Node[] =>
   resource.isPromotable && resource.kind === 'clone' ? resource.children.filter(isPromoted).flatMap(activeNodesOf) : [];
 
-function notice({ args, context }: ResourceCall, { until }: Placement, ...lines: readonly string[]): CommandOutput { throw new Error('REWRITE'); }
+function notice({ args, context }: ResourceCall, { until }: Placement, ...lines: readonly string[]): CommandOutput {
+  const expiry =
+    until === undefined
+      ? []
+      : [`The constraint expires at ${dateWithOffset(Math.floor(until / 1000), context.timeZone)}`];
+  return args.has('quiet') ? success() : success(...expiry, ...lines);
+}
 
-export function ban(call: CallAbout): Output { throw new Error('REWRITE'); }
+/** The constraints that a move or ban creates. */
+interface Relocation {
+  readonly id: string;
+  readonly isPromotedRole: boolean;
+  readonly preferred?: Node;
+  readonly banned: readonly Node[];
+  readonly remarks?: readonly string[];
+}
 
-export function move(call: CallAbout): Output { throw new Error('REWRITE'); }
+function relocate(
+  call: CallAbout,
+  command: string,
+  { id, isPromotedRole, preferred, banned, remarks = [] }: Relocation,
+): Output {
+  const placement = placementOf(call, isPromotedRole);
+  if ('code' in placement) return placement;
+  const warnings = banned.flatMap(({ name }) => [
+    `WARNING: the new constraint '${banId(id, name)}' bans ${id} from ${name}.`,
+    `\t${id} cannot ${isPromotedRole ? 'be promoted' : 'run'} on ${name}, even if no other node is left, until the constraint is removed with --clear.`,
+  ]);
+  return changeDraft(call.context, changeOptions(call, command), (draft) => {
+    if (preferred !== undefined) moveResource(draft, id, { ...placement, node: preferred.name, at: [] });
+    for (const { name } of banned) banResource(draft, id, { ...placement, node: name });
+    return notice(call, placement, ...remarks, ...warnings);
+  });
+}
+
+const sole = (nodes: readonly Node[]): Node | undefined => (nodes.length === 1 ? nodes[0] : undefined);
+
+export function ban(call: CallAbout): Output {
+  const { resource } = call;
+  const id = resource.configId;
+  const active = activeNodesOf(resource);
+  const node = call.node ?? sole(active) ?? sole(promotedNodes(resource));
+  return node === undefined
+    ? failure(exitCodes.usage, `${id} is active on ${active.length} nodes; specify the node with --node`)
+    : relocate(call, `ban ${id} from ${node.name}`, { id, isPromotedRole: call.args.has('promoted'), banned: [node] });
+}
+
+/** What a move applies to: the promoted role of the enclosing clone, or else the resource as it was named. */
+function subjectOf({ args, resource }: CallAbout): { id: string; isPromotedRole: boolean; nodes: readonly Node[] } {
+  const top = topOf(resource, false);
+  if (args.has('promoted') && top.isPromotable)
+    return { id: top.configId, isPromotedRole: true, nodes: promotedNodes(top) };
+  const promoted = promotedNodes(resource);
+  return {
+    id: resource.configId,
+    isPromotedRole: false,
+    nodes: promoted.length > 0 ? promoted : activeNodesOf(resource),
+  };
+}
+
+/** Prefers the given node; `--force` also bans the node that the resource leaves. Without a node, a move is a ban. */
+export function move(call: CallAbout): Output {
+  const { args, node, resource } = call;
+  if (node === undefined) return ban(call);
+  const { id, isPromotedRole, nodes } = subjectOf(call);
+  if (nodes.length > 1 && resource.kind !== 'clone' && !isPromotedRole)
+    return failure(exitCodes.multiple, `${id} is active on several nodes; use --ban to move it away from one of them`);
+  const [origin, isForced] = [sole(nodes), args.has('force')];
+  if (origin === node && !isForced)
+    return failure(exitCodes.exists, `${id} is already on ${node.name}; use --force to keep it there`);
+  return relocate(call, `move ${id} to ${node.name}`, {
+    id,
+    isPromotedRole,
+    preferred: node,
+    banned: isForced && origin !== undefined && origin !== node ? [origin] : [],
+    remarks: args.has('promoted') && !isPromotedRole ? [`${id} has no promoted role, so --promoted has no effect`] : [],
+  });
+}
 
 export function clear(call: ResourceCall): Output {
   const { args, context, resource, node } = call;

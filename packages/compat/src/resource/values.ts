@@ -16,6 +16,7 @@ import {
   success,
 } from '../call/command-context.ts';
 import { element, textElement } from '../call/result-xml.ts';
+import { optional } from '../monitor/list.ts';
 import { activeNodesOf, type CallAbout, changeOptions, type Output } from './call.ts';
 import { definitionsOf } from './definition.ts';
 
@@ -67,4 +68,77 @@ export function getValue(call: CallAbout): CommandOutput {
   };
 }
 
-export function setValue(call: CallAbout): Output { throw new Error('REWRITE'); }
+interface ValueEdit {
+  readonly field: Field;
+  readonly address: PairAddress & { readonly name: string };
+  /** Undefined to delete the pair. */
+  readonly value: string | undefined;
+}
+
+/** The resources that follow this one through positive colocations, directly or indirectly. */
+function followersOf(state: ClusterState, resource: Instance): readonly Instance[] {
+  const attracting = readConstraints(state).colocations.filter(({ score, isExplicit }) => isExplicit && score > 0);
+  const byPrimary = Map.groupBy(attracting, ({ primary }) => primary);
+  const reached = new Set([topOf(resource, false)]);
+  for (const primary of reached) for (const { dependent } of byPrimary.get(primary) ?? []) reached.add(dependent);
+  return [...reached].slice(1);
+}
+
+/** The ids of the definitions to edit. Only meta attributes are inherited, and so can belong to another resource. */
+function ownersOf(
+  draft: Draft,
+  { args, state, resource }: CallAbout,
+  { field, address, value }: ValueEdit,
+): readonly string[] {
+  if (field !== 'meta') return [resource.configId];
+  const followers = value !== undefined && args.has('recursive') ? followersOf(state, resource) : [];
+  const ids = [resource, ...followers].map(({ configId }) => configId);
+  return [...new Set(args.has('force') ? ids : ids.flatMap((id) => metaOwners(draft, id, address)))];
+}
+
+function editDefinition(draft: Draft, id: string, { field, address, value }: ValueEdit): CommandOutput {
+  const { name } = address;
+  const item = findResource(draft, id);
+  if (value !== undefined && !hasField(item, field))
+    return failure(exitCodes.invalidConfiguration, `${id} is a ${item.kind}, which has no ${field}`);
+  const matches = findPairs(setsOf(item, field), address);
+  if (matches.length > 1) return multipleMatches(name, matches, '--nvpair');
+  const [existing] = matches;
+  const stored = value && expandIncrement('value', value, existing?.pair.value);
+  const sets = withPair(setsOf(item, field), address, stored, `${id}-${setNames[field]}`);
+  const edited = existing ?? findPairs(sets, address)[0];
+  if (edited === undefined) return success();
+  draft.update(withSets(item, field, sets));
+  const setId = existing === undefined ? edited.set.id : address.setId;
+  const subject = `'${id}' option: id=${edited.pair.id ?? ''}${optional` set=${setId}`} name=${name}`;
+  return value === undefined
+    ? success(`Deleted ${subject}`)
+    : { ...success(`Set ${subject} value=${value}`), errors: ruleWarnings(name, matches) };
+}
+
+/** Setting a parameter with the name of an existing meta attribute suggests that `--meta` was forgotten. */
+const isMistakenForParameter = (draft: Draft, id: string, { field, address, value }: ValueEdit): boolean =>
+  field === 'parameters' &&
+  value !== undefined &&
+  findPairs(setsOf(findResource(draft, id), 'meta'), address).length > 0;
+
+/** Sets or deletes a value. If any of the definitions cannot be edited, none is. */
+export function setValue(call: CallAbout): Output {
+  const { args, command, context, resource } = call;
+  const value = command === 'set' ? (args.value('value') ?? '') : undefined;
+  if (value === '')
+    return failure(exitCodes.usage, 'specify the value with --parameter-value, or use --delete-parameter');
+  const [field, name] = [fieldOf(call), args.value(command) ?? ''];
+  const table = field === 'meta' ? resourceMeta : undefined;
+  const edit = { field, value, address: { name, table, setId: args.value('setId'), pairId: args.value('pairId') } };
+  return changeDraft(context, changeOptions(call, `${resource.configId} ${field} ${name}`), (draft) => {
+    if (!args.has('force') && isMistakenForParameter(draft, resource.configId, edit)) {
+      const advice = 'add --meta to change it, or --force to set a parameter';
+      return failure(exitCodes.multiple, `${resource.configId} has a meta attribute called ${name}; ${advice}`);
+    }
+    const results = ownersOf(draft, call, edit).map((id) => editDefinition(draft, id, edit));
+    const lines = args.has('quiet') ? [] : results.flatMap(({ out }) => out);
+    const refusal = results.find(({ code }) => code !== exitCodes.ok);
+    return refusal ?? { ...success(...lines), errors: results.flatMap(({ errors }) => errors) };
+  });
+}

@@ -132,7 +132,10 @@ const crmError: Tool = {
       [choices.oneOf('0', '205', '217')],
     ),
   ],
-  isParsed: () => true,
+  // Function results have the same numbers and names as in Pacemaker, but our own descriptions.
+  isParsed: (argv) => argv.includes('-X') || argv.includes('--name'),
+  normalize: (line) =>
+    line.replace(/^(pcmk_\w+) - .*/, '$1').replace(/(code=(?:-10|2)\d\d) description=.*?(?= name=|$)/, '$1'),
 };
 
 const crmadmin: Tool = {
