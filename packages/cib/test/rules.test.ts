@@ -262,3 +262,11 @@ describe('among several attribute sets', () => {
     expect(valuesOf([{ idRef: 'nowhere', pairs: [] }], context({ references: known })).size).toBe(0);
   });
 });
+
+test.for([
+  [['a', '#default'], undefined],
+  [['a', '#DEFAULT', 'b'], 'b'],
+] as const)('#default discards the value so far: %j gives %s', ([values, expected]) => {
+  const pairs = values.map((value) => ({ name: 'timeout', value }));
+  expect(valuesOf([{ pairs }], context()).get('timeout')).toBe(expected);
+});

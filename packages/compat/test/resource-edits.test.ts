@@ -83,3 +83,8 @@ test('crm_attribute increments transient attributes, and changes them by pattern
   expect((await run('crm_failcount -N alpha -r ip -G -q')).out).toEqual(['7']);
   expect(await run('crm_attribute -N alpha -l reboot -P (a+)+$ -G')).toMatchObject({ code: 64 });
 });
+
+test('--recursive applies --set-name only to the named resource', async () => {
+  expect(await run('crm_resource -r ip --meta -p priority -v 3 --recursive --set-name own')).toMatchObject({ code: 0 });
+  expect([await valueOf('ip', 'priority'), await valueOf('web', 'priority')]).toEqual(['3', '3']);
+});

@@ -207,7 +207,10 @@ function expectedOf(state: ClusterState, node: Node, attribute: string): number 
     .filter(({ agent }) => pingAgents.has(agent.type))
     .map((instance) => parametersOn(state, instance, node))
     .find((parameters) => (parameters.get('name') ?? 'pingd') === attribute);
-  return writer && (writer.get('host_list')?.match(/\S+/g)?.length ?? 0) * (Number(writer.get('multiplier')) || 1);
+  if (writer === undefined) return undefined;
+  const hosts = writer.get('host_list')?.match(/\S+/g) ?? [];
+  const multiplier = Number(writer.get('multiplier'));
+  return hosts.length * (Number.isInteger(multiplier) ? multiplier : 1);
 }
 
 interface ShownTicket {

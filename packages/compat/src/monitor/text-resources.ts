@@ -156,11 +156,11 @@ function roleLabel(instance: CloneInstance, member: CloneMember): string {
   return /^(?:unpromoted|slave)$/i.test(targetRole(instance) ?? '') ? 'Unpromoted (target-role)' : 'Unpromoted';
 }
 
-/** The nodes on which a clone is reported as stopped. */
+/** The nodes on which a clone is reported as stopped. A bundle's nodes run only the bundle's own resource. */
 function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonly LabelledNode[] {
   const label = hasStoppedTarget(instance) ? 'Stopped (disabled)' : 'Stopped';
   return state.nodes
-    .filter((node) => !instance.activeNodes.includes(node) && (node.kind !== 'guest' || node.isOnline))
+    .filter((node) => !instance.activeNodes.includes(node) && node.connection?.parent?.kind !== 'bundle')
     .map((node) => {
       const probe = failedProbe(state, instance, node);
       return [probe === undefined ? label : `Stopped (${exitLabel(probe.exitCode)})`, node];
@@ -170,16 +170,22 @@ function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonl
 function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] {
   const { scope } = options;
   const isItemized = options.isDetailed || instance.isUnique;
-  const members = instance.children.filter(scope.isResource);
+  const isInScope = ({ activeNodes }: CloneMember): boolean =>
+    activeNodes.length === 0 || activeNodes.some(scope.isNode);
+  // In a summary, an instance that needs attention is listed whichever node it is on.
+  const members = instance.children.filter((member) => scope.isResource(member) && (!isItemized || isInScope(member)));
   const { separate = [], summarized = [] } = Object.groupBy(members, (member) => presentationOf(member, isItemized));
   const running = summarized.flatMap((member) =>
-    member.activeNodes.slice(0, 1).map((node): LabelledNode => [roleLabel(instance, member), node]),
+    member.activeNodes
+      .slice(0, 1)
+      .filter(scope.isNode)
+      .map((node): LabelledNode => [roleLabel(instance, member), node]),
   );
   const hasVacancies = options.hasInactive && !isItemized && running.length < instance.max;
   const stopped = hasVacancies ? stoppedNodes(facts, instance).filter(([, node]) => scope.isNode(node)) : [];
   const items = [
     ...separate.flatMap((member) => resourceItems(facts, member, options)),
-    ...nodesByLabel(running.filter(([, node]) => scope.isNode(node))),
+    ...nodesByLabel(running),
     ...nodesByLabel(stopped),
   ];
   const notes = labelsOf({

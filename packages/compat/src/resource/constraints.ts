@@ -59,6 +59,10 @@ function locationTree({ locationsOf }: Constraints, resource: Instance): readonl
   );
 }
 
+/** Among resources of equal priority, the more complex ones are listed first. */
+const complexityOf = ({ kind, isPromotable }: Instance): number =>
+  ({ primitive: 0, group: 1, clone: isPromotable ? 3 : 2, bundle: 4 })[kind];
+
 /** Follows colocations in one direction for at most `depth` steps. Each resource is expanded once. */
 function colocationTree(
   constraints: Constraints,
@@ -68,7 +72,10 @@ function colocationTree(
 ): readonly Branch[] {
   const sorted = constraints.colocations
     .filter(({ isExplicit }) => isExplicit)
-    .toSorted((a, b) => b[to].priority - a[to].priority || byCodeUnit(a[to].id, b[to].id));
+    .toSorted(
+      (a, b) =>
+        b[to].priority - a[to].priority || complexityOf(b[to]) - complexityOf(a[to]) || byCodeUnit(a[to].id, b[to].id),
+    );
   const edges = Map.groupBy(sorted, (colocation) => colocation[from]);
   const expanded = new Set<Instance>();
   const expand = (resource: Instance, steps: number): readonly Branch[] => {

@@ -79,21 +79,26 @@ interface ValueEdit {
 function followersOf(state: ClusterState, resource: Instance): readonly Instance[] {
   const attracting = readConstraints(state).colocations.filter(({ score, isExplicit }) => isExplicit && score > 0);
   const byPrimary = Map.groupBy(attracting, ({ primary }) => primary);
-  const reached = new Set([topOf(resource, false)]);
+  const reached = new Set([resource]);
   for (const primary of reached) for (const { dependent } of byPrimary.get(primary) ?? []) reached.add(dependent);
   return [...reached].slice(1);
 }
 
-/** The ids of the definitions to edit. Only meta attributes are inherited, and so can belong to another resource. */
-function ownersOf(
+/** The edit of each definition, by id. Only meta attributes are inherited, and so can belong to another resource. */
+function editsByOwner(
   draft: Draft,
   { args, state, resource }: CallAbout,
-  { field, address, value }: ValueEdit,
-): readonly string[] {
-  if (field !== 'meta') return [resource.configId];
-  const followers = value !== undefined && args.has('recursive') ? followersOf(state, resource) : [];
-  const ids = [resource, ...followers].map(({ configId }) => configId);
-  return [...new Set(args.has('force') ? ids : ids.flatMap((id) => metaOwners(draft, id, address)))];
+  edit: ValueEdit,
+): readonly (readonly [string, ValueEdit])[] {
+  if (edit.field !== 'meta') return [[resource.configId, edit]];
+  const followers = edit.value !== undefined && args.has('recursive') ? followersOf(state, resource) : [];
+  // Ids are unique, so those on the command line apply only to the named resource.
+  const byName = { ...edit, address: { ...edit.address, setId: undefined, pairId: undefined } };
+  return [resource, ...followers].flatMap(({ configId }, index) => {
+    const own = index === 0 ? edit : byName;
+    const owners = args.has('force') ? [configId] : metaOwners(draft, configId, own.address);
+    return owners.map((id) => [id, own] as const);
+  });
 }
 
 function editDefinition(draft: Draft, id: string, { field, address, value }: ValueEdit): CommandOutput {
@@ -132,11 +137,12 @@ export function setValue(call: CallAbout): Output {
   const table = field === 'meta' ? resourceMeta : undefined;
   const edit = { field, value, address: { name, table, setId: args.value('setId'), pairId: args.value('pairId') } };
   return changeDraft(context, changeOptions(call, `${resource.configId} ${field} ${name}`), (draft) => {
-    if (!args.has('force') && isMistakenForParameter(draft, resource.configId, edit)) {
+    const topId = topOf(resource, false).configId;
+    if (!args.has('force') && isMistakenForParameter(draft, topId, edit)) {
       const advice = 'add --meta to change it, or --force to set a parameter';
-      return failure(exitCodes.multiple, `${resource.configId} has a meta attribute called ${name}; ${advice}`);
+      return failure(exitCodes.multiple, `${topId} has a meta attribute called ${name}; ${advice}`);
     }
-    const results = ownersOf(draft, call, edit).map((id) => editDefinition(draft, id, edit));
+    const results = editsByOwner(draft, call, edit).map(([id, own]) => editDefinition(draft, id, own));
     const lines = args.has('quiet') ? [] : results.flatMap(({ out }) => out);
     const refusal = results.find(({ code }) => code !== exitCodes.ok);
     return refusal ?? { ...success(...lines), errors: results.flatMap(({ errors }) => errors) };
