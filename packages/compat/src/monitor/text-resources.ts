@@ -156,11 +156,15 @@ function roleLabel(instance: CloneInstance, member: CloneMember): string {
   return /^(?:unpromoted|slave)$/i.test(targetRole(instance) ?? '') ? 'Unpromoted (target-role)' : 'Unpromoted';
 }
 
-/** The nodes on which a clone is reported as stopped. A bundle's nodes run only the bundle's own resource. */
+/** The nodes on which a clone is reported as stopped. */
 function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonly LabelledNode[] {
   const label = hasStoppedTarget(instance) ? 'Stopped (disabled)' : 'Stopped';
+  // The format omits removed remote nodes, and the nodes of bundles that are configured after the clone.
+  const isCandidate = ({ connection }: Node): boolean =>
+    connection?.isRemoved !== true &&
+    !(connection?.parent?.kind === 'bundle' && connection.parent.index > instance.index);
   return state.nodes
-    .filter((node) => !instance.activeNodes.includes(node) && node.connection?.parent?.kind !== 'bundle')
+    .filter((node) => !instance.activeNodes.includes(node) && isCandidate(node))
     .map((node) => {
       const probe = failedProbe(state, instance, node);
       return [probe === undefined ? label : `Stopped (${exitLabel(probe.exitCode)})`, node];

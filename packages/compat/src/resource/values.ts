@@ -79,9 +79,10 @@ interface ValueEdit {
 function followersOf(state: ClusterState, resource: Instance): readonly Instance[] {
   const attracting = readConstraints(state).colocations.filter(({ score, isExplicit }) => isExplicit && score > 0);
   const byPrimary = Map.groupBy(attracting, ({ primary }) => primary);
-  const reached = new Set([resource]);
+  const origins = new Set([resource, topOf(resource, true)]);
+  const reached = new Set(origins);
   for (const primary of reached) for (const { dependent } of byPrimary.get(primary) ?? []) reached.add(dependent);
-  return [...reached].slice(1);
+  return [...reached].slice(origins.size);
 }
 
 /** The edit of each definition, by id. Only meta attributes are inherited, and so can belong to another resource. */
@@ -137,7 +138,7 @@ export function setValue(call: CallAbout): Output {
   const table = field === 'meta' ? resourceMeta : undefined;
   const edit = { field, value, address: { name, table, setId: args.value('setId'), pairId: args.value('pairId') } };
   return changeDraft(context, changeOptions(call, `${resource.configId} ${field} ${name}`), (draft) => {
-    const topId = topOf(resource, false).configId;
+    const topId = topOf(resource, true).configId;
     if (!args.has('force') && isMistakenForParameter(draft, topId, edit)) {
       const advice = 'add --meta to change it, or --force to set a parameter';
       return failure(exitCodes.multiple, `${topId} has a meta attribute called ${name}; ${advice}`);
