@@ -79,7 +79,7 @@ export const agentOf = ({ agent }: { readonly agent: Partial<AgentName> }): stri
   [agent.class, agent.provider, agent.type].filter((word) => (word ?? '') !== '').join(':');
 
 /** The current role. A started instance of a promotable clone is `Unpromoted`. */
-export const presentRole = (instance: PrimitiveInstance): string =>
+const presentRole = (instance: PrimitiveInstance): string =>
   instance.role === 'Started' && topOf(instance, false).isPromotable ? 'Unpromoted' : instance.role;
 
 /** The current role, or the pending one (such as `Starting`) while an operation runs. */

@@ -159,10 +159,13 @@ function roleLabel(instance: CloneInstance, member: CloneMember): string {
 /** The nodes on which a clone is reported as stopped. */
 function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonly LabelledNode[] {
   const label = hasStoppedTarget(instance) ? 'Stopped (disabled)' : 'Stopped';
-  // The format omits removed remote nodes, and the nodes of bundles that are configured after the clone.
-  const isCandidate = ({ connection }: Node): boolean =>
-    connection?.isRemoved !== true &&
-    !(connection?.parent?.kind === 'bundle' && connection.parent.index > instance.index);
+  const parts = instance.children.flatMap(primitivesOf);
+  const declared = new Set(state.cib.configuration.nodes.map(({ name }) => name));
+  const isProbed = (node: Node): boolean => parts.some(({ probedNodes }) => probedNodes.has(node));
+  const isConfigured = ({ name, connection }: Node): boolean =>
+    declared.has(name) || (connection?.isRemoved !== true && connection?.parent?.kind !== 'bundle');
+  // In an opt-in cluster, a configured node is not necessarily meant to run the clone.
+  const isCandidate = state.options.isSymmetric ? isConfigured : isProbed;
   return state.nodes
     .filter((node) => !instance.activeNodes.includes(node) && isCandidate(node))
     .map((node) => {

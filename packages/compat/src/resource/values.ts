@@ -79,10 +79,10 @@ interface ValueEdit {
 function followersOf(state: ClusterState, resource: Instance): readonly Instance[] {
   const attracting = readConstraints(state).colocations.filter(({ score, isExplicit }) => isExplicit && score > 0);
   const byPrimary = Map.groupBy(attracting, ({ primary }) => primary);
-  const origins = new Set([resource, topOf(resource, true)]);
-  const reached = new Set(origins);
+  // A clone and its direct member count as one resource.
+  const reached = new Set([resource.parent?.kind === 'clone' ? resource.parent : resource]);
   for (const primary of reached) for (const { dependent } of byPrimary.get(primary) ?? []) reached.add(dependent);
-  return [...reached].slice(origins.size);
+  return [...reached].slice(1);
 }
 
 /** The edit of each definition, by id. Only meta attributes are inherited, and so can belong to another resource. */
