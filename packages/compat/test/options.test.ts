@@ -20,7 +20,10 @@ const sampleValues: Readonly<Record<string, string>> = {
 /** Calls that reach options which only count in a longer combination. */
 const longerCalls: Readonly<Record<string, readonly string[]>> = {
   cibadmin: ['--query --xpath //node --node-path'],
-  crm_resource: ['--validate --class ocf --provider systole --agent dummy --option a=b --verbose'],
+  crm_resource: [
+    '--validate --class ocf --provider systole --agent dummy --option a=b --verbose',
+    '-r web --meta -p priority -v 1 --recursive',
+  ],
   crm_ticket: ['-t gold --get-attr owner --default none', '-t gold --revoke --force'],
 };
 
