@@ -5,8 +5,6 @@
  * for its latest failure. Migrations have their own records, because both nodes' results are needed later. A failed
  * recurring operation updates only the failure record. Its last success remains, so that the policy engine still sees
  * it as scheduled.
- *
- * The semantics follow Pacemaker's pcmk__create_history_xml and controld_cib.c.
  */
 import {
   type FailureContext,
@@ -40,16 +38,6 @@ export const lastFailureId = (resource: string): string => `${resource}_last_fai
 
 const isMigration = (operation: string): boolean => operation === 'migrate_to' || operation === 'migrate_from';
 const isReload = (operation: string): boolean => operation === 'reload' || operation === 'reload-agent';
-
-/**
- * A successful reload is recorded as a start with the new parameters. For a promoted instance it is recorded as a
- * promote, or a second instance would be promoted. A failed reload is recorded as a failed monitor.
- */
-function recordedOperation({ request, result, isPromoted }: Run): string {
-  if (!isReload(request.operation)) return request.operation;
-  if (result.status !== executionStatus.done) return 'monitor';
-  return isPromoted === true ? 'promote' : 'start';
-}
 
 /** Whether the result is the expected one. A degraded service still works, so 190 is equivalent to 0, and 191 to 8. */
 export function hasSucceeded(result: AgentResult, expected: number): boolean {
@@ -85,22 +73,48 @@ export interface Run {
   readonly failureContext?: FailureContext;
 }
 
-/** Returns the run's primary record, followed by any copy that is stored under another id. */
+/** The purposes for which the history keeps a record. A new record replaces the one in the same slot. */
+type Slot = 'latest' | 'failure' | 'operation' | 'notification';
+
+const slotIds: Readonly<Record<Slot, (request: Execute, key: string) => string>> = {
+  latest: ({ resource }) => lastId(resource),
+  failure: ({ resource }) => lastFailureId(resource),
+  operation: (_request, key) => key,
+  notification: (request) => notifyId(request),
+};
+
+/** The slots that an operation writes to, by outcome. */
+type Slots = Readonly<Record<'success' | 'failure', readonly [Slot, ...Slot[]]>>;
+
+const oneTimeSlots: Slots = { success: ['latest'], failure: ['latest', 'failure'] };
+const recurringSlots: Slots = { success: ['operation'], failure: ['failure'] };
+const always = (slot: Slot): Slots => ({ success: [slot], failure: [slot] });
+const dedicatedSlots: ReadonlyMap<string, Slots> = new Map([
+  ['migrate_to', always('operation')],
+  ['migrate_from', always('operation')],
+  ['notify', always('notification')],
+]);
+
+/**
+ * A reload replaces the record from which the policy engine reads the role, so it is recorded as the operation that
+ * leads to that role. A reload that did not run to completion establishes no role, and is recorded as a monitor.
+ */
+function reloadAlias({ result, isPromoted = false }: Run): string {
+  const activation = isPromoted ? 'promote' : 'start';
+  return result.status === executionStatus.done ? activation : 'monitor';
+}
+
+/** The records that a run writes to the history. They differ only in their ids. */
 export function recordsOf(run: Run): readonly [OperationRecord, ...OperationRecord[]] {
-  const { request, result } = run;
-  const operation = recordedOperation(run);
+  const { request } = run;
+  const failed = !hasSucceeded(run.result, request.expectedExitCode);
+  const slots = dedicatedSlots.get(request.operation) ?? (request.intervalMs > 0 ? recurringSlots : oneTimeSlots);
+  const [first, ...others] = failed ? slots.failure : slots.success;
+  const operation = isReload(request.operation) ? reloadAlias(run) : request.operation;
   const key = operationKey(request.resource, operation, request.intervalMs);
-  const failed = !hasSucceeded(result, request.expectedExitCode);
-  const record = body(run, operation, key, failed);
-  if (request.operation === 'notify') return [{ ...record, id: notifyId(request) }];
-  if (isMigration(request.operation)) return [{ ...record, id: key }];
-  if (failed && request.intervalMs > 0) return [{ ...record, id: lastFailureId(request.resource) }];
-  if (failed)
-    return [
-      { ...record, id: lastId(request.resource) },
-      { ...record, id: lastFailureId(request.resource) },
-    ];
-  return [{ ...record, id: request.intervalMs > 0 ? key : lastId(request.resource) }];
+  const content = body(run, operation, key, failed);
+  const recordIn = (slot: Slot): OperationRecord => ({ ...content, id: slotIds[slot](request, key) });
+  return [recordIn(first), ...others.map(recordIn)];
 }
 
 /** The record of an operation that has been accepted and has no result yet. */

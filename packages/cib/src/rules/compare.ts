@@ -1,33 +1,28 @@
 /** Compares attribute values in rules as strings, integers, numbers or versions. */
+import { byCodeUnit } from '@systole/kernel';
 
 export type ValueType = 'string' | 'integer' | 'number' | 'version';
 
-/**
- * Negative if `a` is less than `b`, 0 if they are equal. Invalid numbers are compared as strings, and an undefined
- * value sorts first.
- */
-export function compareValues(a: string | undefined, b: string | undefined, type: ValueType): number {
-  if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined);
-  switch (type) {
-    case 'version':
-      return compareVersionTexts(a, b);
-    case 'integer':
-      return numbersOrText(a, b, /^\s*[+-]?\d+$/);
-    case 'number':
-      return numbersOrText(a, b, /^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?\s*$/i);
-    case 'string':
-      return ignoringCase(a, b);
-  }
-}
+type Comparator = (a: string, b: string) => number;
 
-const ignoringCase = (a: string, b: string): number => {
-  const left = a.toLowerCase();
-  const right = b.toLowerCase();
-  return left < right ? -1 : Number(left > right);
+const alphabetically: Comparator = (a, b) => byCodeUnit(a.toLowerCase(), b.toLowerCase());
+
+/** Compares by value if both texts have the given syntax, and alphabetically otherwise. */
+const numerically =
+  (syntax: RegExp): Comparator =>
+  (a, b) =>
+    syntax.test(a) && syntax.test(b) ? Number(a) - Number(b) : alphabetically(a, b);
+
+const comparators: Readonly<Record<ValueType, Comparator>> = {
+  string: alphabetically,
+  integer: numerically(/^\s*[+-]?\d+$/),
+  number: numerically(/^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i),
+  version: compareVersionTexts,
 };
 
-const numbersOrText = (a: string, b: string, form: RegExp): number =>
-  form.test(a) && form.test(b) ? Math.sign(Number(a) - Number(b)) : ignoringCase(a, b);
+/** Negative if `a` sorts before `b`, positive if after. A missing value sorts first. */
+export const compareValues = (a: string | undefined, b: string | undefined, type: ValueType): number =>
+  a !== undefined && b !== undefined ? comparators[type](a, b) : Number(b === undefined) - Number(a === undefined);
 
 /** Compares the leading dotted numbers, treating missing parts as 0: `1.2` is less than `1.10`. */
 export function compareVersionTexts(a: string, b: string): number {

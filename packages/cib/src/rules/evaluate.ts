@@ -2,7 +2,7 @@
  * Evaluates a rule at a given time for a node, resource or operation. As in Pacemaker, an expression is false if it is
  * malformed or if its input is unavailable, such as node attributes without a node.
  *
- * Semantics: Pacemaker Explained, "Rules"; details from Pacemaker's lib/common/rules.c.
+ * Semantics: Pacemaker Explained, "Rules".
  */
 import type {
   AttributeExpression,
@@ -14,9 +14,8 @@ import type {
 } from '../model/attributes.ts';
 import { readDuration } from '@systole/kernel';
 import type { AgentName } from '../model/resources.ts';
-import { addDuration, parseDateTime } from './calendar.ts';
 import { compareValues, type ValueType } from './compare.ts';
-import { evaluateSpecification } from './date-specification.ts';
+import { dateOutcome } from './date-expression.ts';
 import type { References } from './references.ts';
 
 export interface RuleContext {
@@ -64,90 +63,62 @@ function evaluateExpression(expression: Expression, context: RuleContext): boole
   }
 }
 
+/** Tests the value of a node attribute, which is undefined if the node does not have the attribute. */
+type Operator = (actual: string | undefined, expression: AttributeExpression, context: RuleContext) => boolean;
+
+/** A presence test is malformed if it has a value. */
+const presence =
+  (isExpected: boolean): Operator =>
+  (actual, { value }) =>
+    value === undefined && (actual !== undefined) === isExpected;
+
+/** Two missing values are equal. */
+const equality =
+  (isExpected: boolean): Operator =>
+  (actual, expression, context) =>
+    expression.value !== undefined &&
+    (compareValues(actual, operandOf(expression, context), expression.valueType ?? 'string') === 0) === isExpected;
+
+/** A missing value is neither less nor greater than another. */
+const ordering =
+  (accepts: (order: number) => boolean): Operator =>
+  (actual, expression, context) => {
+    const operand = operandOf(expression, context);
+    if (actual === undefined || operand === undefined) return false;
+    return accepts(compareValues(actual, operand, expression.valueType ?? numericType(actual, operand)));
+  };
+
+const numericType = (a: string, b: string): ValueType => (a.includes('.') || b.includes('.') ? 'number' : 'integer');
+
+const operators: Readonly<Record<AttributeExpression['operation'], Operator>> = {
+  defined: presence(true),
+  not_defined: presence(false),
+  eq: equality(true),
+  ne: equality(false),
+  lt: ordering((order) => order < 0),
+  lte: ordering((order) => order <= 0),
+  gt: ordering((order) => order > 0),
+  gte: ordering((order) => order >= 0),
+};
+
+const valueSources = { param: 'parameters', meta: 'meta' } as const;
+
+const operandOf = ({ value, valueSource = 'literal' }: AttributeExpression, context: RuleContext): string | undefined =>
+  value === undefined || valueSource === 'literal' ? value : context[valueSources[valueSource]]?.get(value);
+
+const expandName = (name: string, { submatches }: RuleContext): string =>
+  submatches === undefined ? name : name.replaceAll(/%(\d)/g, (_, digit: string) => submatches[Number(digit)] ?? '');
+
 function evaluateAttribute(expression: AttributeExpression, context: RuleContext): boolean {
-  const actual = context.nodeAttributes?.get(withSubmatches(expression.attribute, context.submatches));
-  if (expression.operation === 'defined') return expression.value === undefined && actual !== undefined;
-  if (expression.operation === 'not_defined') return expression.value === undefined && actual === undefined;
-  if (expression.value === undefined) return false;
-  const reference = referenceValue(expression.value, expression.valueSource, context);
-  const isOrder = expression.operation !== 'eq' && expression.operation !== 'ne';
-  if (isOrder && (actual === undefined || reference === undefined)) return false;
-  const type = expression.valueType ?? (isOrder ? numberType(actual, reference) : 'string');
-  const order = compareValues(actual, reference, type);
-  switch (expression.operation) {
-    case 'eq':
-      return order === 0;
-    case 'ne':
-      return order !== 0;
-    case 'lt':
-      return order < 0;
-    case 'lte':
-      return order <= 0;
-    case 'gt':
-      return order > 0;
-    case 'gte':
-      return order >= 0;
-  }
+  const actual = context.nodeAttributes?.get(expandName(expression.attribute, context));
+  return operators[expression.operation](actual, expression, context);
 }
 
-const numberType = (...values: readonly (string | undefined)[]): ValueType =>
-  values.some((value) => value?.includes('.')) ? 'number' : 'integer';
-
-const withSubmatches = (name: string, submatches: RuleContext['submatches']): string =>
-  submatches === undefined ? name : name.replace(/%(\d)/g, (_, digit: string) => submatches[Number(digit)] ?? '');
-
-function referenceValue(
-  value: string,
-  source: AttributeExpression['valueSource'],
-  context: RuleContext,
-): string | undefined {
-  if (source === 'param') return context.parameters?.get(value);
-  return source === 'meta' ? context.meta?.get(value) : value;
-}
-
-function evaluateDate(expression: DateExpression, context: RuleContext): boolean {
-  const zone = context.timeZone ?? 'UTC';
-  const point = (text: string | undefined): number | undefined =>
-    text === undefined ? undefined : parseDateTime(text, zone);
-  const start = point(expression.start);
-  if (expression.start !== undefined && start === undefined) return false;
-  const writtenEnd = point(expression.end);
-  if (expression.end !== undefined && writtenEnd === undefined) return false;
-
-  switch (expression.operation) {
-    case 'date_spec': {
-      if (expression.dateSpec === undefined) return false;
-      const { holds, changeAt } = evaluateSpecification(expression.dateSpec, context.now, zone);
-      if (changeAt < Infinity) context.noteChange?.(changeAt);
-      return holds;
-    }
-    case 'gt':
-      return start !== undefined && isAfter(start, context);
-    case 'lt':
-      if (writtenEnd === undefined || context.now >= writtenEnd) return false;
-      context.noteChange?.(writtenEnd);
-      return true;
-    case 'in_range': {
-      if (start === undefined && writtenEnd === undefined) return false;
-      const hasDuration = writtenEnd === undefined && expression.duration !== undefined;
-      const lasting = hasDuration && start !== undefined ? addDuration(start, expression.duration, zone) : undefined;
-      const end = hasDuration ? lasting : writtenEnd;
-      if (hasDuration && end === undefined) return false;
-      if (start !== undefined && context.now < start) {
-        context.noteChange?.(start);
-        return false;
-      }
-      if (end !== undefined && context.now > end) return false;
-      if (end !== undefined) context.noteChange?.(end + 1);
-      return true;
-    }
-  }
-}
-
-function isAfter(start: number, context: RuleContext): boolean {
-  if (context.now > start) return true;
-  context.noteChange?.(start + 1);
-  return false;
+function evaluateDate(expression: DateExpression, { now, timeZone = 'UTC', noteChange }: RuleContext): boolean {
+  const outcome = dateOutcome(expression, now, timeZone);
+  if (outcome === undefined) return false;
+  if (outcome.changeAt < Infinity) noteChange?.(outcome.changeAt);
+  return outcome.holds;
 }
 
 function evaluateResource(expression: ResourceExpression, agent: Partial<AgentName>): boolean {

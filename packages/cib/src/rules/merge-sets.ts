@@ -1,5 +1,5 @@
 /** Merges attribute sets into values, applying their rules and their precedence. */
-import type { AttributeSet } from '../model/attributes.ts';
+import type { AttributeSet, Pair } from '../model/attributes.ts';
 import { evaluateRule, type RuleContext } from './evaluate.ts';
 
 export interface MergeOptions {
@@ -7,11 +7,7 @@ export interface MergeOptions {
   readonly firstId?: string;
 }
 
-/**
- * Adds the values of the sets whose rules are true to `into`, highest score first. Among sets with equal scores the
- * later one wins, as in Pacemaker 3, so that a primitive's sets override its template's. An existing value is kept,
- * except that the legacy value `#default` removes it.
- */
+/** Adds the values of the sets whose rules are true. The first value of a name wins, including one already in `into`. */
 export function mergeSets(
   sets: readonly AttributeSet[],
   context: RuleContext,
@@ -19,16 +15,26 @@ export function mergeSets(
   options: MergeOptions = {},
 ): void {
   if (sets.length === 0) return;
-  for (const set of inOrder(sets, context, options.firstId)) {
-    if (set.rule !== undefined && !evaluateRule(set.rule, context)) continue;
-    for (const written of set.pairs) {
-      const pair = written.idRef === undefined ? written : context.references.pair(written.idRef);
-      const name = written.name ?? pair?.name;
-      if (name === undefined || pair?.value === undefined) continue;
-      if (pair.value.startsWith('#') && pair.value.toLowerCase() === '#default') into.delete(name);
-      else if (!into.has(name)) into.set(name, pair.value);
+  for (const { rule, pairs } of inOrder(sets, context, options.firstId)) {
+    if (rule !== undefined && !evaluateRule(rule, context)) continue;
+    for (const pair of pairs) {
+      const { name, value } = resolvePair(pair, context);
+      if (name !== undefined && value !== undefined) offer(into, name, value);
     }
   }
+}
+
+/** `#default` discards the value so far, which leaves the name to a later pair or to its default. */
+function offer(values: Map<string, string>, name: string, value: string): void {
+  if (/^#default$/i.test(value)) values.delete(name);
+  else values.set(name, values.get(name) ?? value);
+}
+
+/** A reference may rename the pair that it refers to. */
+function resolvePair(pair: Pair, { references }: RuleContext): Pair {
+  if (pair.idRef === undefined) return pair;
+  const target = references.pair(pair.idRef) ?? {};
+  return pair.name === undefined ? target : { ...target, name: pair.name };
 }
 
 function inOrder(sets: readonly AttributeSet[], context: RuleContext, firstId?: string): readonly AttributeSet[] {

@@ -76,35 +76,63 @@ function isEditable(old: Element, now: Element): boolean {
   return (!isAmbiguous(old) && !isAmbiguous(now)) || content(old) === content(now);
 }
 
-/** Applies the changes of a `<diff>` to a document in place. Returns the reason if one of them does not apply. */
+/** An element that is waiting for its place among the children of `parent`. */
+interface Insertion {
+  readonly parent: Element;
+  readonly child: Element;
+  readonly position: number;
+}
+
+/** Edits the target of a `<change>`. Returns the insertions that remain, an error, or undefined if it does not apply. */
+type Editor = (
+  change: Element,
+  target: Element,
+  parent: Element | undefined,
+) => readonly Insertion[] | string | undefined;
+
+const insertions = ({ attributes }: Element, parent: Element, children: readonly Element[]): readonly Insertion[] =>
+  children.map((child) => ({ parent, child, position: Number(attributes['position'] ?? Infinity) }));
+
+const editors: ReadonlyMap<string | undefined, Editor> = new Map<string, Editor>([
+  ['create', (change, target) => insertions(change, target, change.children)],
+  ['move', (change, target, parent) => parent && insertions(change, parent, [target])],
+  ['delete', (_change, target, parent) => parent && detach(parent, target)],
+  ['modify', replaceAttributes],
+]);
+
+function detach(parent: Element, child: Element): readonly [] {
+  parent.children = parent.children.filter((other) => other !== child);
+  return [];
+}
+
+function replaceAttributes(change: Element, target: Element): readonly [] | string {
+  const result = change.children.find(({ name }) => name === 'change-result')?.children[0];
+  if (result === undefined) return `the change of ${change.attributes['path']} has no <change-result>`;
+  target.attributes = result.attributes;
+  return [];
+}
+
+function applyChange(root: Element, change: Element): readonly Insertion[] | string {
+  const { operation, path = '' } = change.attributes;
+  const [target, parent] = resolve(root, path);
+  if (target === undefined) return operation === 'delete' ? [] : `${path} does not exist`;
+  return editors.get(operation)?.(change, target, parent) ?? `cannot ${operation} ${path}`;
+}
+
+/**
+ * Applies a patch in place. Returns an error message if it does not fit; `root` must then be discarded. Paths refer to
+ * the old document and positions to the new one, so elements are inserted last, from left to right.
+ */
 export function applyPatch(root: Element, patch: Element): string | undefined {
-  const insertions: { readonly parent: Element; readonly element: Element; readonly position: number }[] = [];
-  for (const change of patch.children.filter(({ name }) => name === 'change')) {
-    const { operation = '', path = '', position } = change.attributes;
-    // Comments are kept only as part of the element that is created with them.
-    if (path.endsWith('/comment')) continue;
-    const [target, parent] = resolve(root, path);
-    if (target === undefined) {
-      if (operation === 'delete') continue;
-      return `${path} does not exist`;
-    }
-    const at = position === undefined ? Infinity : Number(position);
-    if (operation === 'create') {
-      insertions.push(...change.children.map((element) => ({ parent: target, element, position: at })));
-    } else if (operation === 'modify') {
-      const [result] = change.children.find(({ name }) => name === 'change-result')?.children ?? [];
-      if (result === undefined) return `the change of ${path} has no <change-result>`;
-      target.attributes = result.attributes;
-    } else if ((operation === 'delete' || operation === 'move') && parent !== undefined) {
-      parent.children = parent.children.filter((child) => child !== target);
-      if (operation === 'delete') continue;
-      // Later changes may address the element or its content, so it waits at the end until its position is final.
-      parent.children.push(target);
-      insertions.push({ parent, element: target, position: at });
-    } else return `cannot ${operation} ${path}`;
-  }
-  for (const { parent, element, position } of insertions.toSorted((a, b) => a.position - b.position || 0)) {
-    parent.children = parent.children.filter((child) => child !== element).toSpliced(position, 0, element);
+  const results = patch.children.filter(({ name }) => name === 'change').map((change) => applyChange(root, change));
+  const error = results.find((result) => typeof result === 'string');
+  if (error !== undefined) return error;
+  const waiting = results.filter((result) => typeof result !== 'string').flat();
+  for (const { parent, child } of waiting) detach(parent, child);
+  for (const { parent, child, position } of waiting.toSorted((a, b) => a.position - b.position)) {
+    // A patch may move the same element twice.
+    detach(parent, child);
+    parent.children.splice(position, 0, child);
   }
   return undefined;
 }

@@ -79,7 +79,7 @@ export const agentOf = ({ agent }: { readonly agent: Partial<AgentName> }): stri
   [agent.class, agent.provider, agent.type].filter((word) => (word ?? '') !== '').join(':');
 
 /** The current role. A started instance of a promotable clone is `Unpromoted`. */
-export const presentRole = (instance: PrimitiveInstance): string =>
+const presentRole = (instance: PrimitiveInstance): string =>
   instance.role === 'Started' && topOf(instance, false).isPromotable ? 'Unpromoted' : instance.role;
 
 /** The current role, or the pending one (such as `Starting`) while an operation runs. */
@@ -103,20 +103,16 @@ export interface ResourceCounts {
   readonly blocked: number;
 }
 
-/** Counts primitive instances, including the parts of bundles. A deleted resource counts while it is still active. */
-export function countResources({ roots }: ClusterState): ResourceCounts {
-  const counts = { all: 0, disabled: 0, blocked: 0 };
-  const count = (instance: Instance): void => {
-    if (instance.children.length > 0) {
-      for (const child of instance.children) count(child);
-    } else if (!instance.isRemoved || isActiveRole(instance.role)) {
-      counts.all += 1;
-      if (isDisabled(instance)) counts.disabled += 1;
-      if (instance.isBlocked) counts.blocked += 1;
-    }
+/** Counts the instances of primitives that are configured or still active. */
+export function countResources({ instances }: ClusterState): ResourceCounts {
+  const configured = instances.filter(
+    ({ kind, isRemoved, role }) => kind === 'primitive' && (!isRemoved || isActiveRole(role)),
+  );
+  return {
+    all: configured.length,
+    disabled: configured.filter(isDisabled).length,
+    blocked: configured.filter(({ isBlocked }) => isBlocked).length,
   };
-  for (const root of roots) count(root);
-  return counts;
 }
 
 /** The nodes and resources that `--node` and `--resource` select. */
@@ -203,16 +199,18 @@ export const shownAttributes = (
     }))
     .filter(({ attributes }) => attributes.length > 0);
 
+const pingAgents: ReadonlySet<string> = new Set(['ping', 'pingd']);
+
+/** A `ping` resource sets its attribute to the number of hosts that respond, times its multiplier. */
 function expectedOf(state: ClusterState, node: Node, attribute: string): number | undefined {
-  for (const instance of node.running) {
-    if (!/^pingd?$/.test(instance.agent.type)) continue;
-    const parameters = parametersOn(state, instance, node);
-    if ((parameters.get('name') ?? 'pingd') !== attribute) continue;
-    const hosts = (parameters.get('host_list') ?? '').split(/\s+/).filter((host) => host !== '');
-    const multiplier = Number(parameters.get('multiplier') ?? 1);
-    return hosts.length * (Number.isInteger(multiplier) ? multiplier : 1);
-  }
-  return undefined;
+  const writer = node.running
+    .filter(({ agent }) => pingAgents.has(agent.type))
+    .map((instance) => parametersOn(state, instance, node))
+    .find((parameters) => (parameters.get('name') ?? 'pingd') === attribute);
+  if (writer === undefined) return undefined;
+  const hosts = writer.get('host_list')?.match(/\S+/g) ?? [];
+  const multiplier = Number(writer.get('multiplier'));
+  return hosts.length * (Number.isInteger(multiplier) ? multiplier : 1);
 }
 
 interface ShownTicket {

@@ -8,20 +8,10 @@ import {
   isActive,
   type Node,
   type PrimitiveInstance,
-  rank,
 } from '@systole/pe';
-import {
-  agentOf,
-  isDisabled,
-  type MonitorFacts,
-  presentRole,
-  printedId,
-  roleOf,
-  type Scope,
-  targetRole,
-} from './facts.ts';
+import { agentOf, isDisabled, type MonitorFacts, printedId, roleOf, type Scope, targetRole } from './facts.ts';
 import { failedProbe } from './histories.ts';
-import { heading, type Item, item } from './list.ts';
+import { heading, type Item, item, labelsOf, optional } from './list.ts';
 import { exitLabel } from './labels.ts';
 
 export interface ListOptions {
@@ -52,9 +42,7 @@ const primitive = (facts: MonitorFacts, instance: PrimitiveInstance, isDetailed:
     ? []
     : [item(resourceLine(facts, instance, printedId(instance), currentNode(instance) ?? instance.pending?.node))];
 
-/**
- * Formats `web (ocf:heartbeat:nginx): FAILED n1 (blocked)`. The node is omitted if the line is listed under its node.
- */
+/** `NAME (AGENT): STATE NODE (NOTES)`. Under a node's heading, the location is omitted. */
 export function resourceLine(
   { state }: MonitorFacts,
   instance: PrimitiveInstance,
@@ -62,33 +50,50 @@ export function resourceLine(
   current: Node | undefined,
   isUnderNode = false,
 ): string {
-  const isMultiple = instance.activeNodes.length > 1;
-  const node = isUnderNode || isMultiple ? undefined : (current ?? instance.lock?.node);
-  const role = presentRole(instance);
-  const probe = role === 'Stopped' ? failedProbe(state, instance, node) : undefined;
-  const flags = flagsOf(instance, node);
+  const { node, notes = [], nodes } = isUnderNode ? nowhere : locationOf(instance, current);
+  const probe = failedProbe(state, instance, current);
   return [
-    `${name}\t(${agentOf(instance)}):\t`,
-    ...(instance.isRemoved ? ['ORPHANED'] : []),
-    ...(instance.isFailed ? ['FAILED', ...(role === 'Promoted' ? [role] : [])] : [roleOf(instance)]),
-    ...(node === undefined ? [] : [node.name]),
-    ...(probe === undefined ? [] : [`(${exitLabel(probe.exitCode)}) `]),
-    ...(flags.length === 0 ? [] : [`(${flags.join(', ')})`]),
-    ...(isMultiple && !isUnderNode ? [`[ ${instance.activeNodes.map((one) => one.name).join(' ')} ]`] : []),
-  ].join(' ');
+    `${name}\t(${agentOf(instance)}):\t ${stateWords(instance).join(' ')}`,
+    optional` ${node?.name}`,
+    optional` (${probe && exitLabel(probe.exitCode)}) `,
+    inBrackets([...notes, ...notesOn(instance)]),
+    optional` ${nodes && nodeList(nodes)}`,
+  ].join('');
 }
 
-function flagsOf(instance: PrimitiveInstance, node: Node | undefined): readonly string[] {
-  const isStopped = instance.meta.get('target-role')?.toLowerCase() === 'stopped';
-  return [
-    ...(node !== undefined && !node.isOnline && node.isUnclean ? ['UNCLEAN'] : []),
-    ...(node !== undefined && node === instance.lock?.node ? ['LOCKED'] : []),
-    ...(instance.pending?.operation === 'monitor' ? ['Monitoring'] : []),
-    ...(isStopped ? ['disabled'] : isDisabled(instance) ? [`target-role:${targetRole(instance)}`] : []),
-    ...(instance.isBlocked ? ['blocked'] : instance.isManaged ? [] : ['unmanaged']),
-    ...(instance.hasIgnoredFailure ? ['failure ignored'] : []),
-  ];
+/** Either one node with notes about it, or several nodes. */
+interface Location {
+  readonly node?: Node;
+  readonly notes?: readonly string[];
+  readonly nodes?: readonly Node[];
 }
+
+const nowhere: Location = {};
+
+function locationOf({ activeNodes, lock }: PrimitiveInstance, current: Node | undefined): Location {
+  if (activeNodes.length > 1) return { nodes: activeNodes };
+  const node = current ?? lock?.node;
+  if (node === undefined) return nowhere;
+  return { node, notes: labelsOf({ UNCLEAN: node.isUnclean && !node.isOnline, LOCKED: node === lock?.node }) };
+}
+
+const nodeList = (nodes: readonly Node[]): string => `[ ${nodes.map(({ name }) => name).join(' ')} ]`;
+
+const stateWords = (instance: PrimitiveInstance): readonly string[] => [
+  ...labelsOf({ ORPHANED: instance.isRemoved }),
+  ...(instance.isFailed ? labelsOf({ FAILED: true, Promoted: instance.role === 'Promoted' }) : [roleOf(instance)]),
+];
+
+const hasStoppedTarget = (instance: Instance): boolean => targetRole(instance)?.toLowerCase() === 'stopped';
+
+const notesOn = (instance: PrimitiveInstance): readonly string[] =>
+  labelsOf({
+    Monitoring: instance.pending?.operation === 'monitor',
+    [hasStoppedTarget(instance) ? 'disabled' : `target-role:${targetRole(instance)}`]: isDisabled(instance),
+    blocked: instance.isBlocked,
+    unmanaged: !instance.isManaged && !instance.isBlocked,
+    'failure ignored': instance.hasIgnoredFailure,
+  });
 
 const inBrackets = (words: readonly string[]): string => (words.length === 0 ? '' : ` (${words.join(', ')})`);
 
@@ -115,82 +120,89 @@ function group(facts: MonitorFacts, instance: GroupInstance, options: ListOption
 const primitivesOf = (instance: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
   instance.kind === 'group' ? instance.children : [instance];
 
-/** The node of a healthy instance: one that is managed and fully active on a single node that is not unclean. */
-function healthyHost(instance: PrimitiveInstance | GroupInstance): Node | undefined {
-  const members = primitivesOf(instance);
-  const parts: readonly Instance[] = [instance, ...members];
-  if (instance.kind === 'primitive' && instance.pending !== undefined) return undefined;
-  if (!isActive(instance, true) || parts.some((one) => one.isRemoved || !one.isManaged || one.isFailed))
-    return undefined;
-  const [host, ...more] = new Set(members.flatMap(({ activeNodes }) => activeNodes));
-  return more.length > 0 || (host?.isOnline === false && host.isUnclean) ? undefined : host;
+type CloneMember = CloneInstance['children'][number];
+
+/** Whether the role and the node are all there is to report about a primitive. */
+const isRoutine = (part: PrimitiveInstance): boolean =>
+  isActive(part, true) &&
+  part.isManaged &&
+  !part.isFailed &&
+  !part.isRemoved &&
+  !part.hasIgnoredFailure &&
+  part.pending === undefined &&
+  part.activeNodes.every(({ isOnline, isUnclean }) => isOnline || !isUnclean);
+
+/** An instance has its own line, is a node name in the line of its role, or is not listed. */
+function presentationOf(member: CloneMember, isItemized: boolean): 'separate' | 'summarized' | 'hidden' {
+  const parts = primitivesOf(member);
+  if (!isActive(member, false))
+    return isItemized || parts.some(({ pending }) => pending !== undefined) ? 'separate' : 'hidden';
+  return !isItemized && parts.every(isRoutine) ? 'summarized' : 'separate';
+}
+
+type LabelledNode = readonly [label: string, node: Node];
+
+/** One line for each label. Labels and nodes are sorted by name. */
+const nodesByLabel = (entries: readonly LabelledNode[]): readonly Item[] =>
+  [...Map.groupBy(entries, ([label]) => label)]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([label, same]) =>
+      item(`${label}: ${nodeList(same.map(([, node]) => node).toSorted((a, b) => a.index - b.index))}`),
+    );
+
+function roleLabel(instance: CloneInstance, member: CloneMember): string {
+  if (primitivesOf(member).some(({ role }) => role === 'Promoted')) return 'Promoted';
+  if (!instance.isPromotable) return 'Started';
+  return /^(?:unpromoted|slave)$/i.test(targetRole(instance) ?? '') ? 'Unpromoted (target-role)' : 'Unpromoted';
+}
+
+/** The nodes on which a clone is reported as stopped. */
+function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonly LabelledNode[] {
+  const label = hasStoppedTarget(instance) ? 'Stopped (disabled)' : 'Stopped';
+  const parts = instance.children.flatMap(primitivesOf);
+  const declared = new Set(state.cib.configuration.nodes.map(({ name }) => name));
+  const isProbed = (node: Node): boolean => parts.some(({ probedNodes }) => probedNodes.has(node));
+  const isConfigured = ({ name, connection }: Node): boolean =>
+    declared.has(name) || (connection?.isRemoved !== true && connection?.parent?.kind !== 'bundle');
+  // In an opt-in cluster, a configured node is not necessarily meant to run the clone.
+  const isCandidate = state.options.isSymmetric ? isConfigured : isProbed;
+  return state.nodes
+    .filter((node) => !instance.activeNodes.includes(node) && isCandidate(node))
+    .map((node) => {
+      const probe = failedProbe(state, instance, node);
+      return [probe === undefined ? label : `Stopped (${exitLabel(probe.exitCode)})`, node];
+    });
 }
 
 function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] {
-  const { scope, hasInactive, isDetailed } = options;
-  const single: Item[] = [];
-  const promoted: string[] = [];
-  const started: string[] = [];
-  for (const child of instance.children) {
-    if (!scope.isResource(child)) continue;
-    const host = healthyHost(child);
-    const isRunning = isActive(child, false);
-    if (instance.isUnique || isDetailed) {
-      const isElsewhere = child.activeNodes.length > 0 && !child.activeNodes.some(scope.isNode);
-      if (!isElsewhere && (isRunning || !child.isRemoved || isDetailed))
-        single.push(...resourceItems(facts, child, options));
-    } else if (host !== undefined) {
-      if (!scope.isNode(host)) continue;
-      const isPromoted = primitivesOf(child).some((one) => rank(one.role) === rank('Promoted'));
-      (isPromoted ? promoted : started).push(host.name);
-    } else if (isRunning || (child.kind === 'primitive' && child.pending !== undefined)) {
-      single.push(...resourceItems(facts, child, options));
-    }
-  }
-  const named = (label: string, names: readonly string[]): readonly Item[] =>
-    names.length === 0 ? [] : [item(`${label}: [ ${sorted(facts, names).join(' ')} ]`)];
-  const isDemotionForced = isDisabled(instance) && targetRole(instance)?.toLowerCase() !== 'stopped';
+  const { scope } = options;
+  const isItemized = options.isDetailed || instance.isUnique;
+  const isInScope = ({ activeNodes }: CloneMember): boolean =>
+    activeNodes.length === 0 || activeNodes.some(scope.isNode);
+  // In a summary, an instance that needs attention is listed whichever node it is on.
+  const members = instance.children.filter((member) => scope.isResource(member) && (!isItemized || isInScope(member)));
+  const { separate = [], summarized = [] } = Object.groupBy(members, (member) => presentationOf(member, isItemized));
+  const running = summarized.flatMap((member) =>
+    member.activeNodes
+      .slice(0, 1)
+      .filter(scope.isNode)
+      .map((node): LabelledNode => [roleLabel(instance, member), node]),
+  );
+  const hasVacancies = options.hasInactive && !isItemized && running.length < instance.max;
+  const stopped = hasVacancies ? stoppedNodes(facts, instance).filter(([, node]) => scope.isNode(node)) : [];
   const items = [
-    ...single,
-    ...named('Promoted', promoted),
-    ...named(instance.isPromotable ? `Unpromoted${isDemotionForced ? ' (target-role)' : ''}` : 'Started', started),
-    ...(hasInactive && !instance.isUnique && !isDetailed && instance.max > promoted.length + started.length
-      ? stoppedItems(facts, instance, scope, named)
-      : []),
+    ...separate.flatMap((member) => resourceItems(facts, member, options)),
+    ...nodesByLabel(running),
+    ...nodesByLabel(stopped),
   ];
-  if (items.length === 0) return [];
-  const marks = [
-    ...(instance.isPromotable ? ['promotable'] : []),
-    ...(instance.isUnique ? ['unique'] : []),
-    ...(instance.isManaged ? [] : ['unmanaged']),
-    ...(isDisabled(instance) ? ['disabled'] : []),
-  ];
-  const member = instance.children[0]?.configId ?? '';
-  return [heading(`Clone Set: ${instance.id} [${member}]${inBrackets(marks)}`, items)];
-}
-
-const sorted = ({ state }: MonitorFacts, names: readonly string[]): readonly string[] =>
-  names.toSorted((a, b) => (state.nodeByName.get(a)?.index ?? 0) - (state.nodeByName.get(b)?.index ?? 0));
-
-/** The allowed nodes that have no instance, grouped by the reason. */
-function stoppedItems(
-  facts: MonitorFacts,
-  instance: CloneInstance,
-  { isNode }: Scope,
-  named: (label: string, names: readonly string[]) => readonly Item[],
-): readonly Item[] {
-  const running = new Set(instance.activeNodes);
-  const possible = instance.allowed.size > 0 ? [...instance.allowed.keys()] : [...instance.probedNodes];
-  const reasons = new Map<string, string[]>();
-  for (const node of possible) {
-    if (running.has(node) || !isNode(node)) continue;
-    const probe = failedProbe(facts.state, instance, node);
-    const isOff = targetRole(instance)?.toLowerCase() === 'stopped';
-    const reason =
-      probe === undefined ? (isOff ? 'Stopped (disabled)' : 'Stopped') : `Stopped (${exitLabel(probe.exitCode)})`;
-    reasons.set(reason, [...(reasons.get(reason) ?? []), node.name]);
-  }
-  return [...reasons.keys()].toSorted().flatMap((reason) => named(reason, reasons.get(reason) ?? []));
+  const notes = labelsOf({
+    promotable: instance.isPromotable,
+    unique: instance.isUnique,
+    unmanaged: !instance.isManaged,
+    disabled: isDisabled(instance),
+  });
+  const title = `Clone Set: ${instance.id} [${instance.children[0]?.configId ?? ''}]${inBrackets(notes)}`;
+  return items.length === 0 ? [] : [heading(title, items)];
 }
 
 /** A replica is listed with its guest node's name, its primitive's role and its container's node. */

@@ -1,83 +1,111 @@
 /** `crm_resource --constraints` and `--stack`: the location and colocation constraints that apply to a resource. */
 import { formatScore, type XmlOutput } from '@systole/cib';
+import { byCodeUnit } from '@systole/kernel';
 import { type Instance, readConstraints, topOf } from '@systole/pe';
 import { type CommandOutput, success } from '../call/command-context.ts';
 import { element } from '../call/result-xml.ts';
+import { type Item, optional, section } from '../monitor/list.ts';
 import type { CallAbout } from './call.ts';
 
-type Side = 'primary' | 'dependent';
+type Constraints = ReturnType<typeof readConstraints>;
+type Colocation = Constraints['colocations'][number];
 
-const kindOrder: readonly Instance['kind'][] = ['bundle', 'clone', 'group', 'primitive'];
+/** The report is a tree. The text format shows its nesting; XML lists its constraints in the same order. */
+interface Branch extends Item {
+  readonly items: readonly Branch[];
+  readonly xml?: XmlOutput;
+}
 
-/** The order in which Pacemaker considers colocated resources. */
-const byImportance = (a: Instance, b: Instance): number =>
-  b.priority - a.priority ||
-  kindOrder.indexOf(a.kind) - kindOrder.indexOf(b.kind) ||
-  Number(b.isPromotable) - Number(a.isPromotable) ||
-  Number(a.id > b.id) - Number(a.id < b.id);
+const titled = (text: string, items: readonly Branch[]): readonly Branch[] =>
+  items.length === 0 ? [] : [{ text, items }];
+const entry = (text: string, xml: XmlOutput, items: readonly Branch[] = []): Branch => ({
+  text,
+  xml,
+  items,
+  isBare: true,
+});
+const elementsOf = ({ xml, items }: Branch): readonly XmlOutput[] => [xml ?? [], items.flatMap(elementsOf)].flat();
+
+/** The two directions in which colocations can be followed. */
+const directions = [
+  { from: 'primary', to: 'dependent', roleWord: 'needs', title: (id: string) => `Resources colocated with ${id}` },
+  { from: 'dependent', to: 'primary', roleWord: 'with', title: (id: string) => `Resources ${id} is colocated with` },
+] as const;
+
+const shownRole = (role: string): string | undefined => (role === 'Unknown' || role === 'Started' ? undefined : role);
+
+const colocationElement = (colocation: Colocation): XmlOutput =>
+  element('rsc_colocation', {
+    id: colocation.id,
+    rsc: colocation.dependent.id,
+    'with-rsc': colocation.primary.id,
+    score: formatScore(colocation.score),
+    'node-attribute': colocation.nodeAttribute === '#uname' ? undefined : colocation.nodeAttribute,
+    'rsc-role': shownRole(colocation.dependentRole),
+    'with-rsc-role': shownRole(colocation.primaryRole),
+  });
+
+function locationTree({ locationsOf }: Constraints, resource: Instance): readonly Branch[] {
+  const rows = (locationsOf.get(resource) ?? [])
+    .toReversed()
+    .flatMap(({ id, scores }) =>
+      scores.map(({ node, score }) => ({ node: node.name, rsc: resource.id, id, score: formatScore(score) })),
+    );
+  return titled(
+    'Locations',
+    rows.map((row) =>
+      entry(`Node ${row.node} (score=${row.score}, id=${row.id}, rsc=${row.rsc})`, element('rsc_location', row)),
+    ),
+  );
+}
+
+/** Among resources of equal priority, the more complex ones are listed first. */
+const complexityOf = ({ kind, isPromotable }: Instance): number =>
+  ({ primitive: 0, group: 1, clone: isPromotable ? 3 : 2, bundle: 4 })[kind];
+
+/** Follows colocations in one direction for at most `depth` steps. Each resource is expanded once. */
+function colocationTree(
+  constraints: Constraints,
+  root: Instance,
+  { from, to, roleWord, title }: (typeof directions)[number],
+  depth: number,
+): readonly Branch[] {
+  const sorted = constraints.colocations
+    .filter(({ isExplicit }) => isExplicit)
+    .toSorted(
+      (a, b) =>
+        b[to].priority - a[to].priority || complexityOf(b[to]) - complexityOf(a[to]) || byCodeUnit(a[to].id, b[to].id),
+    );
+  const edges = Map.groupBy(sorted, (colocation) => colocation[from]);
+  const expanded = new Set<Instance>();
+  const expand = (resource: Instance, steps: number): readonly Branch[] => {
+    if (steps === 0) return [];
+    expanded.add(resource);
+    return titled(
+      title(resource.id),
+      (edges.get(resource) ?? []).map((edge) => follow(edge, steps - 1)),
+    );
+  };
+  const follow = (edge: Colocation, steps: number): Branch => {
+    const [other, xml] = [edge[to], colocationElement(edge)];
+    if (expanded.has(other)) return entry(`${other.id} (id=${edge.id} - loop)`, xml);
+    const role = optional`, ${roleWord} role=${shownRole(edge.primaryRole)}`;
+    const details = [...locationTree(constraints, other), ...expand(other, steps)];
+    return entry(`${other.id} (score=${formatScore(edge.score)}${role}, id=${edge.id})`, xml, details);
+  };
+  return expand(root, depth);
+}
 
 export function showConstraints({ args, command, state, resource }: CallAbout): CommandOutput {
-  const { locationsOf, colocations } = readConstraints(state);
-  const isRecursive = args.has('recursive') || command === 'stack';
-  const lines: string[] = [];
-  const xml: XmlOutput[] = [];
-  const print = (depth: number, text: string): void =>
-    void lines.push(depth === 0 ? text : `${'  '.repeat(depth)}* ${text}`);
-
-  const showLocations = (one: Instance, depth: number): void => {
-    const rows = (locationsOf.get(one) ?? [])
-      .toReversed()
-      .flatMap(({ id, scores }) => scores.map((row) => ({ id, ...row })));
-    if (rows.length > 0) print(depth, 'Locations:');
-    for (const { id, node, score } of rows) {
-      print(depth + 1, `Node ${node.name} (score=${formatScore(score)}, id=${id}, rsc=${one.id})`);
-      xml.push(element('rsc_location', { node: node.name, rsc: one.id, id, score: formatScore(score) }));
-    }
+  const constraints = readConstraints(state);
+  const root = args.has('force') ? resource : topOf(resource, true);
+  const depth = command === 'stack' ? Infinity : 1;
+  const trees = [
+    ...locationTree(constraints, root),
+    ...directions.flatMap((direction) => colocationTree(constraints, root, direction, depth)),
+  ];
+  return {
+    ...success(...trees.flatMap(({ text, items }) => section(text, items))),
+    xml: [element('constraints', {}, trees.flatMap(elementsOf))],
   };
-
-  /** Lists the resources on the given side of the colocations that have `one` on the other side. */
-  const showColocations = (one: Instance, side: Side, depth: number, visited: Set<Instance>): void => {
-    visited.add(one);
-    const rows = colocations
-      .filter((row) => row.isExplicit && row[side === 'primary' ? 'dependent' : 'primary'] === one)
-      .toSorted((a, b) => byImportance(a[side], b[side]));
-    if (rows.length > 0)
-      print(
-        depth,
-        side === 'primary' ? `Resources ${one.id} is colocated with:` : `Resources colocated with ${one.id}:`,
-      );
-    for (const row of rows) {
-      const { id, dependent, primary, nodeAttribute } = row;
-      const [dependentRole, primaryRole] = [row.dependentRole, row.primaryRole].map((role) =>
-        role === 'Unknown' ? undefined : role,
-      );
-      const score = formatScore(row.score);
-      xml.push(
-        element('rsc_colocation', {
-          id,
-          rsc: dependent.id,
-          'with-rsc': primary.id,
-          score,
-          'node-attribute': nodeAttribute === '#uname' ? undefined : nodeAttribute,
-          'rsc-role': dependentRole,
-          'with-rsc-role': primaryRole,
-        }),
-      );
-      const other = row[side];
-      if (visited.has(other)) {
-        print(depth + 1, `${other.id} (id=${id} - loop)`);
-        continue;
-      }
-      const role = primaryRole === undefined ? '' : `${side === 'primary' ? 'with' : 'needs'} role=${primaryRole}, `;
-      print(depth + 1, `${other.id} (score=${score}, ${role}id=${id})`);
-      showLocations(other, depth + 2);
-      if (isRecursive) showColocations(other, side, depth + 2, visited);
-    }
-  };
-
-  const subject = args.has('force') ? resource : topOf(resource, true);
-  showLocations(subject, 0);
-  showColocations(subject, 'dependent', 0, new Set());
-  showColocations(subject, 'primary', 0, new Set());
-  return { ...success(...lines), xml: [element('constraints', {}, xml)] };
 }

@@ -38,55 +38,78 @@ function notice({ args, context }: ResourceCall, { until }: Placement, ...lines:
   const expiry =
     until === undefined
       ? []
-      : [`Migration will take effect until: ${dateWithOffset(Math.floor(until / 1000), context.timeZone)}`];
+      : [`The constraint expires at ${dateWithOffset(Math.floor(until / 1000), context.timeZone)}`];
   return args.has('quiet') ? success() : success(...expiry, ...lines);
 }
 
-const banWarning = (id: string, { name }: Node, { role }: Placement): string =>
-  `WARNING: Creating rsc_location constraint '${banId(id, name)}' with a score of -INFINITY for resource ${id} on ${name}.\n` +
-  `\t${id} cannot ${role === 'Promoted' ? 'be promoted' : 'run'} on ${name}, even if no other node is left, until the constraint is removed with --clear.`;
+/** The constraints that a move or ban creates. */
+interface Relocation {
+  readonly id: string;
+  readonly isPromotedRole: boolean;
+  readonly preferred?: Node;
+  readonly banned: readonly Node[];
+  readonly remarks?: readonly string[];
+}
 
-/** Without `--node`, bans the resource from the one node on which it is active or promoted. */
-export function ban(call: CallAbout): Output {
-  const { context, resource } = call;
-  const id = resource.configId;
-  const active = activeNodesOf(resource);
-  const candidates = active.length === 1 ? active : promotedNodes(resource);
-  const node = call.node ?? (candidates.length === 1 ? candidates[0] : undefined);
-  if (node === undefined)
-    return failure(exitCodes.usage, `${id} is active on ${active.length} nodes; specify the node with --node`);
-  const placement = placementOf(call);
+function relocate(
+  call: CallAbout,
+  command: string,
+  { id, isPromotedRole, preferred, banned, remarks = [] }: Relocation,
+): Output {
+  const placement = placementOf(call, isPromotedRole);
   if ('code' in placement) return placement;
-  return changeDraft(context, changeOptions(call, `ban ${id} from ${node.name}`), (draft) => {
-    banResource(draft, id, { ...placement, node: node.name });
-    return notice(call, placement, banWarning(id, node, placement));
+  const warnings = banned.flatMap(({ name }) => [
+    `WARNING: the new constraint '${banId(id, name)}' bans ${id} from ${name}.`,
+    `\t${id} cannot ${isPromotedRole ? 'be promoted' : 'run'} on ${name}, even if no other node is left, until the constraint is removed with --clear.`,
+  ]);
+  return changeDraft(call.context, changeOptions(call, command), (draft) => {
+    if (preferred !== undefined) moveResource(draft, id, { ...placement, node: preferred.name, at: [] });
+    for (const { name } of banned) banResource(draft, id, { ...placement, node: name });
+    return notice(call, placement, ...remarks, ...warnings);
   });
 }
 
-export function move(call: CallAbout): Output {
-  const { args, context, node } = call;
-  if (node === undefined) return ban(call);
-  const top = topOf(call.resource, false);
-  const isPromotedRole = args.has('promoted') && top.isPromotable;
-  const resource = isPromotedRole ? top : call.resource;
+const sole = (nodes: readonly Node[]): Node | undefined => (nodes.length === 1 ? nodes[0] : undefined);
+
+export function ban(call: CallAbout): Output {
+  const { resource } = call;
   const id = resource.configId;
+  const active = activeNodesOf(resource);
+  const node = call.node ?? sole(active) ?? sole(promotedNodes(resource));
+  return node === undefined
+    ? failure(exitCodes.usage, `${id} is active on ${active.length} nodes; specify the node with --node`)
+    : relocate(call, `ban ${id} from ${node.name}`, { id, isPromotedRole: call.args.has('promoted'), banned: [node] });
+}
+
+/** What a move applies to: the promoted role of the enclosing clone, or else the resource as it was named. */
+function subjectOf({ args, resource }: CallAbout): { id: string; isPromotedRole: boolean; nodes: readonly Node[] } {
+  const top = topOf(resource, false);
+  if (args.has('promoted') && top.isPromotable)
+    return { id: top.configId, isPromotedRole: true, nodes: promotedNodes(top) };
   const promoted = promotedNodes(resource);
-  const sources = isPromotedRole || promoted.length > 0 ? promoted : activeNodesOf(resource);
-  if (sources.length > 1 && (resource.kind !== 'clone' || promoted.length > 0))
+  return {
+    id: resource.configId,
+    isPromotedRole: false,
+    nodes: promoted.length > 0 ? promoted : activeNodesOf(resource),
+  };
+}
+
+/** Prefers the given node; `--force` also bans the node that the resource leaves. Without a node, a move is a ban. */
+export function move(call: CallAbout): Output {
+  const { args, node, resource } = call;
+  if (node === undefined) return ban(call);
+  const { id, isPromotedRole, nodes } = subjectOf(call);
+  if (nodes.length > 1 && resource.kind !== 'clone' && !isPromotedRole)
     return failure(exitCodes.multiple, `${id} is active on several nodes; use --ban to move it away from one of them`);
-  const source = sources.length === 1 ? sources[0] : undefined;
-  const isForced = args.has('force');
-  if (source === node && !isForced)
+  const [origin, isForced] = [sole(nodes), args.has('force')];
+  if (origin === node && !isForced)
     return failure(exitCodes.exists, `${id} is already on ${node.name}; use --force to keep it there`);
-  const placement = placementOf(call, isPromotedRole);
-  if ('code' in placement) return placement;
-  const ignored =
-    args.has('promoted') && !isPromotedRole ? [`Ignoring --promoted option: ${id} is not promotable`] : [];
-  return changeDraft(context, changeOptions(call, `move ${id} to ${node.name}`), (draft) => {
-    moveResource(draft, id, { ...placement, node: node.name, at: [] });
-    if (!isForced || source === undefined || source === node) return notice(call, placement, ...ignored);
-    banResource(draft, id, { ...placement, node: source.name });
-    return notice(call, placement, ...ignored, banWarning(id, source, placement));
+  return relocate(call, `move ${id} to ${node.name}`, {
+    id,
+    isPromotedRole,
+    preferred: node,
+    banned: isForced && origin !== undefined && origin !== node ? [origin] : [],
+    remarks: args.has('promoted') && !isPromotedRole ? [`${id} has no promoted role, so --promoted has no effect`] : [],
   });
 }
 

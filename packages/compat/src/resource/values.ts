@@ -16,6 +16,7 @@ import {
   success,
 } from '../call/command-context.ts';
 import { element, textElement } from '../call/result-xml.ts';
+import { optional } from '../monitor/list.ts';
 import { activeNodesOf, type CallAbout, changeOptions, type Output } from './call.ts';
 import { definitionsOf } from './definition.ts';
 
@@ -67,80 +68,84 @@ export function getValue(call: CallAbout): CommandOutput {
   };
 }
 
-export function setValue(call: CallAbout): Output {
-  const { args, command, context, resource } = call;
-  const field = fieldOf(call);
-  const name = args.value(command) ?? '';
-  const value = command === 'set' ? (args.value('value') ?? '') : undefined;
-  if (value === '')
-    return failure(exitCodes.usage, 'specify the value with --parameter-value, or use --delete-parameter');
-  const table = field === 'meta' ? resourceMeta : undefined;
-  const address = { name, setId: args.value('setId'), pairId: args.value('pairId'), table };
-  const isForced = args.has('force');
-  const dependents = field === 'meta' && value !== undefined && args.has('recursive') ? dependentsOf(call) : [];
+interface ValueEdit {
+  readonly field: Field;
+  readonly address: PairAddress & { readonly name: string };
+  /** Undefined to delete the pair. */
+  readonly value: string | undefined;
+}
 
-  return changeDraft(context, changeOptions(call, `${resource.configId} ${field} ${name}`), (draft) => {
-    const top = findResource(draft, topOf(resource, true).configId);
-    const [namesake] =
-      field === 'parameters' && value !== undefined && !isForced ? findPairs(setsOf(top, 'meta'), address) : [];
-    if (namesake !== undefined)
-      return failure(
-        exitCodes.multiple,
-        `${top.id} has a meta attribute called ${name}; add --meta to change it, or --force to set a parameter`,
-      );
-    const ownersOf = (id: string, where: PairAddress): readonly string[] =>
-      field === 'meta' && !isForced ? metaOwners(draft, id, where) : [id];
-    const owners = ownersOf(resource.configId, address);
-    // An id can be used only once, so it applies to the named resource and not to its members.
-    const isAddressed = address.setId !== undefined || address.pairId !== undefined;
-    const writes = [
-      ...(isAddressed && value !== undefined ? owners.slice(-1) : owners).map((id) => [id, address] as const),
-      ...dependents.flatMap((id) => ownersOf(id, { name, table })).map((id) => [id, { name, table }] as const),
-    ];
-    const outputs: CommandOutput[] = [];
-    for (const [id, where] of writes) {
-      const output = write(draft, id, field, where, value);
-      if (output.code !== exitCodes.ok) return output;
-      outputs.push(output);
-    }
-    const out = args.has('quiet') ? [] : outputs.flatMap((output) => output.out);
-    return { ...success(...out), errors: outputs.flatMap(({ errors }) => errors) };
+/** The resources that follow this one through positive colocations, directly or indirectly. */
+function followersOf(state: ClusterState, resource: Instance): readonly Instance[] {
+  const attracting = readConstraints(state).colocations.filter(({ score, isExplicit }) => isExplicit && score > 0);
+  const byPrimary = Map.groupBy(attracting, ({ primary }) => primary);
+  // A clone and its direct member count as one resource.
+  const reached = new Set([resource.parent?.kind === 'clone' ? resource.parent : resource]);
+  for (const primary of reached) for (const { dependent } of byPrimary.get(primary) ?? []) reached.add(dependent);
+  return [...reached].slice(1);
+}
+
+/** The edit of each definition, by id. Only meta attributes are inherited, and so can belong to another resource. */
+function editsByOwner(
+  draft: Draft,
+  { args, state, resource }: CallAbout,
+  edit: ValueEdit,
+): readonly (readonly [string, ValueEdit])[] {
+  if (edit.field !== 'meta') return [[resource.configId, edit]];
+  const followers = edit.value !== undefined && args.has('recursive') ? followersOf(state, resource) : [];
+  // Ids are unique, so those on the command line apply only to the named resource.
+  const byName = { ...edit, address: { ...edit.address, setId: undefined, pairId: undefined } };
+  return [resource, ...followers].flatMap(({ configId }, index) => {
+    const own = index === 0 ? edit : byName;
+    const owners = args.has('force') ? [configId] : metaOwners(draft, configId, own.address);
+    return owners.map((id) => [id, own] as const);
   });
 }
 
-function write(
-  draft: Draft,
-  id: string,
-  field: Field,
-  address: PairAddress & { readonly name: string },
-  value: string | undefined,
-): CommandOutput {
-  const item = findResource(draft, id);
+function editDefinition(draft: Draft, id: string, { field, address, value }: ValueEdit): CommandOutput {
   const { name } = address;
-  if (!hasField(item, field))
-    return value === undefined
-      ? success()
-      : failure(exitCodes.invalidConfiguration, `${id} is a ${item.kind}, which has no ${field}`);
+  const item = findResource(draft, id);
+  if (value !== undefined && !hasField(item, field))
+    return failure(exitCodes.invalidConfiguration, `${id} is a ${item.kind}, which has no ${field}`);
   const matches = findPairs(setsOf(item, field), address);
   if (matches.length > 1) return multipleMatches(name, matches, '--nvpair');
-  const old = matches[0]?.pair;
-  if (old === undefined && value === undefined) return success();
-  const expanded = value && expandIncrement('value', value, old?.value);
-  const sets = withPair(setsOf(item, field), address, expanded, `${id}-${setNames[field]}`);
+  const [existing] = matches;
+  const stored = value && expandIncrement('value', value, existing?.pair.value);
+  const sets = withPair(setsOf(item, field), address, stored, `${id}-${setNames[field]}`);
+  const edited = existing ?? findPairs(sets, address)[0];
+  if (edited === undefined) return success();
   draft.update(withSets(item, field, sets));
-  const [now] = findPairs(sets, address);
-  const setId = address.setId ?? (old === undefined ? now?.set.id : undefined);
-  const described = `'${id}' option: id=${(old ?? now?.pair)?.id ?? ''}${setId === undefined ? '' : ` set=${setId}`} name=${name}`;
-  if (value === undefined) return success(`Deleted ${described}`);
-  return { ...success(`Set ${described} value=${value}`), errors: ruleWarnings(name, [now ?? []].flat()) };
+  const setId = existing === undefined ? edited.set.id : address.setId;
+  const subject = `'${id}' option: id=${edited.pair.id ?? ''}${optional` set=${setId}`} name=${name}`;
+  return value === undefined
+    ? success(`Deleted ${subject}`)
+    : { ...success(`Set ${subject} value=${value}`), errors: ruleWarnings(name, matches) };
 }
 
-/** The resources that are colocated with this one, directly or through others. */
-function dependentsOf({ state, resource }: CallAbout): readonly string[] {
-  const colocations = readConstraints(state).colocations.filter(({ isExplicit, score }) => isExplicit && score > 0);
-  const found = new Set([resource.parent?.kind === 'clone' ? resource.parent : resource]);
-  for (const one of found) {
-    for (const { primary, dependent } of colocations) if (primary === one) found.add(dependent);
-  }
-  return [...found].slice(1).map(({ configId }) => configId);
+/** Setting a parameter with the name of an existing meta attribute suggests that `--meta` was forgotten. */
+const isMistakenForParameter = (draft: Draft, id: string, { field, address, value }: ValueEdit): boolean =>
+  field === 'parameters' &&
+  value !== undefined &&
+  findPairs(setsOf(findResource(draft, id), 'meta'), address).length > 0;
+
+/** Sets or deletes a value. If any of the definitions cannot be edited, none is. */
+export function setValue(call: CallAbout): Output {
+  const { args, command, context, resource } = call;
+  const value = command === 'set' ? (args.value('value') ?? '') : undefined;
+  if (value === '')
+    return failure(exitCodes.usage, 'specify the value with --parameter-value, or use --delete-parameter');
+  const [field, name] = [fieldOf(call), args.value(command) ?? ''];
+  const table = field === 'meta' ? resourceMeta : undefined;
+  const edit = { field, value, address: { name, table, setId: args.value('setId'), pairId: args.value('pairId') } };
+  return changeDraft(context, changeOptions(call, `${resource.configId} ${field} ${name}`), (draft) => {
+    const topId = topOf(resource, true).configId;
+    if (!args.has('force') && isMistakenForParameter(draft, topId, edit)) {
+      const advice = 'add --meta to change it, or --force to set a parameter';
+      return failure(exitCodes.multiple, `${topId} has a meta attribute called ${name}; ${advice}`);
+    }
+    const results = editsByOwner(draft, call, edit).map(([id, own]) => editDefinition(draft, id, own));
+    const lines = args.has('quiet') ? [] : results.flatMap(({ out }) => out);
+    const refusal = results.find(({ code }) => code !== exitCodes.ok);
+    return refusal ?? { ...success(...lines), errors: results.flatMap(({ errors }) => errors) };
+  });
 }

@@ -1,66 +1,69 @@
 /** The "Transition Summary" of `crm_simulate`: one line for each node action and for each resource that changes. */
 import { type Change, type Decision, summarize } from '@systole/pe';
 import { element } from '../call/result-xml.ts';
+import { optional } from '../monitor/list.ts';
 import { type Entry, listSection, type ReportSection } from './section.ts';
 
 export const summaryTitle = 'Transition Summary';
 
-export function summarySection(decision: Decision): ReportSection {
-  const changes = summarize(decision);
-  const resourceChanges = changes.filter(({ change }) => change !== 'fence');
-  const widths = { resource: 5, detail: 5 };
-  for (const change of resourceChanges) {
-    const { length } = change.rsc ?? '';
-    if (length > widths.resource) widths.resource = length + 2;
-    widths.detail = Math.max(widths.detail, placesOf(change)[0].length);
+/** The XML attributes that locate a change. */
+type Route = Readonly<Partial<Record<'role' | 'next-role' | 'source' | 'dest' | 'node', string | undefined>>>;
+
+/** For a change on a single node, the attribute that names the node. */
+function nodeAttribute({ change, from, to, from_role: role, to_role: nextRole }: Change): keyof Route {
+  if (from === undefined || to === undefined || (change === 'recover' && role === nextRole)) return 'node';
+  return role === 'Stopped' ? 'dest' : 'source';
+}
+
+/** Describes a change as `BEFORE -> AFTER`, naming whatever stays the same only once. */
+function routeOf(change: Change): { readonly text: string; readonly route: Route } {
+  const [node, dest] = distinct(change.from, change.to);
+  const [role, nextRole] = distinct(change.from_role, change.to_role);
+  if (dest === undefined) {
+    const route = { role, 'next-role': nextRole, [nodeAttribute(change)]: node };
+    return { text: `${optional`${role} `}${optional`-> ${nextRole} `}${node ?? ''}`, route };
   }
-  const resourceEntries = resourceChanges.map((change): Entry => {
-    const { rsc = '', reason, blocked } = change;
-    const [detail, attributes] = placesOf(change);
-    const verb = `${change.change.charAt(0).toUpperCase()}${change.change.slice(1)}`.padEnd(8);
-    const cause =
-      reason === undefined ? (blocked ? '  blocked' : '') : `  due to ${reason}${blocked ? ' (blocked)' : ''}`;
+  return nextRole === undefined
+    ? { text: `${node} -> ${dest}${optional` ${role}`}`, route: { source: node, dest, role } }
+    : { text: `${role} ${node} -> ${nextRole} ${dest}`, route: { role, source: node, 'next-role': nextRole, dest } };
+}
+
+const distinct = (...values: readonly (string | undefined)[]): readonly string[] =>
+  [...new Set(values)].filter((value) => value !== undefined);
+
+function fencingEntry({ fence, node: name, rsc, reason }: Change): Entry {
+  const [task, node] = [`Fence (${fence})`, `${name}${optional` (resource: ${rsc})`}`];
+  return [`${task} ${node}${optional` '${reason}'`}`, element('node_action', { task, node, reason })];
+}
+
+/** A column starts five characters wide. A text that overflows it widens it, with `slack` characters to spare. */
+const widthOf = (texts: readonly string[], slack: number): number =>
+  texts.reduce((width, { length }) => (length > width ? length + slack : width), 5);
+
+function resourceEntries(changes: readonly Change[]): readonly Entry[] {
+  const rows = changes.map((change) => ({ ...change, ...routeOf(change), resource: change.rsc ?? '' }));
+  const nameWidth = widthOf(
+    rows.map(({ resource }) => resource),
+    2,
+  );
+  const routeWidth = widthOf(
+    rows.map(({ text }) => text),
+    0,
+  );
+  return rows.map(({ change: action, resource, text, route, reason, blocked }) => {
+    const verb = action.charAt(0).toUpperCase() + action.slice(1);
+    const [note, aside] = distinct(reason && `due to ${reason}`, blocked && 'blocked');
+    const columns = `${verb.padEnd(10)} ${resource.padEnd(nameWidth)}   ( ${text.padStart(routeWidth)} )`;
     return [
-      `${verb}   ${rsc.padEnd(widths.resource)}   ( ${detail.padStart(widths.detail)} )${cause}`,
-      element('rsc_action', {
-        action: change.change,
-        resource: rsc,
-        ...attributes,
-        reason,
-        blocked: blocked && 'true',
-      }),
+      columns + optional`  ${note}` + optional` (${aside})`,
+      element('rsc_action', { action, resource, ...route, reason, blocked: blocked && 'true' }),
     ];
   });
-  const fenceEntries = changes.filter(({ change }) => change === 'fence').map(fenceEntry);
-  return listSection(summaryTitle, 'actions', [...fenceEntries, ...resourceEntries]);
 }
 
-function fenceEntry({ node = '', rsc, fence, reason }: Change): Entry {
-  const task = `Fence (${fence})`;
-  const target = rsc === undefined ? node : `${node} (resource: ${rsc})`;
-  return [`${task} ${target} '${reason}'`, element('node_action', { task, node: target, reason })];
-}
-
-/** The nodes and roles of a change, as text and as XML attributes. */
-function placesOf(change: Change): readonly [text: string, attributes: Readonly<Record<string, string | undefined>>] {
-  const { from, to, from_role: role, to_role: nextRole } = change;
-  const words = (...parts: readonly (string | undefined)[]): string =>
-    parts.filter((part) => part !== undefined).join(' ');
-  if (from === undefined || role === 'Stopped') {
-    return role === undefined
-      ? [words(to), { node: to }]
-      : [`${role} -> ${words(nextRole, to)}`, { role, 'next-role': nextRole, dest: to }];
-  }
-  // A recovery in place is listed like a stop.
-  if (to === undefined || (change.change === 'recover' && from === to && role === nextRole)) {
-    return [words(role, from), { role, node: from }];
-  }
-  if (role === nextRole) {
-    return from === to
-      ? [words(role, from), { role, source: from }]
-      : [`${from} -> ${words(to, role)}`, { source: from, dest: to, role }];
-  }
-  return from === to
-    ? [`${role} -> ${words(nextRole, from)}`, { role, 'next-role': nextRole, source: from }]
-    : [`${words(role, from)} -> ${words(nextRole, to)}`, { role, source: from, 'next-role': nextRole, dest: to }];
+export function summarySection(decision: Decision): ReportSection {
+  const { nodes = [], resources = [] } = Object.groupBy(summarize(decision), ({ change }) =>
+    change === 'fence' ? 'nodes' : 'resources',
+  );
+  return listSection(summaryTitle, 'actions', [...nodes.map(fencingEntry), ...resourceEntries(resources)]);
 }
