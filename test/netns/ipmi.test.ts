@@ -153,27 +153,24 @@ describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
       ),
   );
 
-  test.skipIf(!isThorough)(
-    'reboots in one step while a member runs 0.3.0, and in two afterwards',
-    async ({ skip }) => {
-      skip((await withoutRelease()) !== undefined);
-      const { programs } = await buildReleased('fc944fb6');
-      await withBoards(onePerNode('power_wait=0'), async ({ lab }) => {
-        const events = (): readonly unknown[] => lab.log.map(({ event }) => event);
-        await lab.systole('n2', '--wait', 'cluster', 'stop');
-        await lab.powerOff('n2');
-        lab.usePrograms('n2', programs);
-        await lab.boot('n2');
-        await lab.settled(nodes);
-        await lab.systole('n1', 'node', 'fence', 'n3');
-        await lab.settled(nodes, 120_000);
-        expect(events()).not.toContain('fencing.poweredOn');
+  test.skipIf(!isThorough)('reboots in one step while a member runs 0.3.0, and in two afterwards', async ({ skip }) => {
+    skip((await withoutRelease()) !== undefined);
+    const { programs } = await buildReleased('fc944fb6');
+    await withBoards(onePerNode('power_wait=0'), async ({ lab }) => {
+      const events = (): readonly unknown[] => lab.log.map(({ event }) => event);
+      await lab.systole('n2', '--wait', 'cluster', 'stop');
+      await lab.powerOff('n2');
+      lab.usePrograms('n2', programs);
+      await lab.boot('n2');
+      await lab.settled(nodes);
+      await lab.systole('n1', 'node', 'fence', 'n3');
+      await lab.settled(nodes, 120_000);
+      expect(events()).not.toContain('fencing.poweredOn');
 
-        await lab.systole('n1', '--wait', 'node', 'power', 'off', 'n2');
-        await lab.systole('n1', 'node', 'fence', 'n3');
-        await lab.until('n3 is powered on again', () => events().includes('fencing.poweredOn'), 30_000);
-        expect(events()).not.toContain('input.rejected');
-      });
-    },
-  );
+      await lab.systole('n1', '--wait', 'node', 'power', 'off', 'n2');
+      await lab.systole('n1', 'node', 'fence', 'n3');
+      await lab.until('n3 is powered on again', () => events().includes('fencing.poweredOn'), 30_000);
+      expect(events()).not.toContain('input.rejected');
+    });
+  });
 });
