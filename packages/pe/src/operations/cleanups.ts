@@ -1,6 +1,7 @@
 /** Finds the fail counts and histories that no longer describe the resource. */
 import type { OperationRecord } from '@systole/cib';
 
+import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
@@ -42,11 +43,19 @@ export function cleanups(context: ChangeContext): readonly Cleanup[] {
 /** A surplus instance of an anonymous clone shares its history with the instances that remain. */
 const isUnconfigured = ({ isRemoved, isUnique }: PrimitiveInstance): boolean => isRemoved && isUnique;
 
-function whyClear(
-  context: ChangeContext,
-  instance: PrimitiveInstance,
-  { node, observation: { current, clearReason } }: History,
-): string | undefined {
+function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: History): string | undefined {
+  const {
+    node,
+    source,
+    observation: { current, clearReason },
+  } = history;
+  if (
+    isUnconfigured(instance) &&
+    node.isOnline &&
+    source.operations.some((record) => isOutdatedFailure(context, instance, node, record))
+  )
+    return 'it is no longer configured';
+  if (hasOtherAgent(instance, history)) return clearReason;
   if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
 
   const hasMonitorChanged = (record: OperationRecord): boolean => {
@@ -57,11 +66,24 @@ function whyClear(
     );
     return configured?.isEnabled !== true || changeOf(context, instance, node, record) !== undefined;
   };
+  const isLatest = (record: OperationRecord): boolean =>
+    current.findLast((other) => isSameOperation(other, record)) === record;
   const hasChanged =
     definitionChange(context, instance, node) !== undefined ||
-    current.some((record) => record.intervalMs > 0 && hasMonitorChanged(record));
+    current.some((record) => record.intervalMs > 0 && isLatest(record) && hasMonitorChanged(record));
   return hasChanged ? 'its definition has changed' : undefined;
 }
+
+const isOutdatedFailure = (
+  context: ChangeContext,
+  instance: PrimitiveInstance,
+  node: Node,
+  record: OperationRecord,
+): boolean =>
+  isFailureRecord(record) &&
+  (record.operation === 'start' || record.operation === 'monitor') &&
+  record.digest !== undefined &&
+  changeOf(context, instance, node, record) !== undefined;
 
 function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
   const { node } = history;

@@ -4,7 +4,7 @@ import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
-import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
+import { type ChangeContext, changeOf, hasOtherAgent, historyOn, isInService } from './changes.ts';
 
 export interface MonitorChange extends OperationName {
   readonly task: 'monitor' | 'cancel';
@@ -110,7 +110,7 @@ function changeOn(
   // A monitor reports only changes, so it must run again to show whether the failure persists.
   if (observation?.expired.some((one) => isSameOperation(one, record) && one.callId >= record.callId) === true)
     return start('its failure has expired');
-  return isInService(node) && changeOf(context, instance, node, record) !== undefined
+  return isInService(node) && changeOf(context, instance, node, records?.at(-1) ?? record) !== undefined
     ? start('its definition has changed')
     : undefined;
 }
@@ -121,14 +121,17 @@ const purposes: Readonly<Partial<Record<InstanceRole, string>>> = {
 };
 
 /** A monitor that has failed from its first run has only a failure record, which represents it until it expires. */
-const standsForMonitor = (record: OperationRecord, { current, expired }: Observation): boolean =>
+const standsForMonitor = (record: OperationRecord, { role, current, expired }: Observation): boolean =>
   !isFailureRecord(record) ||
-  (!expired.includes(record) && !current.some((other) => other !== record && isSameOperation(other, record)));
+  (role !== 'Stopped' &&
+    !expired.includes(record) &&
+    !current.some((other) => other !== record && isSameOperation(other, record)));
 
 function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
-  for (const { node, observation } of instance.histories)
-    for (const record of runningRecords(observation)) {
+  for (const history of instance.histories)
+    for (const record of runningRecords(history.observation)) {
+      const { node, observation } = history;
       if (node.isShutdown || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
@@ -137,6 +140,7 @@ function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance)
         state.options.cancelsRemoved &&
         isInService(node) &&
         !instance.isRemoved &&
+        !hasOtherAgent(instance, history) &&
         findOperation(instance.definition, { name, intervalMs }) === undefined
       )
         cancel('the operation is no longer configured');
