@@ -83,8 +83,8 @@ class Derivation {
       this.#prevented[verb].set(instance, cause);
       if (this.#needed[verb].has(instance)) this.#newlyUnmet.push([instance, verb]);
     }
-    // A live migration has the preconditions of both a stop and a start.
-    if (evicts || this.#mayMigrate(instance)) this.#need(instance, verb, cause);
+    // A live migration has the preconditions of both a stop and a start, except that it cannot add a copy.
+    if (evicts || (this.#mayMigrate(instance) && cause.type !== 'unprobed')) this.#need(instance, verb, cause);
   }
 
   #mayMigrate(instance: Instance): boolean {
@@ -134,7 +134,8 @@ class Derivation {
     );
     const evicts = strength !== 'precondition' && (thenVerb === 'start' || (thenVerb === 'promote' && goesAway));
     for (const instance of then.flatMap(primitivesOf))
-      this.#prevent({ instance, verb: thenVerb, cause, evicts: evicts && !isReplicaAddress(instance) });
+      if (thenVerb !== 'start' || !isReplicaAddress(instance) || then.includes(instance))
+        this.#prevent({ instance, verb: thenVerb, cause, evicts });
   }
 
   #restartDependents(primitive: PrimitiveInstance, verb: Action): void {
@@ -161,7 +162,7 @@ class Derivation {
     host: Node | undefined,
     dependent: Instance,
   ): readonly PrimitiveInstance[] {
-    const usesLocalInstance = isReplicated(prerequisite) && !isReplicated(dependent);
+    const usesLocalInstance = prerequisite.kind === 'clone' && !isReplicated(dependent);
     return primitivesOf(dependent).filter((instance) => {
       if (isReplicaAddress(instance)) return false;
       // A live migration needs its prerequisite on both nodes at once, but all stops of that precede all its starts.

@@ -4,7 +4,7 @@ import type { GroupInstance, Instance, Node, PrimitiveInstance } from '../../obs
 import { type Dependency, dependency, type Firmness } from './dependency.ts';
 import type { Survey } from './intents.ts';
 import { neighbors } from './lists.ts';
-import { inactiveAmong } from './obstacles.ts';
+import { representedBy } from './obstacles.ts';
 import { opposite } from './verbs.ts';
 
 export function impliedDependencies(survey: Survey): readonly Dependency[] {
@@ -80,11 +80,12 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
     for (const verb of ['stop', 'demote'] as const)
       found.push(dependency([connection, 'start'], [running, verb], 'precondition'));
   const proof = proofOfAbsence(survey, node, connection);
-  if (proof !== undefined)
-    found.push({
-      ...dependency(proof, [inactiveAmong(survey.unknowns.get(node) ?? []), 'start'], 'precondition'),
-      explanation: { type: 'unprobed', node },
-    });
+  if (proof === undefined) return found;
+  const unprobed = representedBy(survey.unknowns.get(node) ?? []);
+  // A remote node that runs anything is fenced, but nothing else rules out a copy in a guest.
+  const held = unprobed.filter(({ copies }) => copies.length === 0 || launcher !== undefined);
+  for (const verb of ['start', 'promote'] as const)
+    found.push({ ...dependency(proof, [held, verb], 'precondition'), explanation: { type: 'unprobed', node } });
   return found;
 }
 

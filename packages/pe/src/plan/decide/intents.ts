@@ -95,7 +95,8 @@ function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Caus
   // A connection that moves is opened with its current parameters, and a missing digest is no evidence against a
   // migration.
   const isMoving = node !== survey.targetOf(instance);
-  if (isMoving && (instance.isConnection || runningDigests(instance).includes(undefined))) return undefined;
+  if (isMoving && (instance.isConnection || runningDigests(instance).every((digest) => digest === undefined)))
+    return undefined;
   const change = definitionChange(survey, instance, node);
   if (change === undefined) return undefined;
   return change === 'reload' && pending?.operation !== 'start' ? 'reload' : { type: 'definition' };

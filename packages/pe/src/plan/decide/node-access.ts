@@ -46,9 +46,18 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   if (ticketLoss !== undefined) return ticketLoss;
   const unclean = node.uncleanReason ?? 'its state is unknown';
   if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
-  const isAbandoned = node.connection?.isFailed === true && node.running.length === 0 && !willConnect(situation, node);
-  if (node.kind === 'guest' && isAbandoned) return undefined;
+  if (node.kind === 'guest' && isEmptyGuest(situation, node)) return undefined;
   if (node.needsRecovery || (node.isUnclean && (node.isOnline || node.connection?.isFailed === true))) return unclean;
+  // A node that has never reported is fenced before its connection is given up.
+  if (
+    node.kind === 'remote' &&
+    node.status === undefined &&
+    node.isOnline &&
+    node.isFenceable &&
+    !willConnect(situation, node) &&
+    situation.state.options.isStartupFencing
+  )
+    return unclean;
   // Reconnecting reveals the node's state, and is less disruptive than fencing it.
   if (isConnected(node) || willConnect(situation, node)) return undefined;
   const { options, nodes } = situation.state;
@@ -66,3 +75,11 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
 
 export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
   requires === 'fencing' || requires === 'unfencing';
+
+/** Fencing a guest records that its resources have stopped. Without any, losing its connection or host needs no record. */
+function isEmptyGuest(situation: Situation, node: Node): boolean {
+  const { running, connection } = node;
+  if (running.length > 0 || connection === undefined) return false;
+  if (connection.isFailed) return !willConnect(situation, node);
+  return connection.copies.length === 0 && connection.launcher?.activeNodes.some(({ isOnline }) => !isOnline) === true;
+}

@@ -88,17 +88,17 @@ function unprobed({ unknowns }: Survey): readonly Obstacle[] {
   return [...unknowns]
     .filter(([node]) => node.isPending && !node.isUnclean)
     .flatMap(([node, instances]) =>
-      inactiveAmong(instances).map((instance): Obstacle => ({
-        instance,
-        verb: 'start',
-        cause: { type: 'unprobed', node },
-        evicts: false,
-      })),
+      representedBy(instances)
+        .filter(({ copies }) => copies.length === 0)
+        .map((instance): Obstacle => ({
+          instance,
+          verb: 'start',
+          cause: { type: 'unprobed', node },
+          evicts: false,
+        })),
     );
 }
 
-/** The instances that must not start without these probes. A clone's probe stands for the whole clone. */
-export const inactiveAmong = (probed: readonly PrimitiveInstance[]): readonly PrimitiveInstance[] =>
-  [...new Set(probed.map((instance) => cloneOf(instance) ?? instance))]
-    .flatMap(primitivesOf)
-    .filter(({ copies }) => copies.length === 0);
+/** The instances whose state these probes establish. A clone's probe stands for the whole clone. */
+export const representedBy = (probed: readonly PrimitiveInstance[]): readonly PrimitiveInstance[] =>
+  [...new Set(probed.map((instance) => cloneOf(instance) ?? instance))].flatMap(primitivesOf);

@@ -106,7 +106,13 @@ function monitorSteps(decisions: Decisions, outcome: Outcome): readonly Resource
     node === undefined && runs(outcome.stop)
       ? monitorsOfStopping(decisions, outcome)
       : monitorChanges(decisions, instance, { node, role, isRenewed });
+  // A restart ends the monitors of the previous role by itself.
+  const restarts = runs(start) && runs(outcome.stop) && outcome.survivesOn === undefined;
   return changes
+    .filter(
+      ({ task, callId }) =>
+        task !== 'cancel' || callId !== undefined || !restarts || !instance.activeNodes.some((one) => one === target),
+    )
     .filter(
       (change) =>
         isReachable(decisions, change.node) || (change.task === 'monitor' && change.node === node && runs(start)),

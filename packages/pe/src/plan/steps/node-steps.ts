@@ -30,6 +30,7 @@ export function fenceOperation({ state, targetOf }: Outcomes, { task, node }: No
   if (task === 'unfence') return 'on';
   const launcher = node.connection?.launcher;
   if (launcher === undefined) return state.options.fencingAction;
-  const awaitsRecovery = launcher.lastFailures.size > 0 && launcher.roleLimit === undefined && !launcher.isDisabled;
+  const awaitsRecovery =
+    launcher.lastFailures.size > 0 && launcher.roleLimit === undefined && launcher.failCounts.size === 0;
   return awaitsRecovery || targetOf(launcher) !== undefined ? 'reboot' : 'off';
 }
