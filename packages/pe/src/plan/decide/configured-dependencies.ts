@@ -9,12 +9,14 @@ import { isActivation } from './verbs.ts';
 export function configuredDependencies(situation: Situation): readonly Dependency[] {
   const { orders, colocations } = situation.constraints;
   return [
-    ...orders.filter((order) => !isInsideOut(situation, order)).flatMap((order) => fromOrder(situation, order)),
+    ...orders.flatMap((order) =>
+      fromOrder(situation, isInsideOut(situation, order) ? { ...order, kind: 'optional' } : order),
+    ),
     ...colocations.filter(({ score, dependent }) => score >= INFINITY && dependent.isManaged).map(fromColocation),
   ];
 }
 
-/** A resource in a guest cannot start before the guest's own machine, or stop after it. */
+/** A resource in a guest cannot start before the guest's own machine, or stop after it. Such an order is only reported. */
 function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAction }: OrderRelation): boolean {
   if (first.length !== 1 || then.length !== 1 || firstAction !== thenAction) return false;
   const [inner, outer] = isActivation(firstAction) ? [first[0], then[0]] : [then[0], first[0]];

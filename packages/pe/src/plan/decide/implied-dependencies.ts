@@ -84,8 +84,14 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
   const unprobed = representedBy(survey.unknowns.get(node) ?? []);
   // A remote node that runs anything is fenced, but nothing else rules out a copy in a guest.
   const held = unprobed.filter(({ copies }) => copies.length === 0 || launcher !== undefined);
+  const explanation = { type: 'unprobed', node } as const;
+  const isHopeless = proof[0] === connection && survey.accessOf(node).type === 'unreachable';
   for (const verb of ['start', 'promote'] as const)
-    found.push({ ...dependency(proof, [held, verb], 'precondition'), explanation: { type: 'unprobed', node } });
+    found.push({
+      ...dependency(proof, [held, verb], 'precondition'),
+      explanation,
+      ...(isHopeless && { defect: explanation }),
+    });
   return found;
 }
 
