@@ -55,7 +55,7 @@ function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: 
     source.operations.some((record) => isOutdatedFailure(context, instance, node, record))
   )
     return 'it is no longer configured';
-  if (hasOtherAgent(instance, history)) return clearReason;
+  if (hasOtherAgent(instance, history) && !instance.activeNodes.includes(node)) return clearReason;
   if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
 
   const hasMonitorChanged = (record: OperationRecord): boolean => {
