@@ -307,7 +307,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#readiness.expect(input.nodes);
         break;
       case 'lrmReady':
-        this.#localState.found(input.history);
+        this.#localState.found(input.history, input.isPartial);
         this.#joinIfNeeded();
         break;
       case 'viewEnding':

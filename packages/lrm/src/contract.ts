@@ -312,6 +312,8 @@ export interface WatchResource {
 export interface Ready {
   readonly type: 'ready';
   readonly history: readonly ResourceHistory[];
+  /** The history omits resources that must be probed again. */
+  readonly isPartial?: true;
 }
 
 /** An invalid input. It is counted and logged, and has no other effect. */

@@ -552,9 +552,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     for (const id of input.survivors) this.#context.emit({ type: 'killProcess', id, signal: 'SIGKILL' });
     for (const saved of input.saved) {
       this.#context.continueAfter(saved.callId);
-      if (input.hasRebooted || isMerelyStopped(saved)) {
+      if (input.hasRebooted) {
         this.#context.emit({ type: 'saveHistory', resource: saved.resource });
-      } else {
+      } else if (!isMerelyStopped(saved)) {
         const state = revived(saved);
         restoreArrival(state, saved, this.#context.now, this.#context.options.wallClock());
         this.#context.resources.set(saved.resource, state);
@@ -585,7 +585,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
         this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs: request.intervalMs });
       }
     }
-    this.#context.emit({ type: 'ready', history: this.history() });
+    this.#context.emit({ type: 'ready', history: this.history(), ...(recovery.omitsStopped && { isPartial: true }) });
     for (const state of states) this.#begin(state);
   }
 

@@ -67,7 +67,7 @@ export function matchesExpectedState(expected: ExpectedState, seen: AgentResult)
 }
 
 /**
- * Whether the history says only that the resource is stopped. Such a history is discarded, so that the resource is probed
+ * Whether the history says only that the resource is stopped. Such a history is not restored, so that the resource is probed
  * again: an operator or a package upgrade may have started it while the daemon was down.
  */
 export const isMerelyStopped = (saved: SavedResource): boolean =>
@@ -107,8 +107,10 @@ export class Recovery {
   readonly #survivors: Set<string>;
   readonly #unprobed: Map<string, SavedResource>;
   readonly #probing = new Map<string, SavedResource>();
+  readonly omitsStopped: boolean;
 
   constructor(input: Restore) {
+    this.omitsStopped = !input.hasRebooted && input.saved.some(isMerelyStopped);
     this.#survivors = new Set(input.survivors.filter((id) => !readsDescription(id)));
     this.#unprobed = new Map(input.hasRebooted ? [] : input.saved.map((saved) => [saved.resource, saved]));
   }

@@ -99,6 +99,15 @@ describe('a restarted daemon', () => {
     expect(host.agents).toEqual([]);
   });
 
+  test('does not claim that a resource is still stopped', () => {
+    const previous = previousRun();
+    previous.give(execute('stop'));
+    previous.finish('web', 0);
+    const host = restarted(previous);
+    expect(ready(host)).toBe(true);
+    expect(host.lrm.history()).toEqual([]);
+  });
+
   test('assigns call ids above those of the previous run', () => {
     const host = restarted(previousRun());
     host.finish('web', 0);

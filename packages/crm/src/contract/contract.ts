@@ -31,7 +31,12 @@ export type CrmInput =
    * The local resource manager knows which resources are running here. Until then, this node is a member but is given
    * no resources.
    */
-  | { readonly type: 'lrmReady'; readonly history: readonly ResourceHistory[] }
+  | {
+      readonly type: 'lrmReady';
+      readonly history: readonly ResourceHistory[];
+      /** The history omits resources that must be probed again. */
+      readonly isPartial?: true;
+    }
   /** The view is ending. Messages delivered between now and `viewInstalled` reach exactly these members. */
   | { readonly type: 'viewEnding'; readonly survivors: readonly string[] }
   | {

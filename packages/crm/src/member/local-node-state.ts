@@ -14,6 +14,7 @@ export class LocalNodeState {
   readonly #incarnation: number;
   readonly #watchdogMs: number | undefined;
   #found: readonly ResourceHistory[] | undefined;
+  #isPartial = false;
   /** This node's entry in the last CIB that listed it as a member. It is the authoritative record of what runs here. */
   #own:
     | { readonly history: readonly ResourceHistory[]; readonly attributes: Readonly<Record<string, string>> }
@@ -32,7 +33,8 @@ export class LocalNodeState {
   }
 
   /** Records the resources that the local resource manager found. */
-  found(history: readonly ResourceHistory[]): void {
+  found(history: readonly ResourceHistory[], isPartial = false): void {
+    this.#isPartial = isPartial;
     this.#found = history;
   }
 
@@ -42,7 +44,7 @@ export class LocalNodeState {
 
   /** Whether it is certain that nothing runs here, from either this run of the daemon or an earlier one. */
   get isEmpty(): boolean {
-    return (this.#own?.history ?? this.#found)?.length === 0;
+    return !this.#isPartial && (this.#own?.history ?? this.#found)?.length === 0;
   }
 
   isMember(cib: Cib): boolean {

@@ -48,7 +48,7 @@ export function routeLrmEffect(
       enqueue({ for: 'links', input: effect });
       break;
     case 'ready':
-      enqueue({ for: 'crm', input: { type: 'lrmReady', history: effect.history } });
+      enqueue({ for: 'crm', input: { ...effect, type: 'lrmReady' } });
       break;
     case 'rejected':
       report('lrm', 'error', 'input.rejected', effect.reason, {});
