@@ -90,7 +90,14 @@ describe('two_node: auto', () => {
   test('ends only in the presence of both voters, or after the absent one was removed', () => {
     const proposes = (members: readonly number[], configured: readonly Voter[]): boolean => {
       const view = { tag: { number: 2 }, members: members.map((node) => ({ node })) };
-      const context = { view, self: 1, memory: memoryOf(pair, false), reports: [], activeSince: 0, left: [] };
+      const context = {
+        view,
+        self: 1,
+        memory: memoryOf(pair, false),
+        reports: members.map((node) => ({ node, memory: memoryOf(pair, false) })),
+        activeSince: 0,
+        left: [],
+      };
       return quorumPolicy(optionsFor(configured)).proposeChange(context, 0) !== undefined;
     };
     expect(proposes([1, 3], three)).toBe(false);
