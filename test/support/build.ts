@@ -55,12 +55,15 @@ export interface Release {
   readonly debianPackage: string;
 }
 
+/** Builds in a clone, because the package's version comes from the commit's time. */
 const buildRelease = `
-git -C "$1" archive "$2" | tar -x -C "$3"
+git clone --quiet --shared --no-checkout "$1" "$3"
 cd "$3"
+git checkout --quiet "$2"
 npm ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error
 "$4" node_modules/.bin/rolldown -c
 mv "$("$4" packaging/debian.ts --quick)" released.deb
+rm -rf .git
 `;
 
 /** Builds a release with its own dependencies and packaging scripts, unless it is in the cache. */
