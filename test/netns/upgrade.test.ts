@@ -69,6 +69,14 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
 
       const [install = '', ...restart] = blocksIn('docs/how-to/upgrade.md', 'Upgrade without moving services');
       const outdated = /the daemon on n\d is still running version/u;
+      // A daemon checks the installed version periodically.
+      const reportsOutdated = (node: string): Promise<unknown> =>
+        lab.until(
+          `${node} reports an outdated daemon`,
+          async () => outdated.test(await sh(node, 'systole status')),
+          30_000,
+          1000,
+        );
       await sh(arbiter, `${install}\nsystemctl restart systole-arbiter`);
       expect(await sh(arbiter, 'ps -o user:20= -p "$(systemctl show --value -p MainPID systole-arbiter)"')).toBe(
         'systole-arbiter\n',
@@ -76,7 +84,7 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
       // While a daemon restarts, the other node depends on the arbiter's vote.
       for (const node of members) {
         await sh(node, install);
-        expect(await sh(node, 'systole status')).toMatch(outdated);
+        await reportsOutdated(node);
         // The old daemon must also work with the new files, which it uses for its helper processes.
         await sh(node, `systole explain www; systole configure property x-before-${node}=1`);
         for (const block of restart) await sh(node, block.replaceAll('n1', node));
@@ -107,12 +115,7 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
 
       // A daemon of this release notices another package itself, and tells the other nodes.
       await sh('n2', 'apt-get install -y --allow-downgrades ./package.deb');
-      await lab.until(
-        'n1 reports the daemon on n2',
-        async () => outdated.test(await sh('n1', 'systole status')),
-        30_000,
-        1000,
-      );
+      await reportsOutdated('n1');
     },
     400_000,
   );
