@@ -14,7 +14,7 @@ const differences: readonly { readonly appliesTo: (configuration: Configuration)
   [
     {
       appliesTo: usesClass('ocf'),
-      text: 'agents run in / with umask 022, get SIGTERM before SIGKILL at a timeout, and get node names as node IDs and no PCMK_* variables',
+      text: 'agents run in / with umask 022, get SIGTERM before SIGKILL at a timeout, and get node names as node IDs and no PCMK_* variables; their output stays open for services',
     },
     {
       appliesTo: usesClass('ocf'),

@@ -67,6 +67,12 @@ export const shutdown: readonly Row[] = [
       startsAndStops(cluster),
       await cluster.shell('n1', 'pgrep -f "ticker$" >/dev/null && echo alive || echo dead'),
     ],
+    deliberate: {
+      pacemaker: [['app start n1'], 'dead'],
+      systole: [['app start n1'], 'alive'],
+      documented: "A service that writes to its agent's output",
+      reported: 'output stays open',
+    },
   },
   {
     name: 'a node without quorum stops its service',
