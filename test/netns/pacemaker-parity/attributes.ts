@@ -48,7 +48,7 @@ export const attributes: readonly Row[] = [
     running: ['app n1'],
     observe: async (cluster) => {
       await writerElected(cluster);
-      await cluster.shell('n1', 'attrd_updater -n link -U up -d 600; attrd_updater --refresh');
+      await cluster.shell('n1', 'attrd_updater -n link -B up -d 600; attrd_updater --refresh');
       await cluster.until('link is stored', async () => (await cluster.shell('n1', stored('link'))) === 'up');
       await cluster.calledAgain('app monitor', 1);
       await cluster.shell('n1', 'attrd_updater -n link -U down -d 600');
