@@ -57,7 +57,6 @@ describe.skipIf(notHere !== undefined)('a cluster on a hostile network', () => {
       await lab.settled(nodes);
       const before = (await messaging(lab, 'n1')).view.tag.number;
 
-      const flood = lab.client.start([process.execPath, '-e', intruder], () => undefined);
       // Another cluster with its own key, on the same group and port.
       const folder = join(lab.folder, 'stranger');
       await mkdir(folder);
@@ -77,6 +76,7 @@ describe.skipIf(notHere !== undefined)('a cluster on a hostile network', () => {
         said.push(line),
       );
       await until('the stranger is a cluster of its own', () => said.some((line) => line.includes('daemon.ready')));
+      const flood = lab.client.start([process.execPath, '-e', intruder], () => undefined);
       await sleep(6000);
 
       const { view, counters } = await messaging(lab, 'n1');
