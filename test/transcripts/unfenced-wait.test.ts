@@ -1,4 +1,4 @@
-/** What an operator is told about the wait that replaces fencing. */
+/** Operator messages about the wait that replaces fencing. */
 import { checkCib } from '@systole/takeover/check-cib';
 import { expect, test } from 'vitest';
 import { OperatedCluster } from './operated-cluster.ts';
