@@ -1,6 +1,6 @@
 /** Compares the decisions of two policy engines, by their transitions only. */
 import type { Cib } from '@systole/cib';
-import type { Decision, Transition, TransitionAction } from '@systole/pe-next';
+import type { Decision, Transition, TransitionAction } from '@systole/pe';
 import { checkPlan } from '../../packages/simulator/src/plan-check/check-plan.ts';
 import type { Engine } from '../support/released-engine.ts';
 

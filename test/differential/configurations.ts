@@ -1,5 +1,5 @@
 /** Generates configurations like those of production clusters: a few services with consistent dependencies. */
-import type { Dice } from '../../packages/pe-next/test/support/random-cib.ts';
+import type { Dice } from '../../packages/pe/test/support/random-cib.ts';
 
 const kinds = [
   'primitive',

@@ -1,6 +1,6 @@
 /** Takes a generated cluster through failures and operator changes, and collects the situations on the way. */
-import { type Dice, diceFrom } from '../../packages/pe-next/test/support/random-cib.ts';
-import { Scenario } from '../../packages/pe-next/test/support/scenario.ts';
+import { type Dice, diceFrom } from '../../packages/pe/test/support/random-cib.ts';
+import { Scenario } from '../../packages/pe/test/support/scenario.ts';
 import type { Engine } from '../support/released-engine.ts';
 import type { Situation } from './compare.ts';
 import { generateConfiguration, type Generated } from './configurations.ts';

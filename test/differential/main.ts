@@ -1,5 +1,5 @@
 /** Compares the policy engine with that of an earlier release on thousands of situations: `npm run differential`. */
-import * as current from '@systole/pe-next';
+import * as current from '@systole/pe';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

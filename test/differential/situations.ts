@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join } from 'node:path';
 import process from 'node:process';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { randomCib } from '../../packages/pe-next/test/support/random-cib.ts';
+import { randomCib } from '../../packages/pe/test/support/random-cib.ts';
 import type { Engine } from '../support/released-engine.ts';
 import type { Situation } from './compare.ts';
 

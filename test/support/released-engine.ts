@@ -1,5 +1,5 @@
 /** Loads the policy engine of an earlier release, for comparisons with the current one. */
-import type * as pe from '@systole/pe-next';
+import type * as pe from '@systole/pe';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -8,7 +8,6 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   quorum: ['kernel'],
   ra: ['kernel'],
   pe: ['kernel', 'cib'],
-  'pe-next': ['kernel', 'cib'],
   te: ['kernel', 'cib', 'pe'], // the graph is pe's public result
   lrm: ['kernel', 'cib', 'ra'],
   stonith: ['kernel', 'cib', 'ra'], // fence agents have the same metadata as resource agents
@@ -78,16 +77,6 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   ],
   node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context'],
   pe: [
-    'simulate',
-    'decision',
-    'actions',
-    'graph read-status',
-    'placement read-configuration',
-    'constraints',
-    'cluster-state',
-    'config',
-  ],
-  'pe-next': [
     'simulate',
     'explain report',
     '.',

@@ -47,7 +47,7 @@ describe('crm_simulate', () => {
   });
 
   test('stops resources when quorum is lost', async () => {
-    expect(await text('-LR --quorum false')).toMatch(/\* Stop +web .*due to no quorum/u);
+    expect(await text('-LR --quorum false')).toMatch(/\* Stop +web .*because this partition has no quorum/u);
   });
 
   test('prints scores as plain lines, and nothing else with --quiet', async () => {

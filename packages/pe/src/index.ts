@@ -1,35 +1,36 @@
 /** The policy engine: a pure function from a CIB and a time to a transition and its explanation. */
-export { describeNote } from './actions/reason.ts';
-export { type ClusterState, isPrimitive } from './cluster-state/cluster-state.ts';
-export { expectedExitCode, failCount } from './cluster-state/fail-counts.ts';
+export { expectedExitCode } from './observe/records.ts';
+export { failCount } from './observe/fail-counts.ts';
 export {
   type BundleInstance,
   type CloneInstance,
+  type ClusterState,
   type GroupInstance,
   type Instance,
   isActiveRole,
+  isPrimitive,
   isToBeStopped,
   type Node,
   type PrimitiveInstance,
   rank,
   topOf,
-} from './cluster-state/nodes-and-instances.ts';
-export { operationTimeoutMs } from './cluster-state/operation-meta.ts';
-export { parametersOn } from './cluster-state/parameters.ts';
+} from './observe/cluster-state.ts';
+export { operationTimeoutMs } from './configuration/operations.ts';
+export { parametersOn } from './configuration/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
 export { ticketDependents, ticketUses } from './constraints/ticket-dependents.ts';
-export type { ActionExplanation } from './decision/explain-actions.ts';
-export { explain } from './decision/explain.ts';
-export { type Decision, schedule } from './decision/schedule.ts';
-export { type Change, summarize } from './decision/summarize.ts';
+export type { ActionExplanation } from './explain/explain-actions.ts';
+export { explain } from './explain/explain.ts';
+export { type Decision, schedule } from './schedule.ts';
+export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
-export { currentNode, readClusterState } from './read-status/read-cluster-state.ts';
-export { isActive, pendingRole, reportStatus, type StatusReport } from './read-status/status-report.ts';
-export { resourceRows, type ResourceStatusRow } from './read-status/status-rows.ts';
+export { readClusterState } from './observe/read-cluster-state.ts';
+export { currentNode, isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
+export { resourceRows, type ResourceStatusRow } from './report/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
-export { formatLacking } from './placement/placement.ts';
-export { contributionText } from './decision/explain-placement.ts';
-export { activeElsewhereAttribute } from './constraints/location.ts';
+export { contributionText, formatLacking } from './explain/contribution-text.ts';
+export { scoreRows } from './explain/scores.ts';
+export { activeElsewhereAttribute } from './constraints/locations.ts';

@@ -1,10 +1,11 @@
 /** Invalid, contradictory and cyclic configurations must produce a decision and a message, never a crash. */
 import { importCib } from '@systole/cib';
-import { type Decision, schedule, simulate } from '@systole/pe';
+import { type Decision, schedule as unchecked } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
+import { schedule, simulate } from './support/checked.ts';
 import { dummy, meta, noon } from './support/cluster.ts';
 
-function decide(resources: string, constraints = ''): Decision {
+function decide(resources: string, constraints = '', engine = schedule): Decision {
   const text = `<cib have-quorum="true" validate-with="pacemaker-3.9"><configuration><crm_config>
     <cluster_property_set id="o"><nvpair id="o-f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes><resources>${resources}</resources>
@@ -16,7 +17,7 @@ function decide(resources: string, constraints = ''): Decision {
       .join('')}</status></cib>`;
   const imported = importCib(text);
   if (!imported.ok) throw new Error(imported.error.message);
-  return schedule(imported.value.cib, { now: noon });
+  return engine(imported.value.cib, { now: noon });
 }
 
 const texts = (decision: Decision): string => decision.messages.map(({ text }) => text).join('\n');
@@ -64,7 +65,8 @@ describe('a decision is made and the mistake is reported', () => {
   });
 
   test('when two resources have the same id', () => {
-    expect(starts(decide(dummy('a') + dummy('a'))).length).toBeGreaterThan(0);
+    // The plan checker identifies resources by their ids.
+    expect(starts(decide(dummy('a') + dummy('a'), '', unchecked)).length).toBeGreaterThan(0);
   });
 
   test('when values are invalid', () => {

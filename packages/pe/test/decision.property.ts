@@ -1,10 +1,9 @@
 /** Properties of every decision, checked on random clusters with many constraints and failures. */
 import { type Cib, importCib } from '@systole/cib';
-import { type Decision, type Node, schedule, simulate, type TransitionAction } from '@systole/pe';
+import { type Decision, type Instance, type Node, type TransitionAction } from '@systole/pe';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Instance } from '../src/cluster-state/nodes-and-instances.ts';
-import type { Placement } from '../src/placement/placement.ts';
+import { schedule, simulate } from './support/checked.ts';
 import { randomCib } from './support/random-cib.ts';
 
 const now = Date.UTC(2026, 6, 1, 12);
@@ -24,19 +23,8 @@ const nameOf = (action: TransitionAction): string =>
 const realActions = ({ transition }: Decision): readonly string[] =>
   transition.actions.filter(isReal).map(nameOf).toSorted();
 
-/** Whether `first` completes before `then` starts, directly or transitively. */
-function precedes({ transition }: Decision): (first: number, then: number) => boolean {
-  const next = new Map<number, number[]>();
-  for (const [first, then] of transition.orderings) next.set(first, [...(next.get(first) ?? []), then]);
-  return (first, then) => {
-    const seen = new Set([first]);
-    for (const at of seen) for (const after of next.get(at) ?? []) seen.add(after);
-    return first !== then && seen.has(then);
-  };
-}
-
 /** All nodes that an instance or any of its descendants is assigned to. */
-function nodesOf(placement: Placement, instance: Instance): ReadonlySet<Node> {
+function nodesOf(placement: Decision['placement'], instance: Instance): ReadonlySet<Node> {
   const place = placement.places[instance.index];
   if (instance.children.length === 0) return new Set(place?.node === undefined ? [] : [place.node]);
   return new Set(instance.children.flatMap((child) => [...nodesOf(placement, child)]));
@@ -89,58 +77,12 @@ describe('a decision', () => {
     );
   });
 
-  it('runs nothing on an offline node', () => {
+  it('passes the plan checker', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
-        const decision = decide(cibOf(seed, isRich));
-        for (const action of decision.transition.actions) {
-          if (action.kind !== 'rsc') continue;
-          const node = decision.clusterState.nodeByName.get(action.node ?? '');
-          expect(node, nameOf(action)).toBeDefined();
-          // A remote or guest node can come online in this transition, when its connection starts.
-          const placed = decision.placement.nodes[node?.index ?? -1];
-          const isPresent = node?.isOnline === true || (node?.kind !== 'member' && placed?.isOnline === true);
-          expect(isPresent, nameOf(action)).toBe(true);
-        }
+        expect(() => decide(cibOf(seed, isRich))).not.toThrow();
       }),
-      runs,
-    );
-  });
-
-  it('starts a resource only after it is stopped or fenced wherever it may still be active', () => {
-    fc.assert(
-      fc.property(seeds, fc.boolean(), (seed, isRich) => {
-        const decision = decide(cibOf(seed, isRich));
-        const { actions } = decision.transition;
-        const isBefore = precedes(decision);
-        for (const [index, action] of actions.entries()) {
-          if (action.kind !== 'rsc' || action.operation !== 'start') continue;
-          const instance = decision.planned.drafts[index]?.subject?.of;
-          if (instance?.kind !== 'primitive' || !instance.isUnique) continue;
-          for (const node of instance.activeNodes) {
-            if (node.name === action.node && !instance.isFailed) continue;
-            const ends = actions.flatMap((one, at) =>
-              (one.node === node.name &&
-                one.kind === 'rsc' &&
-                one.operation === 'stop' &&
-                one.key === `${instance.id}_stop_0`) ||
-              (one.kind === 'fence' && one.node === node.name && one.operation !== 'on')
-                ? [at]
-                : [],
-            );
-            // `requires` can exempt a resource from waiting for fencing, and remote connections never wait.
-            const isFenced = actions.some((one) => one.kind === 'fence' && one.node === node.name);
-            if ((node.isUnclean || isFenced) && !instance.needsFencing) continue;
-            // A guest is fenced through its launcher, and a node that is known to be down needs no fencing.
-            if (node.kind !== 'member' || (!node.isOnline && !node.isUnclean)) continue;
-            expect(
-              ends.some((end) => isBefore(end, index)),
-              `${nameOf(action)}, active on ${node.name}`,
-            ).toBe(true);
-          }
-        }
-      }),
-      runs,
+      { numRuns: 400 },
     );
   });
 
@@ -155,26 +97,6 @@ describe('a decision', () => {
           if (single.has(one.rsc)) expect(one.nodes.length, one.rsc).toBeLessThanOrEqual(1);
       }),
       runs,
-    );
-  });
-
-  it('has no ordering cycles', () => {
-    fc.assert(
-      fc.property(seeds, (seed) => {
-        const { transition } = decide(cibOf(seed, true));
-        const waits = transition.actions.map(() => 0);
-        for (const [, then] of transition.orderings) waits[then] = (waits[then] ?? 0) + 1;
-        const ready = [...waits.keys()].filter((at) => waits[at] === 0);
-        for (const at of ready) {
-          for (const [first, then] of transition.orderings) {
-            if (first !== at) continue;
-            waits[then] = (waits[then] ?? 0) - 1;
-            if (waits[then] === 0) ready.push(then);
-          }
-        }
-        expect(ready.length).toBe(transition.actions.length);
-      }),
-      { numRuns: 40 },
     );
   });
 

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { readConstraints } from '../src/constraints/read-constraints.ts';
-import { assign } from '../src/placement/assign.ts';
-import { clusterStateOf, dummy, meta, placed } from './support/cluster.ts';
+import { dummy, meta, placed } from './support/cluster.ts';
+import { decided, decidedAfter } from './support/decided.ts';
 
 const address = (inner = ''): string =>
   `<primitive id="ip" class="ocf" provider="systole" type="vip">${inner}</primitive>`;
@@ -35,33 +34,37 @@ describe('a link problem', () => {
 });
 
 describe('allow-duplicates', () => {
-  const settingsOf = (resources: string) =>
-    Object.fromEntries(
-      clusterStateOf({ resources, options: { 'no-quorum-policy': 'stop' } }).instances.map((one) => [
-        one.id,
-        [one.needsQuorum, one.multipleActive, one.allowsMigration],
-      ]),
-    );
+  const group = `<group id="g">${duplicates('g')}${address()}${dummy('d')}</group>`;
+  const withoutQuorum = (resources: string, policy = 'stop') =>
+    decided({ resources, hasQuorum: false, options: { 'no-quorum-policy': policy } }).changes;
+  const changes = (resources: string, nodes: readonly string[], running: readonly string[]) =>
+    decidedAfter(
+      (xml) => xml.replaceAll(/(<lrm_resource id="ip")[^>]*/gu, '$1 class="ocf" provider="systole" type="vip"'),
+      { nodes, resources, running },
+    ).changes;
 
-  test('is inherited, and only an address is moved by adding it first', () => {
-    expect(settingsOf(`<group id="g">${duplicates('g')}${address()}${dummy('d')}</group>`)).toEqual({
-      g: [false, 'stop_unexpected', false],
-      ip: [false, 'stop_unexpected', true],
-      d: [false, 'stop_unexpected', false],
-    });
-  });
-
-  test('does not add an address first if its parameters depend on the node', () => {
-    const rule = '<rule id="r"><expression id="e" attribute="#uname" operation="eq" value="a"/></rule>';
-    const nic = `<instance_attributes id="i">${rule}<nvpair id="n" name="nic" value="eth1"/></instance_attributes>`;
-    expect(settingsOf(address(duplicates('ip') + nic))).toEqual({ ip: [false, 'stop_unexpected', false] });
+  test.for(['stop', 'freeze'])('is inherited, and overrides no-quorum-policy=%s', (policy) => {
+    expect(withoutQuorum(group, policy)).toEqual(['start d a', 'start ip a']);
   });
 
   test('of one member does not extend to its group', () => {
-    expect(settingsOf(`<group id="g">${address(duplicates('ip'))}${dummy('d')}</group>`)).toMatchObject({
-      g: [true, 'stop_start', false],
-      d: [true, 'stop_start', false],
-    });
+    expect(withoutQuorum(`<group id="g">${address(duplicates('ip'))}${dummy('d')}</group>`)).toEqual(['start ip a']);
+  });
+
+  test('stops only the surplus copy, as any address does', () => {
+    expect(changes(dummy('d', duplicates('d')), ['a', 'b'], ['d@a', 'd@b'])).toEqual(['stop d b']);
+    expect(changes(address(), ['a', 'b'], ['ip@a', 'ip@b'])).toEqual(['stop ip b']);
+  });
+
+  test('moves an address by adding it first, but no other resource', () => {
+    expect(changes(address(duplicates('ip')), ['a?', 'b'], ['ip@a'])).toContain('migrate_from ip b');
+    expect(changes(dummy('d', duplicates('d')), ['a?', 'b'], ['d@a'])).toEqual(['start d b', 'stop d a']);
+  });
+
+  test('does not add an address first if its parameters depend on the node', () => {
+    const rule = '<rule id="r"><expression id="e" attribute="#uname" operation="eq" value="b"/></rule>';
+    const nic = `<instance_attributes id="i">${rule}<nvpair id="n" name="nic" value="eth1"/></instance_attributes>`;
+    expect(changes(address(duplicates('ip') + nic), ['a?', 'b'], ['ip@a'])).toEqual(['start ip b', 'stop ip a']);
   });
 });
 
@@ -72,7 +75,7 @@ describe('after a split brain', () => {
     ...started: readonly number[]
   ): string | undefined {
     const times = [...started];
-    const state = clusterStateOf(
+    return placed(
       {
         nodes: ['a', 'b'],
         resources: dummy('ip', meta('ip', values)),
@@ -80,8 +83,7 @@ describe('after a split brain', () => {
         running: ['ip@a', 'ip@b'],
       },
       (xml) => xml.replaceAll('call-id=', () => `last-rc-change="${times.shift()}" call-id=`),
-    );
-    return assign(state, readConstraints(state), {}).places[0]?.node?.name;
+    ).nodeOf('ip');
   }
   const sticky = { 'allow-duplicates': 'true', 'resource-stickiness': 100 };
 

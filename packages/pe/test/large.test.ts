@@ -3,8 +3,8 @@
  * pe` measures the speed; here only the test runner's timeout applies.
  */
 import { importCib } from '@systole/cib';
-import { schedule } from '@systole/pe';
 import { expect, test } from 'vitest';
+import { schedule } from './support/checked.ts';
 import { dummy, meta, noon, clusterStateOf } from './support/cluster.ts';
 import { decided } from './support/decided.ts';
 
@@ -18,10 +18,18 @@ test('a long chain of orderings is followed to its end in both directions', () =
   const forwards = each(count - 1, (at) => `<rsc_order id="o${at}" first="p${at}" then="p${at + 1}"/>`);
   const backwards = each(count - 1, (at) => `<rsc_order id="o${at}" first="p${at + 1}" then="p${at}"/>`);
   for (const constraints of [forwards, backwards]) {
-    const { actions, cycles } = decided({ resources, constraints });
+    const { actions, messages } = decided({ resources, constraints });
     expect(starts(actions)).toBe(count);
-    expect(cycles).toEqual([]);
+    expect(messages).toEqual([]);
   }
+});
+
+test('a long ordering cycle is reported once', () => {
+  const count = 1200;
+  const constraints = each(count, (at) => `<rsc_order id="o${at}" first="p${at}" then="p${(at + 1) % count}"/>`);
+  const { actions, messages } = decided({ nodes: ['a'], resources: each(count, (at) => dummy(`p${at}`)), constraints });
+  expect(starts(actions)).toBe(count);
+  expect(messages).toEqual([expect.stringContaining('ordering cycle')]);
 });
 
 test('a resource that cannot start blocks a long chain of successors', () => {
@@ -81,7 +89,7 @@ test('thousands of resources are all started, spread over the nodes', () => {
   );
   if (!imported.ok) throw new Error(imported.error.message);
   const { placement } = schedule(imported.value.cib, { now: noon });
-  const perNode = Map.groupBy(placement.places, ({ node }) => node?.name);
+  const perNode = Map.groupBy(placement.places, (place) => place?.node?.name);
   expect([...perNode].map(([name, places]) => [name, places.length])).toEqual([
     ['n0', count / 2],
     ['n1', count / 2],

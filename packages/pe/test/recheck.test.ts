@@ -1,7 +1,7 @@
 /** The recheck time must reflect every date rule, not only those that affect placement. */
 import { importCib } from '@systole/cib';
-import { schedule } from '@systole/pe';
 import { expect, test } from 'vitest';
+import { schedule } from './support/checked.ts';
 
 const from = Date.UTC(2026, 6, 1, 12);
 const evening = '2026-07-01T18:00:00Z';

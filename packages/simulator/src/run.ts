@@ -14,6 +14,7 @@ import { runLossDrill } from './loss-drill.ts';
 import type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
 import { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
 import { WALL_ORIGIN } from './world/machines/machine.ts';
+import { checkPlan } from './plan-check/check-plan.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import { recordEvent } from './reporting/describe-event.ts';
 import { Transcript } from './reporting/transcript.ts';
@@ -96,7 +97,12 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     plan,
     makeNode,
     makeRemote: subject.makeRemote ?? shippedRemote,
-    schedule: subject.schedule,
+    schedule: (cib, at) => {
+      const outcome = subject.schedule(cib, at);
+      const [unsafe] = outcome.type === 'transition' ? checkPlan(cib, outcome) : [];
+      if (unsafe !== undefined) broken('S70', `the policy engine made an unsafe plan: ${unsafe}`);
+      return outcome;
+    },
     see,
   });
   began = true;

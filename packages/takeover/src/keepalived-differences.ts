@@ -30,7 +30,7 @@ export function rehearsedOn(
   now: number,
 ): readonly NodeResource[] {
   const { places } = schedule({ ...cib, configuration: withHolds(cib.configuration, []) }, { now }).placement;
-  const placed = new Set(places.filter((place) => place.node?.name === node).map(({ instance }) => instance.configId));
+  const placed = new Set(places.flatMap((place) => (place?.node?.name === node ? place.instance.configId : [])));
   const held = new Set(heldAddresses(instancesOf(facts)).map(canonical));
   return resourcesOn(cib, node, now).filter((resource) => {
     const { id, root, agent, parameters } = resource;

@@ -60,7 +60,7 @@ export function planOf(cib: Cib, question: Question, now: number, timeZone: stri
     now,
   );
   if (!asked.ok) throw new Error(asked.error.join('; '));
-  const decision = schedule(asked.value, { now, timeZone, explains: true });
+  const decision = schedule(asked.value, { now, timeZone });
   return {
     actions: actionsOfTransition(decision.transition),
     why: (subject) => {

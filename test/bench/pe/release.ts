@@ -35,7 +35,7 @@ export function measureRelease({ folder, runs, withPeer, release }: ReleasePlan,
     const file = fileFor(folder, readCase(name));
     if (file === undefined) return [];
     writeFileSync(input, JSON.stringify({ cib: readCib(file), now: at }));
-    const [own, released] = [costOf(join(root, 'packages/pe-next/src/index.ts')), costOf(releasedModule)];
+    const [own, released] = [costOf(join(root, 'packages/pe/src/index.ts')), costOf(releasedModule)];
     const peerMs = withPeer ? peerOfFile(file, 1, PEER_MAX_S).scheduleMs : undefined;
     const cells = (['firstMs', 'warmMs', 'retainedMb', 'peakMb'] as const).flatMap((key) => [
       figure(own[key]),

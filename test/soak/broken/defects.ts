@@ -31,10 +31,9 @@ export const defects: Readonly<Record<OracleName, SoakDefect>> = {
   },
   'needless-stop': {
     name: 'all nodes stop their services while one is down',
-    file: 'pe/src/read-status/node-state.ts',
-    find: 'node.isShutdown = isShutdownRequested(node);',
-    replace: `node.isShutdown = isShutdownRequested(node);
-      node.isStandby ||= reader.cib.status.nodes.some(({ inCluster }) => inCluster === 'false');`,
+    file: 'pe/src/observe/nodes.ts',
+    find: "isStandby: isPending || isTrue(attributes.get('standby')),",
+    replace: "isStandby: isPending || cib.status.nodes.some(({ inCluster }) => inCluster === 'false'),",
     options: ['--only', 'shutdown', '--rounds', 'degraded'],
   },
   'timely-recovery': {
@@ -46,9 +45,9 @@ export const defects: Readonly<Record<OracleName, SoakDefect>> = {
   },
   convergence: {
     name: 'failures are ignored by default',
-    file: 'pe/src/read-status/on-fail.ts',
-    find: "  return 'restart';",
-    replace: "  return 'ignore';",
+    file: 'pe/src/observe/failure-policy.ts',
+    find: "if (name !== 'stop') return 'restart';",
+    replace: "if (name !== 'stop') return 'ignore';",
     options: ['--only', 'application-crash', '--timeout', '20'],
   },
   'daemon-health': {

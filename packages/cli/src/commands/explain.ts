@@ -30,7 +30,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   if (Number.isNaN(at))
     throw new UsageError(`invalid time "${values.at ?? ''}"; use ISO 8601, for example 2026-07-01T00:00:00Z`);
   const { cib, at: then, timeZone, mayBeMasked } = await readInput(context, values);
-  const decision = schedule(cib, { now: at ?? then, timeZone, mayBeMasked, explains: true });
+  const decision = schedule(cib, { now: at ?? then, timeZone, mayBeMasked });
   const nodes = decision.clusterState.nodes.map((each) => each.name);
   if (only !== undefined && !nodes.includes(only))
     throw new SystoleError('notFound', `there is no node "${only}"${didYouMean(only, nodes)}`);

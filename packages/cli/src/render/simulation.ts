@@ -5,6 +5,7 @@ import { formatScore } from '@systole/cib';
 import {
   type Change,
   type Decision,
+  scoreRows,
   type Simulation,
   type StatusReport,
   summarize,
@@ -145,12 +146,7 @@ function actionCells(action: TransitionAction): readonly string[] {
 
 function scoreLines(decision: Decision): readonly string[] {
   return table(
-    decision.placement.scores.map(({ stage, rsc, node, score }) => [
-      stage,
-      rsc,
-      node ?? '(nowhere)',
-      formatScore(score),
-    ]),
+    scoreRows(decision).map(({ stage, rsc, node, score }) => [stage, rsc, node ?? '(nowhere)', formatScore(score)]),
   );
 }
 

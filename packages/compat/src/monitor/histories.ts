@@ -34,7 +34,7 @@ export function histories(state: ClusterState, scope: Scope): readonly HistoryOn
   const byHistoryId = new Map<string, PrimitiveInstance>();
   for (const instance of state.instances) {
     if (instance.kind !== 'primitive') continue;
-    for (const id of [instance.historyId ?? instance.id, instance.id]) {
+    for (const id of [instance.historyId, instance.id]) {
       if (!byHistoryId.has(id)) byHistoryId.set(id, instance);
     }
   }
@@ -47,10 +47,7 @@ export function histories(state: ClusterState, scope: Scope): readonly HistoryOn
       const top = instance && topOf(instance, true);
       if (instance !== undefined && !scope.isResource(top?.kind === 'group' ? instance : (top ?? instance))) return [];
       const operations = one.operations.filter(isListed).toSorted((a, b) => callOrder(a) - callOrder(b));
-      const { count, lastFailure } =
-        instance === undefined
-          ? { count: 0, lastFailure: 0 }
-          : failCount(state, instance, node, { isEffective: false });
+      const { count, lastFailure } = instance === undefined ? { count: 0, lastFailure: 0 } : failCount(instance, node);
       return [{ instance, id: one.id, failures: count, lastFailure, operations }];
     });
     return [{ node, resources }];
@@ -77,8 +74,8 @@ export const failedProbe = (
       instance.kind === 'clone'
         ? topOf(failed.instance, false) === instance
         : failed.instance.configId === instance.configId;
-    return isSame && (node === undefined || failed.node === node) && isExpectedOfProbe(failed.entry.record);
-  })?.entry.record;
+    return isSame && (node === undefined || failed.node === node) && isExpectedOfProbe(failed.record);
+  })?.record;
 
 export interface FailedRecord {
   readonly instance: Instance;
@@ -89,8 +86,7 @@ export interface FailedRecord {
 /** At most one record for each operation and node, in the order of the status section. */
 export function failedRecords(state: ClusterState, scope: Scope): readonly FailedRecord[] {
   const found = new Map<string, FailedRecord>();
-  for (const { instance, node, entry } of state.failedOperations) {
-    const { record } = entry;
+  for (const { instance, node, record } of state.failedOperations) {
     const key = `${record.key ?? record.id} ${node.name}`;
     if (found.has(key) || !scope.isNode(node) || !scope.isResource(instance) || isExpectedOfProbe(record)) continue;
     found.set(key, { instance, node, record });

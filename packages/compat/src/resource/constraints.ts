@@ -32,8 +32,6 @@ const directions = [
   { from: 'dependent', to: 'primary', roleWord: 'with', title: (id: string) => `Resources ${id} is colocated with` },
 ] as const;
 
-const shownRole = (role: string): string | undefined => (role === 'Unknown' || role === 'Started' ? undefined : role);
-
 const colocationElement = (colocation: Colocation): XmlOutput =>
   element('rsc_colocation', {
     id: colocation.id,
@@ -41,8 +39,8 @@ const colocationElement = (colocation: Colocation): XmlOutput =>
     'with-rsc': colocation.primary.id,
     score: formatScore(colocation.score),
     'node-attribute': colocation.nodeAttribute === '#uname' ? undefined : colocation.nodeAttribute,
-    'rsc-role': shownRole(colocation.dependentRole),
-    'with-rsc-role': shownRole(colocation.primaryRole),
+    'rsc-role': colocation.dependentRole,
+    'with-rsc-role': colocation.primaryRole,
   });
 
 function locationTree({ locationsOf }: Constraints, resource: Instance): readonly Branch[] {
@@ -71,7 +69,6 @@ function colocationTree(
   depth: number,
 ): readonly Branch[] {
   const sorted = constraints.colocations
-    .filter(({ isExplicit }) => isExplicit)
     .toSorted(
       (a, b) =>
         b[to].priority - a[to].priority || complexityOf(b[to]) - complexityOf(a[to]) || byCodeUnit(a[to].id, b[to].id),
@@ -89,7 +86,7 @@ function colocationTree(
   const follow = (edge: Colocation, steps: number): Branch => {
     const [other, xml] = [edge[to], colocationElement(edge)];
     if (expanded.has(other)) return entry(`${other.id} (id=${edge.id} - loop)`, xml);
-    const role = optional`, ${roleWord} role=${shownRole(edge.primaryRole)}`;
+    const role = optional`, ${roleWord} role=${edge.primaryRole}`;
     const details = [...locationTree(constraints, other), ...expand(other, steps)];
     return entry(`${other.id} (score=${formatScore(edge.score)}${role}, id=${edge.id})`, xml, details);
   };

@@ -66,7 +66,7 @@ function checkElement({ state }: ResourceCall, resource: Instance, node: Node | 
   const isUnhealthy = ({ health }: Node): boolean =>
     (healthStrategy === 'migrate-on-red' && health === 'red') ||
     (healthStrategy === 'only-green' && health !== undefined);
-  const nodes = node === undefined ? [...resource.allowed.keys()] : [node];
+  const nodes = node === undefined ? state.nodes : [node];
   return element('check', {
     id: top.id,
     remain_stopped: role === 'Stopped' ? 'true' : undefined,
@@ -99,7 +99,7 @@ export function why(call: ResourceCall): CommandOutput {
     return { ...success(), xml: [element('reason', attributes, [checkElement(call, resource, node)])] };
   }
   const nameOf = (one: Instance): string => (one === resource ? call.name : one.id);
-  const decision = schedule(state.cib, { now: context.wall, timeZone: context.timeZone, explains: true });
+  const decision = schedule(state.cib, { now: context.wall, timeZone: context.timeZone });
   const where = node === undefined ? '' : ` on host ${node.name}`;
   return success(
     ...subjects.flatMap((one) => {

@@ -35,7 +35,9 @@ function actionEntry(action: TransitionAction, state: ClusterState): Entry {
   // An instance of an anonymous clone goes by the name of the primitive once that name is in the history.
   const siblings = state.instancesByConfigId.get(resource ?? '') ?? [];
   const name =
-    (siblings.some(({ historyId }) => historyId === resource) ? resource : action.instance) ?? resource ?? '';
+    (siblings.some((one) => one.kind === 'primitive' && one.historyId === resource) ? resource : action.instance) ??
+    resource ??
+    '';
   const interval = intervalMs === 0 ? undefined : String(intervalMs);
   return [
     `Resource action: ${name.padEnd(15)} ${operation}${interval === undefined ? '' : `=${interval}`} on ${node}`,

@@ -1,6 +1,6 @@
 /** `crm_simulate --show-scores` and `--show-utilization`. Each line starts with the name of a Pacemaker function, which scripts match. */
 import { formatScore } from '@systole/cib';
-import type { Decision } from '@systole/pe';
+import { type Decision, scoreRows } from '@systole/pe';
 import { element } from '../call/result-xml.ts';
 import { type Entry, listSection, type ReportSection } from './section.ts';
 
@@ -28,8 +28,8 @@ export function scoreSection(decision: Decision, { hasScores, hasUtilization }: 
   ]);
 }
 
-const scoreEntries = ({ placement }: Decision): readonly Entry[] =>
-  placement.scores.map(({ stage, rsc: id, node, score: number }) => {
+const scoreEntries = (decision: Decision): readonly Entry[] =>
+  scoreRows(decision).map(({ stage, rsc: id, node, score: number }) => {
     // Pacemaker shows 0 for an instance that is not placed, and so was never considered for promotion.
     const score = formatScore(node === undefined ? 0 : number);
     return stage === 'promotion'
@@ -55,9 +55,10 @@ const capacityEntry = (comment: string, node: string, amounts: ReadonlyMap<strin
 
 function utilizationEntries({ placement }: Decision): readonly Entry[] {
   const name = 'pcmk__finalize_assignment';
-  return placement.places.flatMap(({ instance, node: assigned }) => {
-    const node = assigned?.name;
-    if (instance.kind !== 'primitive' || node === undefined) return [];
+  return placement.places.flatMap((place) => {
+    if (place?.node === undefined) return [];
+    const { instance } = place;
+    const node = place.node.name;
     const xml = element('utilization', { resource: instance.id, node, function: name });
     return [withAmounts([`${name}: ${instance.id} utilization on ${node}:`, xml], instance.utilization)];
   });

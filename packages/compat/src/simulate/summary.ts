@@ -52,7 +52,7 @@ function resourceEntries(changes: readonly Change[]): readonly Entry[] {
   );
   return rows.map(({ change: action, resource, text, route, reason, blocked }) => {
     const verb = action.charAt(0).toUpperCase() + action.slice(1);
-    const [note, aside] = distinct(reason && `due to ${reason}`, blocked && 'blocked');
+    const [note, aside] = distinct(reason && `because ${reason}`, blocked && 'blocked');
     const columns = `${verb.padEnd(10)} ${resource.padEnd(nameWidth)}   ( ${text.padStart(routeWidth)} )`;
     return [
       columns + optional`  ${note}` + optional` (${aside})`,

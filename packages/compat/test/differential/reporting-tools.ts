@@ -40,11 +40,14 @@ const crmSimulate: Tool = {
     ...asXml(choices),
   ],
   isParsed: () => true,
-  // Independent actions may be executed in any order.
+  // Independent actions may be executed in any order, and each policy engine words its own reasons.
   normalize: (line) =>
     /(?:Resource|Pseudo|Cluster) action:|(?:pseudo|cluster)_action |rsc_action .*op=/.test(line)
       ? ''
-      : withoutNow(line),
+      : withoutNow(line).replace(
+          / {2}(?:due to|because) .*?(?= \(blocked\)$|$)|(?<=_action .*) reason=.*?(?= [\w-]+=|$)/,
+          '',
+        ),
   deliberate: {
     'a remote node stays remote in a simulation with --node-up': ({ argv, aspect, pacemaker }) =>
       aspect === 'output' &&

@@ -8,7 +8,7 @@ type Instance = ClusterState['instances'][number];
 
 /** Describes each unmet check whose attribute is used by a location rule of the resource or of its containers. */
 export function checkReasons(
-  { clusterState, placement }: Decision,
+  { clusterState, constraints }: Decision,
   instance: Instance,
   node: ClusterState['nodes'][number],
 ): readonly string[] {
@@ -18,9 +18,7 @@ export function checkReasons(
   for (let each: Instance | undefined = instance; each !== undefined; each = each.parent) ids.add(each.configId);
   // A constraint may also select the resource by a tag or pattern.
   const applied = new Set(
-    placement.contributions.flatMap(({ instance: { configId }, source }) =>
-      source.type === 'location' && ids.has(configId) ? [source.constraint] : [],
-    ),
+    constraints.locations.filter(({ resource }) => ids.has(resource.configId)).map(({ constraintId }) => constraintId),
   );
   const locations = JSON.stringify(
     clusterState.cib.configuration.constraints.filter(

@@ -21,8 +21,7 @@ export function explainPromotion(decision: Decision, instance: PrimitiveInstance
   return `it is not promoted: its promotion score is ${formatScore(score)}, and ${chosen.join(', ')} ranked higher`;
 }
 
-const scoreOf = ({ placement }: Decision, { id }: Instance): number =>
-  placement.scores.findLast(({ stage, rsc }) => stage === 'promotion' && rsc === id)?.score ?? -1;
+const scoreOf = ({ placement }: Decision, instance: Instance): number => placement.promotionScores.get(instance) ?? -1;
 
 function promotedOn(decision: Decision, child: Instance): readonly string[] {
   const first = child.kind === 'group' ? child.children[0] : child;

@@ -9,7 +9,6 @@ import {
   explain,
   isPrimitive,
   isToBeStopped,
-  describeNote,
   topOf,
   contributionText,
 } from '@systole/pe';
@@ -17,7 +16,6 @@ import { checkReasons } from './explain-checks.ts';
 import { explainPromotion } from './explain-promotion.ts';
 
 type Instance = Decision['clusterState']['instances'][number];
-type Contribution = Decision['placement']['contributions'][number];
 
 /**
  * Explains every primitive that an ID refers to: the primitive itself, the instances of a clone or the members of a
@@ -39,7 +37,7 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
   const where = clusterState.nodes.map((node) => explainPlace(decision, instance, node));
   return {
     resource: instance.id,
-    role: place?.role ?? instance.role,
+    role: instance.role,
     nodes: instance.activeNodes.map(({ name }) => name),
     ...(place?.node === undefined ? {} : { wanted: place.node.name }),
     sentence: [explained?.sentence ?? [], explainPromotion(decision, instance) ?? []].flat().join('; '),
@@ -52,14 +50,10 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
 /** Returns a resource's score on one node, and what contributes to it. */
 export function explainPlace(decision: Decision, instance: PrimitiveInstance, node: ClusterNode): PlaceAnswer {
   const { placement } = decision;
-  const placed = placement.nodes[node.index];
-  // Bans that placement adds last (no capacity, enough instances) appear only in `allowed`, not in the contributions.
-  const isBanned = (placement.places[instance.index]?.allowed[node.index]?.score ?? 0) <= -INFINITY;
-  const score = isBanned ? -INFINITY : lastScore(decision, instance.id, node.name);
-  const state = nodeReasons(node, placed);
-  const here = contributionsOf(decision, instance).filter(
-    ({ node: on, score: added }) => (on === undefined || on === node) && added !== 0,
-  );
+  const scores = placement.places[instance.index]?.scores;
+  const score = placement.isAllowed(instance, node) ? scores?.on(node) : undefined;
+  const state = nodeReasons(decision, node);
+  const here = (scores?.contributionsOn(node) ?? []).filter(({ score: added }) => added !== 0);
   const reasons = here.map(
     ({ score: added, source }) => `${formatScore(added).padStart(9)}  ${contributionText(source)}`,
   );
@@ -71,35 +65,11 @@ export function explainPlace(decision: Decision, instance: PrimitiveInstance, no
   };
 }
 
-/** Returns the score contributions of an instance and of its containers. */
-function contributionsOf({ placement }: Decision, instance: PrimitiveInstance): readonly Contribution[] {
-  const chain = new Set<Instance>();
-  for (let each: Instance | undefined = instance; each !== undefined; each = each.parent) chain.add(each);
-  return placement.contributions.filter((contribution) => chain.has(contribution.instance));
-}
-
-/**
- * Caches the final scores by node and resource. There is one row per pair, and explaining a node looks up every
- * resource.
- */
-const lastScores = new WeakMap<Decision['placement'], ReadonlyMap<string, number>>();
-
-function lastScore({ placement }: Decision, id: string, node: string): number | undefined {
-  const scores =
-    lastScores.get(placement) ??
-    new Map(
-      placement.scores.filter(({ stage }) => stage === 'primitive').map((row) => [`${row.node} ${row.rsc}`, row.score]),
-    );
-  lastScores.set(placement, scores);
-  return scores.get(`${node} ${id}`);
-}
-
 type ClusterNode = Decision['clusterState']['nodes'][number];
-type PlacedNode = Decision['placement']['nodes'][number];
 
-function nodeReasons(node: ClusterNode, placed: PlacedNode | undefined): readonly string[] {
+function nodeReasons({ placement, plan }: Decision, node: ClusterNode): readonly string[] {
   if (node.isUnclean) return ['the node is unclean'];
-  if (placed?.isUnclean === true) return ['the node is about to be fenced'];
+  if (node.kind !== 'guest' && plan.accessOf(node).type === 'fenced') return ['the node is about to be fenced'];
   if (!node.isOnline) return [node.isPending ? 'the node is still joining' : 'the node is offline'];
   if (node.isStandby)
     return [
@@ -107,7 +77,7 @@ function nodeReasons(node: ClusterNode, placed: PlacedNode | undefined): readonl
     ];
   if (node.isMaintenance) return ['the node is in maintenance mode'];
   if (node.isShutdown) return ['the node is shutting down'];
-  return placed?.isAvailable === false ? ['the node cannot accept resources at the moment'] : [];
+  return placement.nodes[node.index]?.isAvailable === false ? ['the node cannot accept resources at the moment'] : [];
 }
 
 /**
@@ -115,7 +85,7 @@ function nodeReasons(node: ClusterNode, placed: PlacedNode | undefined): readonl
  */
 function blockedChange(change: Change | undefined): readonly string[] {
   if (change?.blocked !== true) return [];
-  const because = change.reason === undefined ? '' : `: ${describeNote(change.reason)}`;
+  const because = change.reason === undefined ? '' : `: ${change.reason}`;
   return [`it needs to ${change.change} but is blocked${because}`];
 }
 

@@ -100,8 +100,7 @@ function reasonText(change: Change, cib?: Cib): string {
   const why = cib && whyStopped(change, cib);
   if (why !== undefined) return `, because ${why}`;
   if (change.reason === undefined) return '';
-  // The policy engine gives a clause for fencing ("node is unclean"), and otherwise a noun phrase ("no quorum").
-  return `, ${change.change === 'fence' ? 'because' : 'due to'} ${change.reason}`;
+  return `, because ${change.reason}`;
 }
 
 /** A plan may stop thousands of resources, and each is looked up. */

@@ -71,7 +71,7 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
     after = next;
   }
   if (resources.length === 0) return noneStranded;
-  const decision = schedule(failed.value, { ...present, explains: true });
+  const decision = schedule(failed.value, { ...present });
   const causes = resources
     .slice(0, causesMax)
     .map((resource) => ({ resource, isUnpromoted: left.has(resource), ...causeOf(decision, resource, lostNode) }));

@@ -18,7 +18,7 @@ export interface WhyQuestion {
 
 /** Fails if no resource or node has that name. */
 export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: Present): Result<Why, string> {
-  const decision = schedule(withClusterFacts(cib), { now, timeZone, explains: true });
+  const decision = schedule(withClusterFacts(cib), { now, timeZone });
   const nodes = decision.clusterState.nodes.map(({ name }) => name);
   if (node !== undefined && !nodes.includes(node)) return fail(`there is no node "${node}"${didYouMean(node, nodes)}`);
   const answers = explainResource(decision, about).map((answer) => {

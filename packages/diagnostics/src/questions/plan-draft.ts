@@ -250,7 +250,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
   const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
   const lastTook = durationsIn(after);
   let explained = 0;
-  const decision = schedule(withClusterFacts(after), { ...present, explains: true });
+  const decision = schedule(withClusterFacts(after), { ...present });
   return summarize(decision).map((planned): PlanStep => {
     const change = isRestart ? asRestart(planned) : planned;
     const text = changeText(change, after);

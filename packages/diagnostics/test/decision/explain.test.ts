@@ -26,7 +26,7 @@ function explained(name: string, parts: Parts, node?: string): string {
     <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources>${resources}</resources><constraints>${constraints}</constraints>
     </configuration><status>${state(1, history)}${state(2, '')}</status></cib>`);
   if (!imported.ok) throw new Error(imported.error.message);
-  return renderExplanation(explainResource(schedule(imported.value.cib, { now, explains: true }), name), node);
+  return renderExplanation(explainResource(schedule(imported.value.cib, { now }), name), node);
 }
 
 const started = (id: string): string =>
@@ -86,7 +86,7 @@ describe('an explanation', () => {
       resources: dummy('web'),
       options: '<nvpair id="s" name="stop-all-resources" value="true"/>',
     });
-    expect(text).toContain('n1, n2: score 0');
+    expect(text).toContain('n1, n2: banned (-INFINITY)');
     expect(text).toContain('probe: its state on n1, n2 is unknown');
   });
 

@@ -1,77 +1,50 @@
-/**
- * Resolves the configured constraints against the cluster state. A constraint that cannot be resolved is ignored and
- * reported, so that one mistake does not disable the others.
- */
-import { unreachable } from '@systole/kernel';
-import type { Instance } from '../cluster-state/nodes-and-instances.ts';
-import { earlier, type Recheck, type ClusterState } from '../cluster-state/cluster-state.ts';
-import { readColocation } from './colocation.ts';
-import type { ColocationRule, Constraints, LocationRule, OrderGate, OrderRelation, TicketRule } from './constraint.ts';
-import { readLocation } from './location.ts';
-import { parseCommand } from './order.ts';
-import { referencesIn } from './references.ts';
-import { readTicket } from './ticket.ts';
+/** Reads all configured constraints. A constraint with an error is reported and ignored as a whole. */
+import { evaluateRule } from '@systole/cib';
+import type { ClusterState, Message } from '../observe/cluster-state.ts';
+import { readColocation } from './colocations.ts';
+import { readLocation } from './locations.ts';
+import { readOrder } from './orders.ts';
+import { References, type Resolved } from './references.ts';
+import type { ColocationRelation, Constraints, LocationRelation, OrderRelation, TicketRelation } from './relations.ts';
+import { readTicket, ticketMessages } from './tickets.ts';
 
-export function readConstraints(clusterState: ClusterState): Constraints {
-  const references = referencesIn(clusterState);
-  const locations: LocationRule[] = [];
-  const colocations: ColocationRule[] = [];
-  const orders: OrderRelation[] = [];
-  const gates: OrderGate[] = [];
-  const tickets: TicketRule[] = [];
-  let recheck: Recheck | undefined;
+export function readConstraints(observed: ClusterState): Constraints {
+  let recheckBy: number | undefined;
   const noteChange = (at: number): void => {
-    recheck = earlier(recheck, { at, reason: 'location rule evaluation' });
+    if (at > observed.now) recheckBy = Math.min(at, recheckBy ?? at);
   };
-  for (const constraint of clusterState.cib.configuration.constraints) {
+  const state = { ...observed, ruleContext: { ...observed.ruleContext, noteChange } };
+  const references = new References(state);
+  const locations: LocationRelation[] = [];
+  const colocations: ColocationRelation[] = [];
+  const orders: OrderRelation[] = [];
+  const tickets: TicketRelation[] = [];
+  const messages: Message[] = [];
+  const collect = <T>(id: string, relations: Resolved<T>, into: T[]): void => {
+    if (relations.ok) for (const relation of relations.value) into.push(relation);
+    else messages.push({ level: 'error', text: `constraint ${id} is ignored: ${relations.error}` });
+  };
+
+  for (const constraint of state.cib.configuration.constraints) {
+    const { id, lifetime = [] } = constraint;
+    if (lifetime.length > 0 && !lifetime.some((rule) => evaluateRule(rule, state.ruleContext))) continue;
     switch (constraint.kind) {
       case 'location':
-        append(locations, readLocation(constraint, clusterState, references, noteChange));
+        collect(id, readLocation(constraint, references, state), locations);
         break;
-      case 'colocation': {
-        const read = readColocation(constraint, references);
-        append(colocations, read.colocations);
-        append(orders, read.orders);
+      case 'colocation':
+        collect(id, readColocation(constraint, references), colocations);
         break;
-      }
-      case 'order': {
-        const read = parseCommand(constraint, references);
-        append(orders, read.orders);
-        append(gates, read.gates);
+      case 'order':
+        collect(id, readOrder(constraint, references), orders);
         break;
-      }
       case 'ticket':
-        append(tickets, readTicket(constraint, clusterState, references));
+        collect(id, readTicket(constraint, references, state), tickets);
+        messages.push(...ticketMessages(constraint, state));
         break;
-      default:
-        unreachable(constraint);
     }
   }
-  return {
-    locations,
-    locationsOf: byResource(locations),
-    colocations,
-    orders,
-    gates,
-    tickets,
-    ticketsOf: byResource(tickets),
-    messages: references.messages,
-    ...(recheck === undefined ? {} : { recheck }),
-  };
-}
-
-function append<T>(to: T[], more: readonly T[]): void {
-  for (const each of more) to.push(each);
-}
-
-function byResource<T extends { readonly resource: Instance }>(
-  rules: readonly T[],
-): ReadonlyMap<Instance, readonly T[]> {
-  const index = new Map<Instance, T[]>();
-  for (const rule of rules) {
-    const known = index.get(rule.resource);
-    if (known === undefined) index.set(rule.resource, [rule]);
-    else known.push(rule);
-  }
-  return index;
+  const locationsOf = Map.groupBy(locations, ({ resource }) => resource);
+  const ticketsOf = Map.groupBy(tickets, ({ resource }) => resource);
+  return { locations, locationsOf, colocations, orders, tickets, ticketsOf, recheckBy, messages };
 }

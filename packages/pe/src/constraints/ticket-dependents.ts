@@ -1,8 +1,7 @@
 /** Determines which resources depend on each ticket, and whether losing the ticket would actually stop them. */
 import { INFINITY } from '@systole/cib';
-import type { ClusterState } from '../cluster-state/cluster-state.ts';
-import type { Instance } from '../cluster-state/nodes-and-instances.ts';
-import type { Constraints, TicketRule } from './constraint.ts';
+import type { ClusterState, Instance } from '../observe/cluster-state.ts';
+import type { Constraints, TicketRelation } from './relations.ts';
 
 interface TicketUse {
   readonly ticket: string;
@@ -27,7 +26,10 @@ export function ticketUses(clusterState: ClusterState, { tickets }: Constraints)
 }
 
 /** Stopped resources count too, because an operator may start an unmanaged resource manually. */
-function obstacleTo({ id, resource, lossPolicy }: TicketRule, { options, nodes }: ClusterState): string | undefined {
+function obstacleTo(
+  { id, resource, lossPolicy }: TicketRelation,
+  { options, nodes }: ClusterState,
+): string | undefined {
   if (options.isMaintenance) return 'the cluster is in maintenance';
   if (lossPolicy === 'freeze') return `constraint ${id} has loss-policy=freeze`;
   if (options.isFencingEnabled && !options.hasFencing) return 'fencing is enabled, but there is no fence device';
@@ -64,15 +66,16 @@ export function ticketDependents({ tickets, colocations, orders }: Constraints):
         needsPromotion: primaryRole === 'Promoted',
         dependent,
       })),
-    ...orders.flatMap(({ first, then, effects }) =>
-      first.type === 'action' &&
-      then.type === 'action' &&
-      then.action === 'start' &&
-      first.action !== 'stop' &&
-      effects.includes('unrunnableFirstBlocks')
-        ? [{ primary: first.resource, needsPromotion: first.action === 'promote', dependent: then.resource }]
-        : [],
-    ),
+    ...orders
+      .filter(
+        ({ kind, firstAction, thenAction, quorum }) =>
+          kind === 'mandatory' && thenAction === 'start' && firstAction !== 'stop' && quorum === undefined,
+      )
+      .flatMap(({ first, firstAction, then }) =>
+        first.flatMap((primary) =>
+          then.map((dependent) => ({ primary, needsPromotion: firstAction === 'promote', dependent })),
+        ),
+      ),
   ];
   for (let known = -1; known !== started.size && tickets.length > 0;) {
     known = started.size;

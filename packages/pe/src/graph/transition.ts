@@ -40,7 +40,7 @@ export interface TransitionSettings {
   readonly recheckBy?: number;
 }
 
-export type ActionKind =
+type ActionKind =
   /** An operation of a resource agent. */
   | 'rsc'
   /** Fencing or unfencing a node. */

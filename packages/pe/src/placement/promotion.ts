@@ -1,280 +1,132 @@
-/**
- * Chooses which instances of a promotable clone are promoted.
- *
- * The agent publishes an instance's promotion score in the node attribute `master-NAME`. The score is used twice: first
- * to place the instances, then to choose which to promote. The second step also considers location constraints for the
- * promoted role, role colocations, and the scores of resources colocated with the promoted role.
- */
-import { INFINITY, metaAttribute, parseScore, resourceIdOf } from '@systole/cib';
-import { byNumber, type Compare } from '@systole/kernel';
-import {
-  ABSENT,
-  addScoreDeep,
-  note,
-  NOWHERE,
-  placeOf,
-  PROMOTED,
-  roleOf,
-  STARTED,
-  sum,
-  touch,
-  UNKNOWN,
-  UNPROMOTED,
-  STOPPED,
-  type PlacementState,
-  type ColocationLink,
-  type NodeSlot,
-  type Slot,
-} from './placement-state.ts';
-import type { Node } from '../cluster-state/nodes-and-instances.ts';
-import { missingPromotionTicket } from './base-scores.ts';
-import { sortInstancesAfter } from './assign-instances.ts';
-import { hasInfluence, linksAsDependent, linksAsPrimary } from './colocation-links.ts';
-import { factorOf } from './colocation-factor.ts';
-import { explainChange, mergeScores } from './colocation-scores.ts';
-import { setPromoted, setUnpromoted, markUnpromoted } from './roles.ts';
+/** Chooses which instances of a promotable clone are promoted, once all of them have a node. */
+import { addScores, INFINITY, type Score } from '@systole/cib';
+import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
+import type { Context } from './context.ts';
+import { considerDependents, likingOfPrimaries } from './dependents.ts';
+import { affectsPromotion, leadOf, type Link, pairsInstances } from './links.ts';
+import { nearness, primaryCopies } from './primaries.ts';
+import { agentScore, hostOf } from './promotion-score.ts';
+import { descending } from './ranking.ts';
+import { inherited, locationScore } from './scope.ts';
+import { ScoreSheet } from './score-sheet.ts';
+import { forbidsPromotion } from './ticket-loss.ts';
 
-/** Adds promotion scores to the instances' node scores, so that instances are placed where they can be promoted. */
-export function addPromotionScores(state: PlacementState, clone: Slot): void {
-  if (clone.hasPromotionScores) return;
-  clone.hasPromotionScores = true;
-  const known = knownOf(clone);
-  for (const child of clone.children) {
-    for (const nodeSlot of state.nodeSlots) {
-      const at = nodeSlot.index;
-      const before = child.scores[at] ?? ABSENT;
-      if (before === ABSENT || !nodeSlot.isAvailable) continue;
-      const score = promotionScore(state, known, child, nodeSlot)?.score ?? 0;
-      if (score > 0) {
-        child.scores[at] = sum(before, score);
-        touch(state, child);
-        note(state, child, at, score, { type: 'promotion' });
-      }
-      if (score > child.priority) child.priority = score;
-    }
-  }
+interface Candidate {
+  readonly instance: Instance;
+  readonly node: Node;
+  /** The node that constraints refer to. In a bundle, that is the container's host. */
+  readonly host: Node;
 }
 
-interface PromotionScore {
-  readonly score: number;
-}
-
-/**
- * The promotion score that the agent set for an instance on a node; for a group, the sum over its members. Undefined if
- * none is set.
- */
-function promotionScore(
-  state: PlacementState,
-  known: Known,
-  slot: Slot,
-  nodeSlot: NodeSlot,
-): PromotionScore | undefined {
-  if (slot.children.length > 0) {
-    const scores = slot.children.flatMap((member) => promotionScore(state, known, member, nodeSlot) ?? []);
-    return scores.length === 0 ? undefined : { score: scores.reduce((total, { score }) => total + score, 0) };
-  }
-  if (!doesPromotionScoreCount(known, slot, nodeSlot)) return undefined;
-  const { instance } = slot;
-  let value = promotionAttribute(state, slot, nodeSlot, instance.historyId ?? instance.id);
-  if (value === undefined && !instance.isUnique) {
-    value = promotionAttribute(state, slot, nodeSlot, resourceIdOf(instance.id));
-  }
-  return value === undefined ? undefined : { score: parseScore(value) ?? 0 };
-}
-
-function promotionAttribute(state: PlacementState, slot: Slot, nodeSlot: NodeSlot, name: string): string | undefined {
-  const isOnHost = metaAttribute(slot.instance.meta, 'container-attribute-target') === 'host';
-  const { launcher } = nodeSlot;
-  if (launcher === undefined || !isOnHost) return nodeSlot.node.attributes.get(`master-${name}`);
-  // Use the container's current host before placement, and its assigned host afterwards.
-  const host = slot.isProvisional ? launcher.instance.activeNodes[0] : state.nodeSlots[launcher.place]?.node;
-  return host?.attributes.get(`master-${name}`);
-}
-
-/** For each primitive id in an anonymous clone, the nodes where an instance is active and where its state is known. */
-type Known = ReadonlyMap<string, { readonly active: ReadonlyMap<Node, Slot>; readonly probed: ReadonlySet<Node> }>;
-
-function knownOf(clone: Slot): Known {
-  const known = new Map<string, { readonly active: Map<Node, Slot>; readonly probed: Set<Node> }>();
-  for (const child of clone.children) {
-    for (const slot of child.kind === 'primitive' ? [child] : child.children) {
-      const { configId, activeNodes, probedNodes } = slot.instance;
-      const of = known.get(configId) ?? { active: new Map<Node, Slot>(), probed: new Set<Node>() };
-      known.set(configId, of);
-      for (const node of activeNodes) if (!of.active.has(node)) of.active.set(node, slot);
-      for (const node of probedNodes) of.probed.add(node);
-    }
-  }
-  return known;
-}
-
-/**
- * Whether a node's promotion score applies to this instance. It does where the instance is active or has been probed;
- * for an anonymous instance, also on probed nodes with no active instance. If nothing is known about the instance, it
- * applies everywhere, so that permanent scores count at cluster start.
- */
-function doesPromotionScoreCount(known: Known, slot: Slot, nodeSlot: NodeSlot): boolean {
-  if ((slot.scores[nodeSlot.index] ?? ABSENT) < 0) return false;
-  const { instance } = slot;
-  const { node } = nodeSlot;
-  if (!instance.isUnique) {
-    const same = known.get(instance.configId);
-    const active = same?.active.get(node);
-    if (active === slot) return true;
-    if (active === undefined && same?.probed.has(node) === true) return true;
-  }
-  if (instance.activeNodes.length === 0 && instance.probedNodes.size === 0) return true;
-  return instance.probedNodes.has(node) || instance.activeNodes.includes(node);
-}
-
-/** Chooses the next role of each instance. */
-export function chooseRoles(state: PlacementState, clone: Slot): void {
-  clone.counts = new Int32Array(state.nodeSlots.length);
-  const known = knownOf(clone);
-  for (const instance of clone.children) setPriority(state, clone, instance, known);
-  sortForPromotion(state, clone);
-  const promoted: Slot[] = [];
-  for (const instance of clone.children) {
-    state.snapshots.push({
-      stage: 'promotion',
-      slot: instance,
-      place: placeOf(instance),
-      score: instance.promotionPriority,
-    });
-    if (promote(state, clone, instance, countAgainst(state, instance, promoted))) promoted.push(instance);
-  }
-}
-
-/**
- * How many of the promoted instances count towards `promoted-max` for this one. A failed, unmanaged instance, such as a
- * crashed primary on a node in maintenance, prevents a new promotion but does not displace a healthy promoted instance.
- * That demotion would leave no working primary, and the failed one could later be promoted with its outdated data.
- */
-function countAgainst(state: PlacementState, instance: Slot, promoted: readonly Slot[]): number {
-  const isServing = instance.role === PROMOTED && !instance.instance.isFailed && instance.place === instance.current;
-  if (!state.clusterState.options.isLive || !isServing) return promoted.length;
-  return promoted.filter((other) => other.isManaged || !other.instance.isFailed).length;
-}
-
-/** Sets an instance's promotion priority on its assigned node, before the scores of dependents are added. */
-function setPriority(state: PlacementState, clone: Slot, instance: Slot, known: Known): void {
-  if (roleOf(instance, true) === STARTED) markUnpromoted(instance);
-  const place = placeOf(instance);
-  const nodeSlot = state.nodeSlots[place];
-  if (nodeSlot === undefined) return;
-  const nextRole = roleOf(instance, false);
-  if (nextRole === STARTED || nextRole === UNKNOWN) {
-    // Without a promotion score, an instance is promoted only if a constraint for the role raises its priority.
-    const score = isUnprobedRival(clone, known, nodeSlot)
-      ? undefined
-      : promotionScore(state, known, instance, nodeSlot)?.score;
-    instance.priority = score ?? -1;
-  } else if (nextRole === UNPROMOTED || nextRole === STOPPED) {
-    instance.priority = -INFINITY;
-  }
-  // `resource move` and `resource ban` identify a replica by its host.
-  const host = state.clusterState.options.isLive && nodeSlot.isBundleNode ? nodeSlot.launcher?.place : undefined;
-  for (const holder of [instance, clone]) {
-    for (const rule of state.locationsOf(holder)) {
-      if (rule.role !== 'Promoted') continue;
-      const scoreAt = (at: number | undefined) => rule.scores.find(({ node }) => node.index === at)?.score;
-      const score = scoreAt(place) ?? scoreAt(host);
-      if (score !== undefined) instance.priority = sum(instance.priority, score);
-    }
-  }
-  for (const link of linksAsDependent(instance)) {
-    state.methods.applyLink(state, instance, link.primary, link, true);
-  }
-  instance.promotionPriority = nextRole === PROMOTED ? INFINITY : instance.priority;
-}
-
-/**
- * Whether the node is unprobed while another instance is promoted. A permanent score on that node may date from before
- * it crashed in the promoted role, and must not take the role from an instance with newer data.
- */
-const isUnprobedRival = (clone: Slot, known: Known, { node, launcher }: NodeSlot): boolean =>
-  launcher === undefined && // the state inside a stopped container is known without a probe
-  clone.children.some((one) => roleOf(one, true) === PROMOTED) &&
-  ![...known.values()].some(({ active, probed }) => active.has(node) || probed.has(node));
-
-/**
- * Adds the scores of resources colocated with the promoted role, and sorts the instances by descending promotion
- * priority.
- */
-function sortForPromotion(state: PlacementState, clone: Slot): void {
-  if (clone.isPromotionSorted) return;
-  clone.isPromotionSorted = true;
-  clone.isMerging = true;
-  for (const instance of clone.children) {
-    const place = placeOf(instance);
-    if (instance.promotionPriority < 0 || place === NOWHERE) continue;
-    clone.scores[place] = sum(instance.promotionPriority, clone.scores[place] ?? 0);
-  }
-  touch(state, clone);
-  for (const link of linksAsPrimary(state, clone)) addPromotedDependent(state, clone, link);
-  const ticket = missingPromotionTicket(state, clone);
-  if (ticket !== undefined) {
-    const source = { type: 'ticket', ticket: ticket.ticket, constraint: ticket.id } as const;
-    addScoreDeep(state, clone, undefined, -INFINITY, source);
-  }
-  for (const instance of clone.children) {
-    const place = placeOf(instance);
-    if (!instance.isManaged && instance.nextRole === PROMOTED) instance.promotionPriority = INFINITY;
-    else if (place === NOWHERE) instance.promotionPriority = -INFINITY;
-    else if (instance.promotionPriority >= 0) instance.promotionPriority = clone.scores[place] ?? 0;
-  }
-  clone.children = sortInstancesAfter(state, clone.children, byPromotion);
-  clone.isMerging = false;
-}
-
-const byPromotion: Compare<Slot> = (a, b) =>
-  byNumber(b.promotionPriority, a.promotionPriority) || byNumber(roleOf(b, true), roleOf(a, true));
-
-function addPromotedDependent(state: PlacementState, clone: Slot, link: ColocationLink): void {
-  if (link.primaryRole !== PROMOTED || !hasInfluence(link)) return;
-  const before = clone.scores;
-  clone.scores = mergeScores(state, link.dependent, clone, before, link, factorOf(link.score), {
-    followsPrimaries: false,
-    isNonnegative: true,
-    rollsBack: true,
+export function promoteInstances(context: Context, clone: CloneInstance): void {
+  const { board } = context;
+  const candidates = clone.children.flatMap((instance): readonly Candidate[] => {
+    const node = board.placeOf(leadOf(instance))?.node;
+    return node === undefined
+      ? []
+      : [{ instance, node, host: clone.parent === undefined ? node : hostOf(board, node) }];
   });
-  touch(state, clone);
-  explainChange(state, clone, before, link, 'primary');
-}
-
-/** Promotes an instance if it is eligible. Returns whether it was promoted. */
-function promote(state: PlacementState, clone: Slot, instance: Slot, promoted: number): boolean {
-  const { options, hasQuorum } = state.clusterState;
-  const max = clone.instance.kind === 'clone' ? clone.instance.promotedMax : 0;
-  const isRoom = promoted < max || !clone.isManaged;
-  const place = instance.promotionPriority >= 0 && isRoom ? promotionPlace(state, clone, instance) : NOWHERE;
-  const isFrozen = instance.role < PROMOTED && !hasQuorum && options.noQuorumPolicy === 'freeze';
-  if (place === NOWHERE || isFrozen || clone.counts === undefined) {
-    setUnpromoted(instance);
-    return false;
+  scoreCandidates(context, clone, candidates);
+  const scoreOf = ({ instance }: Candidate): Score => board.promotionScores.get(instance) ?? -INFINITY;
+  const isPinned = ({ instance }: Candidate): boolean => board.isPinned(leadOf(instance));
+  const pinned = candidates.filter((one) => isPinned(one) && one.instance.role === 'Promoted');
+  const chosen = [...pinned];
+  const ranked = descending(
+    candidates.filter((one) => !isPinned(one) && scoreOf(one) >= 0),
+    (one) => [
+      scoreOf(one),
+      rank(one.instance.role),
+      Number(one.instance.activeNodes.includes(one.node)),
+      agentScore(board, one.instance, one.node) ?? 0,
+      Number(!one.instance.isFailed),
+      one.instance.activeNodes.length > 0 ? likingOfPrimaries(context, clone, one.host) : 0,
+    ],
+  );
+  // An instance that has failed and cannot be demoted prevents new promotions, but is no reason to demote a healthy one.
+  const failed = context.state.options.isLive ? pinned.filter(({ instance }) => instance.isFailed).length : 0;
+  for (const candidate of ranked) {
+    const limit = clone.promotedMax + (isIncumbent(candidate) ? failed : 0);
+    if (chosen.length >= limit) continue;
+    if (chosen.filter(({ node }) => node === candidate.node).length < clone.promotedNodeMax) chosen.push(candidate);
   }
-  clone.counts[place] = (clone.counts[place] ?? 0) + 1;
-  setPromoted(instance);
-  return true;
+  for (const { instance } of chosen) for (const primitive of primitivesOf(instance)) board.promote(primitive);
 }
 
-/** The node where an instance can be promoted, or `NOWHERE`. A group qualifies only if all its members do. */
-function promotionPlace(state: PlacementState, clone: Slot, slot: Slot): number {
-  for (const member of slot.children) if (promotionPlace(state, clone, member) === NOWHERE) return NOWHERE;
-  const place = placeOf(slot);
-  const nodeSlot = state.nodeSlots[place];
-  if (nodeSlot === undefined) return NOWHERE;
-  if (!slot.isManaged) {
-    // An unmanaged instance keeps its role, so it qualifies only if it is already promoted.
-    if (roleOf(slot, true) !== PROMOTED) return NOWHERE;
-  } else if (slot.priority < 0 || !nodeSlot.isAvailable || isGuestWithoutHost(nodeSlot)) {
-    return NOWHERE;
+const isIncumbent = ({ instance, node }: Candidate): boolean =>
+  instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
+
+/** For a node that the dependents reject: a promoted instance without them is better than none. */
+const lastResortScore = 1;
+
+/** A candidate's fitness decides whether it can be promoted. The appeal of its node only ranks those that can. */
+function scoreCandidates(context: Context, clone: CloneInstance, candidates: readonly Candidate[]): void {
+  const { state, board, links, ownScores } = context;
+  const owner = clone.parent ?? clone;
+  const primaries = [...new Set([owner, clone])].flatMap((one) => links.toPrimaries(one)).filter(affectsPromotion);
+  const scored = candidates.map((candidate) => ({ ...candidate, fitness: fitnessOf(context, candidate, primaries) }));
+  const best = new Map<Node, Score>();
+  for (const { host, fitness } of scored) if (fitness >= (best.get(host) ?? 0)) best.set(host, fitness);
+  const dependents = links.fromDependents(owner);
+  const blank = ScoreSheet.blank(state.nodes);
+  const forRunning = owner === clone ? considerDependents(context, clone, ownScores(clone), dependents) : blank;
+  const start = blank.plus({ type: 'promotion' }, (node) =>
+    addScores(Math.max(0, forRunning.on(node)), best.get(node) ?? 0),
+  );
+  const appeal = considerDependents(
+    context,
+    owner,
+    start,
+    dependents.filter(({ primaryRole }) => primaryRole === 'Promoted'),
+  );
+  for (const { instance, host, fitness } of scored) {
+    const ranking = addScores(appeal.on(host), fitness - (best.get(host) ?? 0));
+    const eligible = ranking < 0 ? lastResortScore : ranking;
+    board.promotionScores.set(instance, fitness < 0 ? fitness : eligible);
   }
-  if (clone.scores[place] === ABSENT) return NOWHERE;
-  const perNode = clone.instance.kind === 'clone' ? clone.instance.promotedNodeMax : 0;
-  if (slot.isManaged && (clone.counts?.[place] ?? 0) >= perNode) return NOWHERE;
-  return place;
 }
 
-const isGuestWithoutHost = (nodeSlot: NodeSlot): boolean =>
-  nodeSlot.launcher !== undefined && nodeSlot.launcher.place === NOWHERE;
+/** An agent has to ask for promotion, so a missing score counts against it. */
+const unpublishedScore = -1;
+
+function fitnessOf(context: Context, candidate: Candidate, primaries: readonly Link[]): Score {
+  const { state, constraints, board } = context;
+  const { instance, node, host } = candidate;
+  if (isBarred(context, candidate)) return -INFINITY;
+  let score = agentScore(board, instance, node) ?? unpublishedScore;
+  for (const location of inherited(constraints.locationsOf, instance)) {
+    if (location.role !== 'Promoted') continue;
+    const onHost = state.options.isLive ? locationScore(location, host) : undefined;
+    score = addScores(score, locationScore(location, node) ?? onHost ?? 0);
+  }
+  for (const link of primaries) {
+    const copies = primaryCopies(board, link);
+    if (copies !== undefined) score = addScores(score, linkEffect(link, candidate, nearness(link, copies)(host)));
+  }
+  return score;
+}
+
+function linkEffect(link: Link, candidate: Candidate, isNear: boolean): Score {
+  const { dependentRole, primary, primaryRole, score } = link;
+  if (dependentRole === 'Unpromoted') return isNear ? -score : 0;
+  if (score < INFINITY) return isNear ? score : 0;
+  if (primary.kind !== 'clone' || primaryRole !== undefined || pairsInstances(link))
+    return isNear ? INFINITY : -INFINITY;
+  // A clone may run everywhere, so it only permits a promotion. Releases up to 0.4.0 ignored such a constraint, and an
+  // upgrade must not demote what they promoted.
+  return isNear || isIncumbent(candidate) ? 0 : -INFINITY;
+}
+
+function isBarred({ state, constraints, board }: Context, { instance, node }: Candidate): boolean {
+  // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
+  const launcher = node.connection?.launcher;
+  if (launcher !== undefined && board.placeOf(launcher)?.node === undefined) return true;
+  if (node.isStandby) return true;
+  // A group is promoted as a whole.
+  if (instance.children.some((member) => board.placeOf(member)?.node === undefined)) return true;
+  if (inherited(constraints.ticketsOf, instance).some(forbidsPromotion)) return true;
+  const policy = state.hasQuorum || instance.requires === 'nothing' ? undefined : state.options.noQuorumPolicy;
+  if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted')) return true;
+  return primitivesOf(instance).some(
+    ({ targetRole, roleLimit }) => targetRole === 'Unpromoted' || roleLimit?.role === 'Unpromoted',
+  );
+}

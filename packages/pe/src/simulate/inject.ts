@@ -1,28 +1,25 @@
-/**
- * Injects hypothetical events into a copy of the CIB: nodes joining or leaving, operation results, quorum and ticket
- * changes. Equivalent to crm_simulate's injections (Pacemaker's lib/pacemaker/pcmk_injections.c).
- */
+/** Edits a CIB as if certain events had happened, to answer "what if" questions. */
 import {
-  type AgentName,
+  type AttributeSet,
   type Cib,
-  type CibHeader,
-  failCountName,
-  lastFailureName,
-  resourceIdOf,
+  INFINITY,
+  type Primitive,
+  type Resource,
   type TicketState,
+  withAssignment,
   withoutTicketExpiry,
+  withQuorum,
 } from '@systole/cib';
-import { fail, ok, type Result } from '@systole/kernel';
-import type { PrimitiveInstance } from '../cluster-state/nodes-and-instances.ts';
-import { readClusterState } from '../read-status/read-cluster-state.ts';
-import { StatusDraft } from './records.ts';
+import type { Result } from '@systole/kernel';
+import type { ClusterState, Node } from '../observe/cluster-state.ts';
+import { readClusterState } from '../observe/read-cluster-state.ts';
+import { StatusDraft } from './status-draft.ts';
 
 export interface Injections {
-  /** Nodes that come up, shut down cleanly (which clears their history), or fail. */
   readonly nodesUp?: readonly string[];
   readonly nodesDown?: readonly string[];
   readonly nodesFailed?: readonly string[];
-  /** Results to record before the decision, as `RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE`. */
+  /** Each is `RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE`. */
   readonly results?: readonly string[];
   readonly hasQuorum?: boolean;
   readonly hasWatchdog?: boolean;
@@ -30,11 +27,11 @@ export interface Injections {
   readonly ticketsRevoked?: readonly string[];
   readonly ticketsStandby?: readonly string[];
   readonly ticketsActive?: readonly string[];
-  /** Node capacities and resource requirements, as `NODE:NAME=AMOUNT` or `RESOURCE:NAME=AMOUNT`. */
+  /** Each is `NODE:NAME=AMOUNT` or `PRIMITIVE:NAME=AMOUNT`. */
   readonly utilization?: readonly string[];
 }
 
-export interface ResultSpec {
+interface ResultSpec {
   readonly resource: string;
   readonly operation: string;
   readonly intervalMs: number;
@@ -42,163 +39,104 @@ export interface ResultSpec {
   readonly exitCode: number;
 }
 
-const form = /^(.+?)_(migrate_(?:to|from)|[a-z]+(?:-[a-z]+)*)_(\d+)@([^=]+)=(\d{1,3})$/;
-
-/** Parses a result such as `web_monitor_10000@alpha=7`. */
 export function parseResultSpec(text: string): Result<ResultSpec, string> {
-  const match = form.exec(text.trim());
-  if (match === null) {
-    return fail(`"${text}" is not RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE, such as web_monitor_10000@alpha=7`);
-  }
-  const [, resource = '', operation = '', interval, node = '', code] = match;
-  return ok({ resource, operation, intervalMs: Number(interval), node, exitCode: Number(code) });
+  const [, resource, operation = '', interval, node = '', code] =
+    /^(.+?)_(migrate_to|migrate_from|[^_@]+)_(\d+)@([^=]+)=(-?\d+)$/.exec(text) ?? [];
+  return resource === undefined
+    ? {
+        ok: false,
+        error: `"${text}" is not RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE, such as web_monitor_10000@alpha=7`,
+      }
+    : { ok: true, value: { resource, operation, intervalMs: Number(interval), node, exitCode: Number(code) } };
 }
 
-/** `now` is in milliseconds since the Unix epoch. Fails with one message for each unknown or malformed injection. */
-export function inject(cib: Cib, injections: Injections, now: number): Result<Cib, readonly string[]> {
+/** Returns the edited CIB, or all problems with the injections. */
+export function inject(original: Cib, injections: Injections, nowMs: number): Result<Cib, readonly string[]> {
+  const { hasQuorum, hasWatchdog, utilization = [] } = injections;
+  const state = readClusterState(original, nowMs);
   const problems: string[] = [];
-  const draft = new StatusDraft(cib);
-  const idOf = (name: string): string => {
-    const configured = cib.configuration.nodes.find((node) => node.name === name);
-    const recorded = cib.status.nodes.find((state) => state.name === name);
-    if (configured === undefined && recorded === undefined) problems.push(`there is no node "${name}"`);
-    return recorded?.id ?? configured?.id ?? name;
-  };
-  for (const name of injections.nodesUp ?? []) draft.setMember(name, idOf(name), true);
-  for (const name of injections.nodesDown ?? []) {
-    const id = idOf(name);
-    draft.setMember(name, id, false);
-    draft.clearNode(name, id);
+  let cib = withTickets(withEvents(state, injections, problems), injections);
+  if (hasQuorum !== undefined) cib = withQuorum(cib, hasQuorum);
+  if (hasWatchdog !== undefined) {
+    const options = overridden(cib.configuration.options, 'have-watchdog', String(hasWatchdog));
+    cib = { ...cib, configuration: { ...cib.configuration, options } };
   }
-  for (const name of injections.nodesFailed ?? []) draft.setMember(name, idOf(name), true).inCluster = 'false';
-  const withResults = injections.results ?? [];
-  if (withResults.length > 0) injectResults(cib, draft, withResults, now, idOf, problems);
-
-  const changed = draft.finish();
-  const withUtilization = (injections.utilization ?? []).reduce(
-    (one, text) => injectUtilization(one, text, problems),
-    changed,
-  );
-  if (problems.length > 0) return fail(problems);
-  return ok({
-    ...withUtilization,
-    header: headerWith(withUtilization.header, injections),
-    configuration: {
-      ...withUtilization.configuration,
-      ...(injections.hasWatchdog === undefined
-        ? {}
-        : { options: [...withUtilization.configuration.options, watchdog(injections.hasWatchdog)] }),
-    },
-    status: { ...withUtilization.status, tickets: ticketsWith(withUtilization.status.tickets, injections) },
-  });
+  for (const text of utilization) cib = withUtilization(cib, text, problems);
+  return problems.length === 0 ? { ok: true, value: cib } : { ok: false, error: problems };
 }
 
-/** An option set for `have-watchdog`, with the highest score so that it overrides other scored sets. */
-const watchdog = (isPresent: boolean) => ({
-  id: 'simulated-options',
-  score: 1_000_000,
-  pairs: [{ name: 'have-watchdog', value: String(isPresent) }],
-});
-
-const headerWith = (header: CibHeader, { hasQuorum }: Injections): CibHeader =>
-  hasQuorum === undefined ? header : { ...header, hasQuorum };
-
-function injectResults(
-  cib: Cib,
-  draft: StatusDraft,
-  specs: readonly string[],
-  now: number,
-  idOf: (name: string) => string,
-  problems: string[],
-): void {
-  const clusterState = readClusterState(cib, now);
-  const primitive = (name: string): PrimitiveInstance | undefined => {
-    const found = clusterState.instanceById.get(name) ?? clusterState.instanceById.get(`${resourceIdOf(name)}:0`);
-    return found?.kind === 'primitive' ? found : undefined;
-  };
-  for (const text of specs) {
-    const spec = parseResultSpec(text);
-    if (!spec.ok) {
-      problems.push(spec.error);
-      continue;
-    }
-    const { resource, operation, intervalMs, node, exitCode } = spec.value;
-    const instance = primitive(resource);
-    if (instance === undefined) {
-      problems.push(`there is no resource "${resource}"`);
-      continue;
-    }
-    const nodeId = idOf(node);
-    const agent: AgentName = instance.agent;
-    if (exitCode !== 0 && !(exitCode === 7 && intervalMs === 0)) {
-      const isFatal = operation === 'stop' || (operation === 'start' && clusterState.options.isStartFailureFatal);
-      const before = Number(draft.transient(node, failCountName(resource, operation, intervalMs)) ?? 0);
-      draft.setTransient(node, nodeId, {
-        [failCountName(resource, operation, intervalMs)]: isFatal
-          ? 'INFINITY'
-          : String((Number.isNaN(before) ? 0 : before) + 1),
-        [lastFailureName(resource, operation, intervalMs)]: String(clusterState.now),
-      });
-    }
-    draft.record({
-      node,
-      nodeId,
-      names: [resource],
-      agent,
-      operation,
-      intervalMs,
-      exitCode,
-      expectedExitCode: 0,
-      at: clusterState.now,
+function withEvents(state: ClusterState, injections: Injections, problems: string[]): Cib {
+  const draft = new StatusDraft(state.cib, state.now);
+  const nodesNamed = (names: readonly string[] = []): readonly Node[] =>
+    names.flatMap((name) => {
+      const node = state.nodeByName.get(name);
+      if (node === undefined) problems.push(`there is no node "${name}"`);
+      return node ?? [];
     });
+  for (const node of nodesNamed(injections.nodesUp)) draft.setMembership(node, 'up');
+  for (const node of nodesNamed(injections.nodesDown)) draft.setMembership(node, 'down');
+  for (const node of nodesNamed(injections.nodesFailed)) draft.setMembership(node, 'failed');
+  for (const parsed of (injections.results ?? []).map(parseResultSpec)) {
+    if (!parsed.ok) {
+      problems.push(parsed.error);
+      continue;
+    }
+    const { resource, operation } = parsed.value;
+    const [node] = nodesNamed([parsed.value.node]);
+    const instance = state.instanceById.get(resource) ?? state.instancesByConfigId.get(resource)?.[0];
+    const isFatal = operation === 'stop' || (operation === 'start' && state.options.isStartFailureFatal);
+    if (instance?.kind !== 'primitive') problems.push(`there is no resource "${resource}"`);
+    else if (node !== undefined)
+      draft.record(node, {
+        ...parsed.value,
+        agent: instance.agent,
+        expectedExitCode: 0,
+        penalty: isFatal ? INFINITY : 1,
+      });
   }
+  return draft.cib;
 }
 
-function ticketsWith(tickets: readonly TicketState[], injections: Injections): readonly TicketState[] {
-  const byId = new Map(tickets.map((ticket) => [ticket.id, ticket]));
-  for (const id of injections.ticketsGranted ?? []) byId.set(id, withoutTicketExpiry(byId.get(id) ?? { id }));
-  const change = (ids: readonly string[] | undefined, what: Partial<TicketState>): void => {
-    for (const id of ids ?? []) byId.set(id, { id, ...byId.get(id), ...what });
+function withTickets(cib: Cib, injections: Injections): Cib {
+  const tickets = new Map(cib.status.tickets.map((ticket) => [ticket.id, ticket]));
+  const change = (ids: readonly string[] | undefined, edit: (ticket: TicketState) => TicketState): void => {
+    for (const id of ids ?? []) tickets.set(id, edit(tickets.get(id) ?? { id }));
   };
-  change(injections.ticketsGranted, { isGranted: true });
-  change(injections.ticketsRevoked, { isGranted: false });
-  change(injections.ticketsStandby, { isStandby: true });
-  change(injections.ticketsActive, { isStandby: false });
-  return [...byId.values()];
+  change(injections.ticketsGranted, (ticket) => ({ ...withoutTicketExpiry(ticket), isGranted: true }));
+  change(injections.ticketsRevoked, (ticket) => ({ ...ticket, isGranted: false }));
+  change(injections.ticketsStandby, (ticket) => ({ ...ticket, isStandby: true }));
+  change(injections.ticketsActive, (ticket) => ({ ...ticket, isStandby: false }));
+  return { ...cib, status: { ...cib.status, tickets: [...tickets.values()] } };
 }
 
-function injectUtilization(cib: Cib, text: string, problems: string[]): Cib {
-  const match = /^([^:]+):([^=]+)=(-?\d+)$/.exec(text.trim());
-  if (match === null) {
+/** Also overrides the values in sets with rules. */
+const overridden = (sets: readonly AttributeSet[], name: string, value: string): readonly AttributeSet[] =>
+  withAssignment(
+    sets.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),
+    { name, value },
+  );
+
+function withUtilization(cib: Cib, text: string, problems: string[]): Cib {
+  const [, owner, name = '', amount = ''] = /^([^:=]+):([^=]+)=(\d+)$/.exec(text) ?? [];
+  if (owner === undefined) {
     problems.push(`"${text}" is not NAME:ATTRIBUTE=AMOUNT, such as alpha:memory=4096`);
     return cib;
   }
-  const [, owner = '', name = '', value = ''] = match;
-  const set = { id: 'simulated-utilization', score: 1_000_000, pairs: [{ name, value }] };
-  const { configuration } = cib;
-  if (configuration.nodes.some((node) => node.name === owner)) {
-    const nodes = configuration.nodes.map((node) =>
-      node.name === owner ? { ...node, utilization: [...node.utilization, set] } : node,
-    );
-    return { ...cib, configuration: { ...configuration, nodes } };
-  }
-  let isFound = false;
-  const withSet = <T>(value_: T): T => {
-    if (typeof value_ !== 'object' || value_ === null) return value_;
-    if (Array.isArray(value_)) return value_.map(withSet) as T;
-    const record = value_ as Readonly<Record<string, unknown>>;
-    if (record['kind'] === 'primitive' && record['id'] === owner) {
-      isFound = true;
-      return { ...record, utilization: [...(record['utilization'] as readonly unknown[]), set] } as T;
-    }
-    if (record['kind'] === undefined) return value_;
-    return Object.fromEntries(
-      Object.entries(record).map(([key, inner]) =>
-        key === 'members' || key === 'member' || key === 'primitive' ? [key, withSet(inner)] : [key, inner],
-      ),
-    ) as T;
+  let matches = 0;
+  const edit = <Owner extends Pick<Primitive, 'utilization'>>(one: Owner, id: string): Owner => {
+    if (id !== owner) return one;
+    matches++;
+    return { ...one, utilization: overridden(one.utilization, name, amount) };
   };
-  const resources = configuration.resources.map(withSet);
-  if (!isFound) problems.push(`there is no node or primitive "${owner}"`);
-  return { ...cib, configuration: { ...configuration, resources } };
+  const within = <Kind extends Resource>(resource: Kind): Kind => {
+    const any: Resource = resource;
+    if (any.kind === 'group') return { ...resource, members: any.members.map(within) };
+    if (any.kind === 'clone') return { ...resource, member: within(any.member) };
+    if (any.kind === 'bundle') return { ...resource, ...(any.primitive && { primitive: within(any.primitive) }) };
+    return { ...resource, ...edit(any, any.id) };
+  };
+  const nodes = cib.configuration.nodes.map((node) => edit(node, node.name));
+  const resources = matches > 0 ? cib.configuration.resources : cib.configuration.resources.map(within);
+  if (matches === 0) problems.push(`there is no node or primitive "${owner}"`);
+  return { ...cib, configuration: { ...cib.configuration, nodes, resources } };
 }

@@ -1,9 +1,10 @@
 /** Renders a decision in the `systole-simulate/1` format, for tools, comparisons and the shell. */
 import { formatScore } from '@systole/cib';
-import type { Decision } from '../decision/schedule.ts';
-import type { StatusReport } from '../read-status/status-report.ts';
-import type { Change } from '../decision/summarize.ts';
-import { summarize } from '../decision/summarize.ts';
+import { scoreRows } from '../explain/scores.ts';
+import type { Decision } from '../schedule.ts';
+import type { StatusReport } from '../report/status-report.ts';
+import type { Change } from '../explain/summarize.ts';
+import { summarize } from '../explain/summarize.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 
 export interface SimulateResult {
@@ -22,7 +23,7 @@ export interface SimulateResult {
 
 /** `after` is the status after the transition has been executed. */
 export function simulateResult(decision: Decision, before: StatusReport, after: StatusReport): SimulateResult {
-  const { transition, placement, clusterState } = decision;
+  const { transition, clusterState } = decision;
   return {
     format: 'systole-simulate/1',
     at: new Date(clusterState.nowMs).toISOString().replace('.000Z', 'Z'),
@@ -31,7 +32,7 @@ export function simulateResult(decision: Decision, before: StatusReport, after: 
     graph: graphSettings(decision),
     actions: transition.actions.map(actionRow),
     orderings: transition.orderings,
-    scores: placement.scores.map(({ stage, rsc, node, score }) => ({ stage, rsc, node: node ?? null, score })),
+    scores: scoreRows(decision).map(({ stage, rsc, node, score }) => ({ stage, rsc, node: node ?? null, score })),
     messages: decision.messages,
   };
 }

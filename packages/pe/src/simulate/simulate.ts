@@ -1,8 +1,8 @@
 /** Runs a complete simulation: the current status, the decision, and the status after executing it. */
 import type { Cib } from '@systole/cib';
-import { type Decision, schedule, type ScheduleOptions } from '../decision/schedule.ts';
-import { readClusterState } from '../read-status/read-cluster-state.ts';
-import { type NodeReport, reportStatus, type StatusReport } from '../read-status/status-report.ts';
+import { type Decision, schedule, type ScheduleOptions } from '../schedule.ts';
+import { readClusterState } from '../observe/read-cluster-state.ts';
+import { type NodeReport, reportStatus, type StatusReport } from '../report/status-report.ts';
 import { type Applied, applyTransition } from './apply-transition.ts';
 
 export interface Simulation {

@@ -1,6 +1,7 @@
 /** Actions for a resource whose parameters have changed since it was started. */
 import { expect, test } from 'vitest';
-import { applyTransition, schedule } from '@systole/pe';
+import { schedule } from '../support/checked.ts';
+import { applyTransition } from '@systole/pe';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { cibWith } from '../support/history.ts';
 

@@ -22,12 +22,6 @@ describe('a clone', () => {
     }
   });
 
-  test('has pseudo-actions around the start of its instances', () => {
-    const { points, isBefore } = decided({ nodes: ['a'], resources: `<clone id="c">${dummy('x')}</clone>` });
-    expect(points).toEqual(['c_running_0', 'c_start_0']);
-    expect(isBefore('c_start_0', 'c_running_0')).toBe(true);
-  });
-
   test('with interleave=true stops only on nodes where its dependency stops', () => {
     const interleaved = meta('two', { interleave: 'true' });
     const resources = `<clone id="one">${dummy('x')}</clone><clone id="two">${interleaved}${dummy('y')}</clone>`;

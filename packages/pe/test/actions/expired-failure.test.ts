@@ -3,7 +3,8 @@
  * second copy must not be started.
  */
 import { describe, expect, test } from 'vitest';
-import { applyTransition, schedule } from '@systole/pe';
+import { schedule } from '../support/checked.ts';
+import { applyTransition } from '@systole/pe';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { cibWith, type Parts } from '../support/history.ts';
 

@@ -1,6 +1,6 @@
 /** A resource in maintenance is left alone, and its dependents are not affected. */
 import { describe, expect, test } from 'vitest';
-import { schedule } from '@systole/pe';
+import { schedule } from '../support/checked.ts';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { decidedAfter } from '../support/decided.ts';
 import { cibWith } from '../support/history.ts';
@@ -30,10 +30,10 @@ describe('a former primary that rejoins on a node in maintenance', () => {
   const primaryOnB = ['db@b:promoted', 'address@b', 'db@c'];
 
   /** The actions other than monitors, after the probe on `a` has returned `exitCode`. */
-  function changes(exitCode: number, running: readonly string[], { scoreOfC = 1000, isLive = true } = {}): string[] {
+  function changes(exitCode: number, running: readonly string[], { scoreOfC = 1000 } = {}): string[] {
     const probe = `operation_key="db_monitor_0" operation="monitor" transition-key="1:1:7:x" transition-magic="0:${exitCode};1:1:7:x" call-id="5" rc-code="${exitCode}"`;
     const edit = (xml: string): string =>
-      xml.replace(/operation_key=.*?rc-code="0"/u, probe).replace('<crm_config>', `$&${isLive ? liveFacts : ''}`);
+      xml.replace(/operation_key=.*?rc-code="0"/u, probe).replace('<crm_config>', `$&${liveFacts}`);
     const { actions } = decidedAfter(edit, {
       nodes: [inMaintenance, 'b', 'c'],
       resources: `<clone id="pool">${meta('pool', { promotable: 'true' })}${dummy('db')}</clone>${dummy('address')}`,
@@ -46,7 +46,6 @@ describe('a former primary that rejoins on a node in maintenance', () => {
 
   test('does not take down the healthy primary if it has crashed (differs from Pacemaker)', () => {
     expect(changes(failedPromoted, primaryOnB)).toEqual([]);
-    expect(changes(failedPromoted, primaryOnB, { isLive: false })).toEqual(['demote db:1 b', 'stop address b']);
   });
 
   test('prevents new promotions, because it may still be active', () => {

@@ -61,9 +61,15 @@ describe('an ordering constraint', () => {
 
   test('that forms a cycle with another is dropped, and the cycle is reported', () => {
     const constraints = `${order('')}<rsc_order id="p" first="web" then="db"/>`;
-    const { cycles, actions } = decided({ nodes: ['a'], resources: both, constraints });
+    const { messages, actions } = decided({ nodes: ['a'], resources: both, constraints });
     expect(actions).toEqual(expect.arrayContaining(['start db a', 'start web a']));
-    expect(cycles).toEqual([['db_start_0', 'web_start_0']]);
+    expect(messages).toEqual([expect.stringMatching(/^ordering cycle: .*: db_start_0, web_start_0$/u)]);
+  });
+
+  test('in a cycle never lets a resource start before it has stopped', () => {
+    const constraints = `${order('')}<rsc_order id="p" first="web" then="db"/>`;
+    const { isBefore } = decided({ nodes: ['a?', 'b'], resources: both, constraints, running: ['db@a', 'web@a'] });
+    expect([isBefore('stop db a', 'start db b'), isBefore('stop web a', 'start web b')]).toEqual([true, true]);
   });
 });
 
@@ -91,17 +97,14 @@ describe('a group', () => {
   });
 });
 
-describe('free capacity on a node', () => {
-  test('is awaited only on nodes that were candidates before other resources were placed', () => {
-    const node =
-      '<node id="a" uname="a"><utilization id="u"><nvpair id="u-c" name="cpu" value="4"/></utilization></node>';
-    const needy = dummy('x', '<utilization id="x-u"><nvpair id="x-c" name="cpu" value="1"/></utilization>');
-    const { points } = decided({
-      nodes: [node],
-      options: { 'placement-strategy': 'utilization', 'symmetric-cluster': 'false' },
-      resources: `<clone id="cx">${needy}</clone><clone id="cy">${dummy('y')}</clone>`,
-      constraints: '<rsc_colocation id="k" rsc="cx" with-rsc="cy" score="INFINITY"/>',
-    });
-    expect(points).toEqual([]);
+test('a start waits for the stop that frees its capacity', () => {
+  const cpu = (id: string): string =>
+    `<utilization id="${id}-u"><nvpair id="${id}-c" name="cpu" value="4"/></utilization>`;
+  const { isBefore } = decided({
+    nodes: [`<node id="1" uname="a">${cpu('a')}</node>`],
+    options: { 'placement-strategy': 'utilization' },
+    resources: dummy('batch', cpu('batch')) + dummy('db', cpu('db') + meta('db', { priority: 1 })),
+    running: ['batch@a'],
   });
+  expect(isBefore('stop batch a', 'start db a')).toBe(true);
 });

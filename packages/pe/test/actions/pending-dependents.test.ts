@@ -1,6 +1,7 @@
 import { type Cib, importCib, withClusterFacts } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { schedule, type Transition } from '../../src/index.ts';
+import { schedule } from '../support/checked.ts';
+import { type Transition } from '@systole/pe';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { cibWith, type Parts, type Ran } from '../support/history.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { executorMeta } from '../../src/graph/transition.ts';
+import { executorMeta } from '@systole/pe';
 import { dummy, meta } from '../support/cluster.ts';
 import { decided, decidedWithState } from '../support/decided.ts';
 
@@ -35,9 +35,8 @@ describe('a primitive', () => {
 
   test('migrates instead of stopping and starting if migration is allowed', () => {
     const resources = dummy('vm', meta('vm', { 'allow-migrate': 'true' }));
-    const { actions, points, isBefore, find } = decided({ nodes: ['a?', 'b'], resources, running: ['vm@a'] });
+    const { actions, isBefore, find } = decided({ nodes: ['a?', 'b'], resources, running: ['vm@a'] });
     expect(actions).toEqual(['migrate_from vm b', 'migrate_to vm a', 'monitor vm b', 'stop vm a']);
-    expect(points).toContain('vm_start_0');
     expect(isBefore('migrate_to vm a', 'migrate_from vm b')).toBe(true);
     expect(isBefore('migrate_from vm b', 'stop vm a')).toBe(true);
     expect(find('migrate_to vm a')).toMatchObject({ source: 'a', target: 'b' });
@@ -89,7 +88,7 @@ describe('a node', () => {
 
   test('that is lost is fenced before its resources start elsewhere, and the fencing implies their stops', () => {
     const state = '<node_state id="1" uname="a" in_ccm="false" crmd="offline" join="member" expected="member">';
-    const { actions, isBefore, points } = decidedWithState(state, {
+    const { actions, isBefore } = decidedWithState(state, {
       nodes: ['a', 'b'],
       options: { 'fencing-enabled': 'true' },
       resources: device + dummy('web'),
@@ -97,7 +96,6 @@ describe('a node', () => {
     });
     expect(actions).toContain('reboot a');
     expect(actions).not.toContain('stop web a');
-    expect(points).toContain('web_stop_0');
     expect(isBefore('reboot a', 'start web b')).toBe(true);
   });
 });

@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import type { ColocationRule } from '../../src/constraints/constraint.ts';
-import { constraintsOf, dummy, meta } from '../support/cluster.ts';
+import { readConstraints } from '@systole/pe';
+import { type ClusterParts, clusterStateOf, dummy, meta, placed } from '../support/cluster.ts';
+import { decided } from '../support/decided.ts';
 
+const constraintsOf = (parts: ClusterParts) => readConstraints(clusterStateOf(parts));
 const three = dummy('web') + dummy('db') + dummy('log');
-const brief = ({ dependent, primary, score }: ColocationRule): string => `${dependent.id} with ${primary.id} ${score}`;
 const read = (constraints: string, tags?: string): readonly string[] =>
-  constraintsOf({ resources: three, constraints, ...(tags === undefined ? {} : { tags }) }).colocations.map(brief);
+  constraintsOf({ resources: three, constraints, ...(tags === undefined ? {} : { tags }) })
+    .colocations.map(({ dependent, primary, score }) => `${dependent.id} with ${primary.id} ${score}`)
+    .toSorted();
 
 describe('a colocation', () => {
   test('relates its dependent to its primary', () => {
@@ -29,22 +32,25 @@ describe('a colocation', () => {
 
   test('gives a non-critical dependent no influence on its primary', () => {
     const resources = dummy('web', meta('web', { critical: 'false' })) + dummy('db');
-    const constraints = '<rsc_colocation id="c" rsc="web" with-rsc="db" score="10"/>';
-    expect(constraintsOf({ resources, constraints }).colocations[0]?.hasInfluence).toBe(false);
-    const explicit = '<rsc_colocation id="c" rsc="web" with-rsc="db" score="10" influence="true"/>';
-    expect(constraintsOf({ resources, constraints: explicit }).colocations[0]?.hasInfluence).toBe(true);
+    const primaryOn = (more: string) =>
+      placed({
+        resources,
+        running: ['db@a'],
+        constraints: `<rsc_colocation id="c" rsc="web" with-rsc="db" score="INFINITY" ${more}/><rsc_location id="l" rsc="web" node="b" score="5"/>`,
+      }).nodeOf('db');
+    expect([primaryOn(''), primaryOn('influence="true"')]).toEqual(['a', 'b']);
   });
 
   test('with score -INFINITY orders the departure of one resource before the arrival of the other', () => {
-    const { orders } = constraintsOf({
+    const { isBefore } = decided({
+      nodes: ['a', 'b'],
       resources: three,
-      constraints: '<rsc_colocation id="c" rsc="web" with-rsc="db" score="-INFINITY"/>',
+      running: ['db@a', 'web@b'],
+      constraints:
+        '<rsc_colocation id="c" rsc="web" with-rsc="db" score="-INFINITY"/><rsc_location id="l" rsc="db" node="b" score="5"/>',
     });
-    const ends = orders.map(({ first, then }) =>
-      [first, then].map((end) => (end.type === 'action' ? `${end.action} ${end.resource.id}` : '')).join(' then '),
-    );
-    expect(ends).toEqual(['stop web then start db', 'stop db then start web']);
-    expect(orders.every(({ effects }) => effects.includes('ifRequiredOnSameNode'))).toBe(true);
+    expect([isBefore('stop web b', 'start db b'), isBefore('stop db a', 'start web a')]).toEqual([true, true]);
+    expect(isBefore('start db b', 'start web a')).toBe(false);
   });
 });
 
@@ -59,7 +65,7 @@ describe('a colocation set', () => {
 
   test('with a negative score keeps all of its members apart', () => {
     const constraint = `<rsc_colocation id="c" score="-10">${set('s', ['web', 'db', 'log'])}</rsc_colocation>`;
-    expect(read(constraint)).toEqual(['db with web -10', 'log with web -10', 'log with db -10']);
+    expect(read(constraint)).toEqual(['db with web -10', 'log with db -10', 'log with web -10']);
   });
 
   test('that is not sequential creates no colocations among its members', () => {

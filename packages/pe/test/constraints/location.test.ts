@@ -1,10 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { LocationRule } from '../../src/constraints/constraint.ts';
-import { constraintsOf, dummy, meta, type ClusterParts } from '../support/cluster.ts';
+import { readConstraints } from '@systole/pe';
+import { type ClusterParts, clusterStateOf, dummy, meta, placed } from '../support/cluster.ts';
 
+type LocationRule = ReturnType<typeof readConstraints>['locations'][number];
+
+const constraintsOf = (parts: ClusterParts) => readConstraints(clusterStateOf(parts));
 const two = dummy('web') + dummy('db');
 const brief = ({ resource, role, scores }: LocationRule): string =>
-  `${resource.id}${role === 'Unknown' ? '' : ` ${role}`}: ${scores.map(({ node, score }) => `${node.name} ${score}`).join(', ')}`;
+  `${resource.id}${role === 'Promoted' ? ' Promoted' : ''}: ${scores.map(({ node, score }) => `${node.name} ${score}`).join(', ')}`;
 const read = (constraints: string, parts: Partial<ClusterParts> = {}): readonly string[] =>
   constraintsOf({ resources: two, constraints, ...parts }).locations.map(brief);
 const ruled = (rule: string): string => `<rsc_location id="l" rsc="web">${rule}</rsc_location>`;
@@ -72,11 +75,17 @@ describe('a rule', () => {
     expect(read(ruled(rule), { attributes })).toEqual(['web: b 7']);
   });
 
+  test('can test whether the resource is active on another node', () => {
+    const rule =
+      '<rule id="r" score="-3"><expression id="e" attribute="#active-elsewhere" operation="eq" value="true"/></rule>';
+    expect(read(ruled(rule), { running: ['web@b'] })).toEqual(['web: a -3, c -3']);
+  });
+
   test('with a date expression sets the recheck time', () => {
     const rule = '<rule id="r" score="3"><date_expression id="e" operation="gt" start="2026-07-02T00:00:00Z"/></rule>';
-    const { locations, recheck } = constraintsOf({ resources: two, constraints: ruled(rule) });
-    expect(locations[0]?.scores).toEqual([]);
-    expect(recheck?.at).toBe(Date.UTC(2026, 6, 2) / 1000 + 1);
+    const { decision, scoreOf } = placed({ resources: two, constraints: ruled(rule) });
+    expect(scoreOf('web', 'a')).toBe(0);
+    expect(decision.recheck?.at).toBe(Date.UTC(2026, 6, 2) / 1000 + 1);
   });
 });
 

@@ -1,43 +1,38 @@
+/** The kinds of ordering constraint, and orderings with sets. */
 import { describe, expect, test } from 'vitest';
-import type { OrderEnd, OrderRelation } from '../../src/constraints/constraint.ts';
-import { constraintsOf, dummy, meta } from '../support/cluster.ts';
+import { dummy, meta } from '../support/cluster.ts';
+import { decided } from '../support/decided.ts';
 
-const three = dummy('web') + dummy('db') + dummy('log');
-const end = (one: OrderEnd): string => (one.type === 'gate' ? one.gate.name : `${one.action} ${one.resource.id}`);
-const brief = ({ first, then, effects }: OrderRelation): string => `${end(first)} → ${end(then)}: ${effects.join(' ')}`;
-const read = (constraints: string, resources = three): readonly string[] =>
-  constraintsOf({ resources, constraints }).orders.map(brief);
+const resourcesWithout = (...disabled: readonly string[]): string =>
+  ['web', 'db', 'log']
+    .map((id) => dummy(id, disabled.includes(id) ? meta(id, { 'target-role': 'Stopped' }) : ''))
+    .join('');
+
+/** All three resources move from node a to node b. */
+const moved = (constraints: string) =>
+  decided({ nodes: ['a?', 'b'], resources: resourcesWithout(), constraints, running: ['web@a', 'db@a', 'log@a'] });
+
+const startsWeb = (constraints: string, resources: string): boolean =>
+  decided({ nodes: ['a'], resources, constraints }).changes.includes('start web a');
 
 describe('an ordering constraint', () => {
-  test('that is mandatory blocks its successor, and has an inverse', () => {
-    expect(read('<rsc_order id="o" first="db" then="web"/>')).toEqual([
-      'start db → start web: ordered firstImpliesThen unrunnableFirstBlocks',
-      'stop web → stop db: ordered thenImpliesFirst',
-    ]);
-  });
-
-  test('that is optional (or has score 0) only orders actions that run anyway', () => {
-    const both = ['start db → start web: ordered', 'stop web → stop db: ordered'];
-    expect(read('<rsc_order id="o" first="db" then="web" kind="Optional"/>')).toEqual(both);
-    expect(read('<rsc_order id="o" first="db" then="web" score="0"/>')).toEqual(both);
-  });
-
-  test('with symmetrical=false has no inverse', () => {
-    expect(read('<rsc_order id="o" first="db" then="web" symmetrical="false"/>')).toEqual([
-      'start db → start web: ordered asymmetric',
-    ]);
-  });
-
-  test('of kind Serialize has no inverse', () => {
-    expect(read('<rsc_order id="o" first="db" then="web" kind="Serialize"/>')).toEqual([
-      'start db → start web: serialized',
-    ]);
+  test.for([
+    ['kind="Mandatory"', { isRequired: true, hasInverse: true }],
+    ['kind="Optional"', { isRequired: false, hasInverse: true }],
+    ['score="0"', { isRequired: false, hasInverse: true }],
+    ['symmetrical="false"', { isRequired: true, hasInverse: false }],
+    ['kind="Serialize"', { isRequired: false, hasInverse: false }],
+  ] as const)('with %s', ([attributes, { isRequired, hasInverse }]) => {
+    const constraint = `<rsc_order id="o" first="db" then="web" ${attributes}/>`;
+    const { isBefore } = moved(constraint);
+    expect(isBefore('start db b', 'start web b')).toBe(true);
+    expect(isBefore('stop web a', 'stop db a')).toBe(hasInverse);
+    expect(startsWeb(constraint, resourcesWithout('db'))).toBe(!isRequired);
   });
 
   test('defaults then-action to first-action', () => {
-    expect(read('<rsc_order id="o" first="db" first-action="stop" then="web" symmetrical="false"/>')).toEqual([
-      'stop db → stop web: ordered asymmetric',
-    ]);
+    const { isBefore } = moved('<rsc_order id="o" first="db" first-action="stop" then="web" symmetrical="false"/>');
+    expect(isBefore('stop db a', 'stop web a')).toBe(true);
   });
 });
 
@@ -46,35 +41,29 @@ const set = (id: string, members: readonly string[], attributes = ''): string =>
 
 describe('an ordering constraint with sets', () => {
   test('orders a sequential set forwards for starts and backwards for stops', () => {
-    const constraint = `<rsc_order id="o" kind="Optional">${set('s', ['db', 'web', 'log'])}</rsc_order>`;
-    expect(read(constraint)).toEqual([
-      'start db → start web: ordered',
-      'start web → start log: ordered',
-      'stop web → stop db: ordered',
-      'stop log → stop web: ordered',
-    ]);
+    const { isBefore } = moved(`<rsc_order id="o" kind="Optional">${set('s', ['db', 'web', 'log'])}</rsc_order>`);
+    for (const [first, then] of [
+      ['db', 'web'],
+      ['web', 'log'],
+    ]) {
+      expect(isBefore(`start ${first} b`, `start ${then} b`)).toBe(true);
+      expect(isBefore(`stop ${then} a`, `stop ${first} a`)).toBe(true);
+    }
   });
 
-  test('inserts a gate for require-all=false', () => {
+  test('needs only one member of a set with require-all=false', () => {
     const constraint = `<rsc_order id="o">${set('s', ['db', 'log'], 'sequential="false" require-all="false"')}${set('t', ['web'])}</rsc_order>`;
-    const { orders, gates } = constraintsOf({ resources: three, constraints: constraint });
-    expect(gates).toEqual([{ name: 'one-or-more:s', required: 1 }]);
-    expect(orders.map(brief)).toEqual([
-      'start db → one-or-more:s: minRunnable firstImpliesThenGraphed',
-      'start log → one-or-more:s: minRunnable firstImpliesThenGraphed',
-      'one-or-more:s → start web: ordered firstImpliesThen unrunnableFirstBlocks',
-      'stop web → stop db: ordered thenImpliesFirst',
-      'stop web → stop log: ordered thenImpliesFirst',
-    ]);
+    expect(startsWeb(constraint, resourcesWithout('db'))).toBe(true);
+    expect(startsWeb(constraint, resourcesWithout('db', 'log'))).toBe(false);
+    expect(moved(constraint).isBefore('stop web a', 'stop log a')).toBe(true);
   });
 });
 
-test('a clone with clone-min inserts a gate before its successors', () => {
-  const clone = `<clone id="pool">${meta('pool', { 'clone-min': 2 })}${dummy('db')}</clone>`;
-  const { gates, orders } = constraintsOf({
-    resources: clone + dummy('web'),
-    constraints: '<rsc_order id="o" first="pool" then="web"/>',
-  });
-  expect(gates).toEqual([{ name: 'clone-one-or-more:o', required: 2 }]);
-  expect(orders.map(brief)).toContain('start db:0 → clone-one-or-more:o: minRunnable firstImpliesThenGraphed');
+test('the dependents of a clone need clone-min instances', () => {
+  const withMinimum = (count: number): boolean =>
+    startsWeb(
+      '<rsc_order id="o" first="pool" then="web"/>',
+      `<clone id="pool">${meta('pool', { 'clone-min': count, 'clone-max': 2 })}${dummy('db')}</clone>${dummy('web')}`,
+    );
+  expect([withMinimum(1), withMinimum(2)]).toEqual([true, false]);
 });

@@ -1,41 +1,41 @@
 import { expect, test } from 'vitest';
-import { clusterStateOf, constraintsOf, dummy, noon, type ClusterParts } from '../support/cluster.ts';
+import { clusterStateOf, dummy, meta, noon } from '../support/cluster.ts';
+import { decided } from '../support/decided.ts';
 
-const read = (constraints: string, parts: Partial<ClusterParts> = {}) =>
-  constraintsOf({ resources: dummy('web') + dummy('db'), constraints, ...parts }).tickets;
+const base = { resources: dummy('web'), constraints: '<rsc_ticket id="t" rsc="web" ticket="x"/>', running: ['web@a'] };
 
-test('a ticket without a recorded state is not granted', () => {
-  const [rule] = read('<rsc_ticket id="t" rsc="web" ticket="site-a"/>');
-  expect(rule).toMatchObject({ ticket: 'site-a', isGranted: false, lossPolicy: 'stop' });
-});
-
-test('the state of a ticket comes from the status', () => {
-  const tickets = '<ticket_state id="site-a" granted="true" standby="true"/>';
-  const [rule] = read('<rsc_ticket id="t" rsc="web" ticket="site-a"/>', { tickets });
-  expect(rule).toMatchObject({ isGranted: true, isStandby: true });
+test.for([
+  ['has no recorded state', ''],
+  ['is in standby', '<ticket_state id="x" granted="true" standby="true"/>'],
+] as const)('a resource stops if its ticket %s', ([, tickets]) => {
+  expect(decided({ ...base, tickets }).changes).toEqual(['stop web a']);
 });
 
 test('the default loss policy for the promoted role is demote', () => {
-  expect(read('<rsc_ticket id="t" rsc="web" rsc-role="Promoted" ticket="x"/>')[0]?.lossPolicy).toBe('demote');
+  const { changes } = decided({
+    nodes: ['a'],
+    resources: `<clone id="pool">${meta('pool', { promotable: 'true' })}${dummy('db')}</clone>`,
+    constraints: '<rsc_ticket id="t" rsc="pool" rsc-role="Promoted" ticket="x"/>',
+    running: ['db@a:promoted'],
+    attributes: ['a master-db=5'],
+  });
+  expect(changes).toEqual(['demote db:0 a']);
 });
 
 test('loss-policy=fence falls back to stop with an error if fencing is disabled', () => {
-  const parts = {
-    resources: dummy('web'),
+  const { changes, messages } = decided({
+    ...base,
     constraints: '<rsc_ticket id="t" rsc="web" ticket="x" loss-policy="fence"/>',
-  };
-  const { tickets, messages } = constraintsOf(parts);
-  expect(tickets[0]?.lossPolicy).toBe('stop');
-  expect(messages[0]?.text).toContain('fencing is disabled');
-  const fencing = constraintsOf({ ...parts, options: { 'fencing-enabled': 'true' } });
-  expect(fencing.tickets[0]?.lossPolicy).toBe('fence');
+  });
+  expect(changes).toEqual(['stop web a']);
+  expect(messages[0]).toContain('fencing is disabled');
 });
 
 test('every member of a set requires the ticket', () => {
   const set = '<resource_set id="s"><resource_ref id="web"/><resource_ref id="db"/></resource_set>';
-  expect(read(`<rsc_ticket id="t" ticket="x">${set}</rsc_ticket>`).map(({ resource }) => resource.id)).toEqual([
-    'web',
-    'db',
+  const resources = dummy('web') + dummy('db') + dummy('log');
+  expect(decided({ resources, constraints: `<rsc_ticket id="t" ticket="x">${set}</rsc_ticket>` }).changes).toEqual([
+    'start log a',
   ]);
 });
 
@@ -49,8 +49,8 @@ test.each([
   ['its expiry is not a valid time', 'expires="soon"', true],
 ])('a ticket granted by booth, when %s', (_what, attributes, isGranted) => {
   const tickets = `<ticket_state id="x" granted="true" owner="4" ${attributes}/>`;
-  const parts = { resources: dummy('web'), constraints: '<rsc_ticket id="t" rsc="web" ticket="x"/>', tickets };
-  expect(constraintsOf(parts).tickets[0]).toMatchObject({ isGranted });
+  const parts = { ...base, tickets };
+  expect(decided(parts).changes).toEqual(isGranted ? [] : ['stop web a']);
   const { messages } = clusterStateOf(parts);
   expect(messages.some(({ text }) => text.includes('not renewed in time'))).toBe(!isGranted);
 });

@@ -1,33 +1,21 @@
+import { explain } from '@systole/pe';
 import { expect, test } from 'vitest';
-import type { Contribution } from '../../src/placement/placement.ts';
-import { dummy, meta, placed } from '../support/cluster.ts';
-
-const brief = ({ instance, node, score, source }: Contribution): string =>
-  `${instance.id} ${node?.name ?? '*'} ${score} ${source.type}`;
+import { schedule } from '../support/checked.ts';
+import { cibOf, dummy, meta, noon } from '../support/cluster.ts';
 
 test('every score of a resource is the sum of its contributions', () => {
-  const { placement } = placed(
-    {
-      nodes: ['a', 'b'],
-      resources: dummy('web', meta('web', { 'resource-stickiness': 3 })) + dummy('db'),
-      constraints:
-        '<rsc_location id="l" rsc="web" node="a" score="7"/><rsc_colocation id="k" rsc="web" with-rsc="db" score="20"/>',
-      running: ['web@a'],
-    },
-    { explains: true },
-  );
-  expect(placement.contributions.map(brief)).toEqual([
-    'web a 7 location',
-    'web a 3 stickiness',
-    'db a 1 colocation',
-    'web a 20 colocation',
-  ]);
-});
-
-test('contributions are not recorded unless requested', () => {
-  const { placement } = placed({
-    resources: dummy('web'),
-    constraints: '<rsc_location id="l" rsc="web" node="a" score="7"/>',
+  const cib = cibOf({
+    nodes: ['a', 'b'],
+    resources: dummy('web', meta('web', { 'resource-stickiness': 3 })) + dummy('db'),
+    constraints:
+      '<rsc_location id="l" rsc="web" node="a" score="7"/><rsc_colocation id="k" rsc="web" with-rsc="db" score="20"/>',
+    running: ['web@a'],
   });
-  expect(placement.contributions).toEqual([]);
+  const decision = schedule(cib, { now: noon });
+  const onA = (id: string) => {
+    const node = explain(decision, id, 'a')?.instances[0]?.nodes[0];
+    return [node?.score, node?.contributions.map(({ type, score }) => `${type} ${score}`).toSorted()];
+  };
+  expect(onA('web')).toEqual([30, ['colocation 20', 'location 7', 'stickiness 3']]);
+  expect(onA('db')).toEqual([1, ['colocation 1']]);
 });

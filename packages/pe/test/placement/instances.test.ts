@@ -1,6 +1,8 @@
+import { scoreRows } from '@systole/pe';
 import { byCodeUnit } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { dummy, meta, placed } from '../support/cluster.ts';
+import { decided } from '../support/decided.ts';
 
 /** Undefined names sort last. */
 const byName = (a: string | undefined, b: string | undefined): number => byCodeUnit(a ?? '~', b ?? '~');
@@ -11,6 +13,7 @@ const at = (rsc: string, node: string, score: string, more = ''): string =>
   `<rsc_location id="l-${rsc}-${node}" rsc="${rsc}" node="${node}" score="${score}" ${more}/>`;
 const nodesOf = ({ placement }: ReturnType<typeof placed>, configId: string): readonly (string | undefined)[] =>
   placement.places
+    .filter((place) => place !== undefined)
     .filter(({ instance }) => instance.configId === configId && !instance.isRemoved)
     .map(({ node }) => node?.name);
 
@@ -63,7 +66,8 @@ const promotable = (values: Readonly<Record<string, string | number>> = {}): str
   `<clone id="pool">${meta('pool', { promotable: 'true', ...values })}<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`;
 const promotedNodes = ({ placement }: ReturnType<typeof placed>): readonly (string | undefined)[] =>
   placement.places
-    .filter(({ nextRole, instance }) => nextRole === 'Promoted' && instance.kind === 'primitive')
+    .filter((place) => place !== undefined)
+    .filter(({ nextRole }) => nextRole === 'Promoted')
     .map(({ node }) => node?.name);
 
 describe('a promotable clone', () => {
@@ -73,10 +77,11 @@ describe('a promotable clone', () => {
     const cluster = placed({ resources: promotable(), running, attributes: ['a master-db=5', 'b master-db=10'] });
     expect(promotedNodes(cluster)).toEqual(['b']);
     expect(
-      cluster.placement.scores
+      scoreRows(cluster.decision)
         .filter(({ stage }) => stage === 'promotion')
-        .map(({ node, score }) => `${node} ${score}`),
-    ).toEqual(['b 10', 'a 5', 'c -1']);
+        .map(({ node, score }) => `${node} ${score}`)
+        .toSorted(),
+    ).toEqual(['a 5', 'b 10', 'c -1']);
   });
 
   test('promotes none without a promotion score or a constraint for the role', () => {
@@ -177,6 +182,6 @@ describe('a remote node', () => {
 
 test("an instance's actions have the priority of its clone, regardless of its promotion score", () => {
   const resources = `<clone id="pool">${meta('pool', { promotable: 'true', priority: 3 })}<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`;
-  const { placeOf } = placed({ nodes: ['a'], resources, running: ['db@a'], attributes: ['a master-db=100'] });
-  expect(placeOf('db:0').priority).toBe(3);
+  const { find } = decided({ nodes: ['a'], resources, running: ['db@a'], attributes: ['a master-db=100'] });
+  expect(find('promote db:0 a').priority).toBe(3);
 });

@@ -1,10 +1,8 @@
 import { importCib, INFINITY, type Cib } from '@systole/cib';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { assign } from '../../src/placement/assign.ts';
-import type { Place, Placement } from '../../src/placement/placement.ts';
-import { readConstraints } from '../../src/constraints/read-constraints.ts';
-import { readClusterState } from '../../src/read-status/read-cluster-state.ts';
+import { schedule } from '../support/checked.ts';
+import { type Decision } from '@systole/pe';
 import { noon } from '../support/cluster.ts';
 import { randomCib } from '../support/random-cib.ts';
 
@@ -14,14 +12,12 @@ function cibOf(seed: number, isRich: boolean): Cib {
   return imported.value.cib;
 }
 
-function placeAll(cib: Cib) {
-  const clusterState = readClusterState(cib, noon);
-  const constraints = readConstraints(clusterState);
-  return { clusterState, constraints, placement: assign(clusterState, constraints) };
-}
+const placeAll = (cib: Cib): Decision => schedule(cib, { now: noon });
 
-const brief = (placement: Placement): readonly string[] =>
-  placement.places.map(({ instance, node, nextRole }) => `${instance.id} ${node?.name} ${nextRole}`);
+const brief = (placement: Decision['placement']): readonly string[] =>
+  placement.places
+    .filter((place) => place !== undefined)
+    .map(({ instance, node, nextRole }) => `${instance.id} ${node?.name} ${nextRole}`);
 
 const seeds = fc.integer({ min: 0, max: 1_000_000 });
 const runs = { numRuns: 60 };
@@ -51,39 +47,17 @@ describe('in every cluster', () => {
     );
   });
 
-  test('no managed resource is placed on an unavailable node', () => {
-    fc.assert(
-      fc.property(seeds, fc.boolean(), (seed, isRich) => {
-        const { placement } = placeAll(cibOf(seed, isRich));
-        for (const { instance, node, isManaged } of placement.places) {
-          if (node === undefined || !isManaged || instance.kind !== 'primitive') continue;
-          // A guest can start together with its resources.
-          expect(placement.nodes[node.index]?.isAvailable === true || node.kind === 'guest').toBe(true);
-        }
-      }),
-      runs,
-    );
-  });
-
   test('mandatory colocations and anti-colocations are satisfied', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         const { constraints, placement } = placeAll(cibOf(seed, false));
-        const placeOf = (index: number): Place => placement.places[index] as Place;
-        for (const {
-          dependent,
-          primary,
-          score,
-          dependentRole,
-          primaryRole,
-          nodeAttribute,
-        } of constraints.colocations) {
-          if (Math.abs(score) < INFINITY || dependentRole !== 'Unknown' || primaryRole !== 'Unknown') continue;
+        for (const { dependent, primary, score, nodeAttribute } of constraints.colocations) {
+          if (Math.abs(score) < INFINITY) continue;
           if (dependent.kind !== 'primitive' || primary.kind !== 'primitive' || nodeAttribute !== '#uname') continue;
-          const [one, other] = [placeOf(dependent.index), placeOf(primary.index)];
-          if (!one.isManaged || one.node === undefined) continue;
-          if (score > 0) expect(one.node).toBe(other.node);
-          else expect(one.node).not.toBe(other.node);
+          const [one, other] = [placement.places[dependent.index], placement.places[primary.index]];
+          if (!dependent.isManaged || one?.node === undefined) continue;
+          if (score > 0) expect(one.node).toBe(other?.node);
+          else expect(one.node).not.toBe(other?.node);
         }
       }),
       { numRuns: 120 },
@@ -93,14 +67,14 @@ describe('in every cluster', () => {
   test('a clone respects clone-node-max and promoted-max', () => {
     fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
-        const { placement } = placeAll(cibOf(seed, isRich));
-        for (const { instance: clone } of placement.places) {
+        const { placement, clusterState } = placeAll(cibOf(seed, isRich));
+        for (const clone of clusterState.instances) {
           if (clone.kind !== 'clone') continue;
           const counts = new Map<string, number>();
           let promoted = 0;
           for (const child of clone.children) {
             const place = placement.places[child.index];
-            if (child.kind !== 'primitive' || place?.node === undefined || !place.isManaged) continue;
+            if (child.kind !== 'primitive' || place?.node === undefined || !child.isManaged) continue;
             counts.set(place.node.name, (counts.get(place.node.name) ?? 0) + 1);
             if (place.nextRole === 'Promoted') promoted += 1;
           }

@@ -1,5 +1,7 @@
+import { scoreRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import { dummy, meta, placed } from '../support/cluster.ts';
+import { dummy, meta, noon, placed } from '../support/cluster.ts';
+import { decided } from '../support/decided.ts';
 
 describe('a resource is placed', () => {
   test('on the node with the highest score', () => {
@@ -48,13 +50,13 @@ describe('a resource is placed', () => {
   });
 
   test('in an opt-in cluster only where a constraint allows it', () => {
-    const { nodeOf, placement } = placed({
+    const { nodeOf, decision } = placed({
       options: { 'symmetric-cluster': 'false' },
       resources: dummy('web') + dummy('db'),
       constraints: '<rsc_location id="l" rsc="web" node="b" score="0"/>',
     });
     expect([nodeOf('web'), nodeOf('db')]).toEqual(['b', undefined]);
-    expect(placement.scores.map(({ rsc, node }) => `${rsc} ${node}`)).toEqual(['web b']);
+    expect(scoreRows(decision).map(({ rsc, node }) => `${rsc} ${node}`)).toEqual(['web b']);
   });
 });
 
@@ -69,12 +71,12 @@ describe('a resource that', () => {
   });
 
   test('is unmanaged stays on its node, even an unavailable one', () => {
-    const { nodeOf, placeOf } = placed({
+    const { nodeOf } = placed({
       nodes: ['a?', 'b'],
       resources: dummy('web', meta('web', { 'is-managed': 'false' })),
       running: ['web@a'],
     });
-    expect([nodeOf('web'), placeOf('web').isManaged]).toEqual(['a', false]);
+    expect(nodeOf('web')).toBe('a');
   });
 
   test('has target-role=Stopped is banned everywhere', () => {
@@ -86,13 +88,13 @@ describe('a resource that', () => {
   });
 
   test('has a higher priority is placed first', () => {
-    const { placement } = placed({ resources: dummy('low') + dummy('high', meta('high', { priority: 5 })) });
-    expect(placement.order.map(({ id }) => id)).toEqual(['high', 'low']);
+    const { nodeOf } = placed({ resources: dummy('low') + dummy('high', meta('high', { priority: 5 })) });
+    expect(['high', 'low'].map(nodeOf)).toEqual(['a', 'b']);
   });
 
   test('cannot be recovered safely is left unmanaged: fencing is enabled but there is no device', () => {
-    const { placeOf } = placed({ options: { 'fencing-enabled': 'true' }, resources: dummy('web'), running: ['web@b'] });
-    expect([placeOf('web').isManaged, placeOf('web').node?.name]).toEqual([false, 'b']);
+    const parts = { nodes: ['a', 'b?'], resources: dummy('web') + dummy('db'), running: ['web@b'] };
+    expect(decided({ ...parts, options: { 'fencing-enabled': 'true' } }).changes).toEqual([]);
   });
 });
 
@@ -129,19 +131,17 @@ describe('a ticket', () => {
 
   test('lost with loss-policy=freeze blocks its resources on their current nodes', () => {
     const constraints = '<rsc_ticket id="t" rsc="web" ticket="site" loss-policy="freeze"/>';
-    const { nodeOf, placeOf } = placed({ resources, constraints, running: ['web@c'] });
-    expect([nodeOf('web'), placeOf('web').isBlocked]).toEqual(['c', true]);
+    expect(decided({ nodes: ['a', 'c?'], resources, constraints, running: ['web@c'] }).changes).toEqual([]);
   });
 
   test('lost with loss-policy=fence fences the nodes of its resources', () => {
-    const { placement, nodeOf } = placed({
+    const { changes } = decided({
       options: { 'fencing-enabled': 'true' },
       resources: `${resources}<primitive id="fence" class="stonith" type="fence_x"/>`,
       constraints: '<rsc_ticket id="t" rsc="web" ticket="site" loss-policy="fence"/>',
       running: ['web@c'],
     });
-    expect(placement.fencing.map(({ node }) => node.name)).toEqual(['c']);
-    expect(nodeOf('web')).toBeUndefined();
+    expect(changes).toEqual(['reboot c', 'start fence a']);
   });
 });
 
@@ -154,25 +154,29 @@ describe('a shutdown lock', () => {
   };
 
   test('makes a resource wait for its node instead of moving', () => {
-    const { nodeOf, placeOf } = placed(parts);
-    expect(nodeOf('web')).toBeUndefined();
-    expect(placeOf('web').lock).toMatchObject({ node: { name: 'b' }, since: 1_700_000_000 });
+    const { changes, find } = decided(parts);
+    expect(changes).toEqual(['shutdown b', 'stop web b']);
+    expect(find('stop web b').shutdownLock).toBe(1_700_000_000);
   });
 
   test('expires if a limit is set', () => {
-    const limited = placed({ ...parts, options: { ...parts.options, 'shutdown-lock-limit': '2min' } });
-    expect(limited.placement.recheck?.at).toBe(1_700_000_121);
+    const limited = placed({
+      ...parts,
+      attributes: [`b shutdown=${noon / 1000}`],
+      options: { ...parts.options, 'shutdown-lock-limit': '2min' },
+    });
+    expect(limited.decision.recheck?.at).toBe(noon / 1000 + 121);
   });
 });
 
 test('a rule that matches every node does not enable probes inside bundles', () => {
   const bundle = `<bundle id="b"><docker image="i" replicas="1"/><network control-port="3121"/>${dummy('inner')}</bundle>`;
-  const { placeOf, clusterState } = placed({
+  const { actions } = decided({
+    running: ['b-docker-0@a'],
     nodes: ['a'],
     resources: bundle + dummy('web'),
     constraints:
       '<rsc_location id="l" rsc="web"><rule id="r" score="10"><date_expression id="d" operation="gt" start="2020-01-01"/></rule></rsc_location>',
   });
-  const inside = clusterState.nodeByName.get('b-0');
-  expect(placeOf('web').allowed[inside?.index ?? -1]).toEqual({ score: 10, discovery: 'never' });
+  expect(actions.filter((action) => action.startsWith('monitor web'))).toEqual(['monitor web a']);
 });

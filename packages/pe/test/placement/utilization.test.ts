@@ -38,13 +38,13 @@ test('balanced prefers the node with the most free capacity, minimal the node th
 });
 
 test('with a placement strategy, resources with the strongest node preferences are placed first', () => {
-  const { placement } = placed({
-    nodes: [node('a', 4), node('b', 8)],
+  const { nodeOf } = placed({
+    nodes: [node('b', 1)],
     options: { 'placement-strategy': 'utilization' },
     resources: needs('free', 1) + needs('bound', 1, meta('bound', { 'resource-stickiness': 100 })),
     running: ['bound@b'],
   });
-  expect(placement.order.map(({ id }) => id)).toEqual(['bound', 'free']);
+  expect(['bound', 'free'].map(nodeOf)).toEqual(['b', undefined]);
 });
 
 test('a placed resource consumes free capacity', () => {

@@ -1,6 +1,7 @@
 /** Injections, simulated transitions, summaries and explanations. */
-import { explain, inject, parseResultSpec, schedule, simulate, summarize } from '@systole/pe';
+import { explain, inject, parseResultSpec, summarize } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
+import { schedule, simulate } from '../support/checked.ts';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { cibWith, type Parts, type Ran } from '../support/history.ts';
 
@@ -107,7 +108,7 @@ describe('a simulated transition', () => {
 });
 
 describe('an explanation', () => {
-  const decide = (parts: Parts) => schedule(cibWith(parts), { now, explains: true });
+  const decide = (parts: Parts) => schedule(cibWith(parts), { now });
 
   test('gives the constraint and score for the chosen node, and the reason against each other node', () => {
     const resources = dummy('web', meta('web', { 'resource-stickiness': 100 }));
@@ -122,7 +123,7 @@ describe('an explanation', () => {
         ],
       },
     };
-    const explained = explain(schedule(located, { now, explains: true }), 'web');
+    const explained = explain(schedule(located, { now }), 'web');
     const [instance] = explained?.instances ?? [];
     expect(instance?.sentence).toContain('web will run on alpha: its score there, 100, is the highest (next: 50)');
     const beta = instance?.nodes.find((node) => node.node === 'beta');
@@ -140,7 +141,7 @@ describe('an explanation', () => {
         options: [...cib.configuration.options, { id: 's', pairs: [{ name: 'placement-strategy', value: 'minimal' }] }],
       },
     };
-    const sentence = explain(schedule(filled, { now, explains: true }), 'web')?.instances[0]?.sentence;
+    const sentence = explain(schedule(filled, { now }), 'web')?.instances[0]?.sentence;
     expect(sentence).toMatch(/is the same on beta; ties go to the name that sorts first$/);
   });
 

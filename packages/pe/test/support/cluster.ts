@@ -1,11 +1,10 @@
 /** Builds small test clusters from configuration XML, which is the most compact way to write them. */
-import { importCib } from '@systole/cib';
-import { assign, type PlaceOptions } from '../../src/placement/assign.ts';
-import type { Place, Placement } from '../../src/placement/placement.ts';
-import type { Constraints } from '../../src/constraints/constraint.ts';
-import { readConstraints } from '../../src/constraints/read-constraints.ts';
-import type { ClusterState } from '../../src/cluster-state/cluster-state.ts';
-import { readClusterState } from '../../src/read-status/read-cluster-state.ts';
+import { type Cib, importCib } from '@systole/cib';
+import { type ClusterState, type Decision, readClusterState, scoreRows } from '@systole/pe';
+import { schedule } from './checked.ts';
+
+type Placement = Decision['placement'];
+type Place = NonNullable<Placement['places'][number]>;
 
 export interface ClusterParts {
   /** Node names (`name!` is offline, `name?` is in standby) or complete `<node>` elements. */
@@ -36,18 +35,18 @@ export const meta = (owner: string, values: Readonly<Record<string, string | num
     .join('')}</meta_attributes>`;
 
 /** `edit` modifies the XML before it is parsed, for cases that `parts` cannot express. */
-export function clusterStateOf(parts: ClusterParts, edit = (xml: string): string => xml): ClusterState {
+export function cibOf(parts: ClusterParts, edit = (xml: string): string => xml): Cib {
   const imported = importCib(edit(xmlOf(parts)));
   if (!imported.ok) throw new Error(imported.error.message);
-  return readClusterState(imported.value.cib, noon);
+  return imported.value.cib;
 }
 
-export const constraintsOf = (parts: ClusterParts): Constraints => readConstraints(clusterStateOf(parts));
+export const clusterStateOf = (parts: ClusterParts): ClusterState => readClusterState(cibOf(parts), noon);
 
 /** A placement with lookups by id. */
 export interface Placed {
   readonly placement: Placement;
-  readonly clusterState: ClusterState;
+  readonly decision: Decision;
   /** The assigned node's name; undefined if the resource is unassigned. */
   readonly nodeOf: (id: string) => string | undefined;
   readonly placeOf: (id: string) => Place;
@@ -55,21 +54,21 @@ export interface Placed {
   readonly scoreOf: (id: string, node: string) => number | undefined;
 }
 
-export function placed(parts: ClusterParts, options: PlaceOptions = {}): Placed {
-  const clusterState = clusterStateOf(parts);
-  const placement = assign(clusterState, readConstraints(clusterState), options);
+export function placed(parts: ClusterParts, edit?: (xml: string) => string): Placed {
+  const decision = schedule(cibOf(parts, edit), { now: noon });
+  const { placement } = decision;
   const placeOf = (id: string): Place => {
-    const found = placement.places.find(({ instance }) => instance.id === id);
+    const found = placement.places.find((place) => place?.instance.id === id);
     if (found === undefined) throw new Error(`no instance ${id}`);
     return found;
   };
   return {
     placement,
-    clusterState,
+    decision,
     placeOf,
     nodeOf: (id) => placeOf(id).node?.name,
     scoreOf: (id, node) =>
-      placement.scores.findLast((row) => row.stage === 'primitive' && row.rsc === id && row.node === node)?.score,
+      scoreRows(decision).findLast((row) => row.stage === 'primitive' && row.rsc === id && row.node === node)?.score,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Generates small random clusters with many constraints, as Pacemaker XML, for property tests and for comparisons with
- * an installed Pacemaker. The same seed always gives the same text.
+ * an earlier release. The same seed always gives the same text.
  */
 
 /** A seeded generator of numbers in [0, 1) (mulberry32). */
@@ -14,13 +14,13 @@ function numbersFrom(seed: number): () => number {
   };
 }
 
-interface Dice {
+export interface Dice {
   readonly chance: (probability: number) => boolean;
   readonly below: (bound: number) => number;
   readonly pick: <T>(choices: readonly T[]) => T;
 }
 
-function diceFrom(seed: number): Dice {
+export function diceFrom(seed: number): Dice {
   const next = numbersFrom(seed);
   const below = (bound: number): number => Math.floor(next() * bound);
   return {

@@ -64,7 +64,7 @@ function eligibilityOn(node: string, state: ClusterState): (instance: Instance) 
   const { locations, colocations } = readConstraints(state);
   const scores = Map.groupBy(
     locations
-      .filter(({ role, constraintId }) => role === 'Unknown' && !isTemporary(constraintId))
+      .filter(({ role, constraintId }) => role === undefined && !isTemporary(constraintId))
       .flatMap((rule) => rule.scores.filter((one) => one.node.name === node).map(({ score }) => ({ rule, score }))),
     ({ rule }) => topOf(rule.resource, true),
   );
@@ -87,6 +87,6 @@ function eligibilityOn(node: string, state: ClusterState): (instance: Instance) 
   };
   // A primitive inside a bundle has its files in the container.
   const isInContainer = (instance: Instance): boolean =>
-    topOf(instance, true).kind === 'bundle' && instance.hasExclusiveProbes;
+    topOf(instance, true).kind === 'bundle' && topOf(instance, false).kind === 'clone';
   return (instance) => !isInContainer(instance) && isAllowed(topOf(instance, true), new Set());
 }

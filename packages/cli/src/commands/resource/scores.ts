@@ -1,7 +1,7 @@
 /** `systole resource scores`: shows the policy engine's placement scores. */
 import { formatScore, resourceIdOf, withClusterFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { schedule } from '@systole/pe';
+import { schedule, scoreRows } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
 import { table } from '../../render/table.ts';
@@ -11,16 +11,14 @@ import type { Context } from '../../shell/context.ts';
 export async function scores(context: Context, args: readonly string[]): Promise<void> {
   const [wanted] = args;
   const cib = withClusterFacts(await liveCib(context));
-  const { placement } = schedule(cib, { now: Date.now(), timeZone: clusterTimeZone() });
-  const rows = placement.scores.filter(
-    ({ rsc }) => wanted === undefined || rsc === wanted || resourceIdOf(rsc) === wanted,
-  );
+  const all = scoreRows(schedule(cib, { now: Date.now(), timeZone: clusterTimeZone() }));
+  const rows = all.filter(({ rsc }) => wanted === undefined || rsc === wanted || resourceIdOf(rsc) === wanted);
   if (rows.length === 0 && wanted !== undefined)
     throw new SystoleError(
       'notFound',
       `there are no scores for "${wanted}"${didYouMean(
         wanted,
-        placement.scores.map(({ rsc }) => rsc),
+        all.map(({ rsc }) => rsc),
       )}`,
     );
   context.answer(rows, () =>

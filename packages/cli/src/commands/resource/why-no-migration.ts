@@ -16,7 +16,8 @@ export function whyNoMigration(after: Cib, describe: Describe): readonly string[
     const instance = change === 'move' ? decision.clusterState.instanceById.get(rsc) : undefined;
     if (instance?.kind !== 'primitive') return [];
     const hasAction = describe(instance.agent)?.actions.some(({ name }) => name === 'migrate_to');
-    if (hasAction !== true && !instance.allowsMigration) return [];
+    const { allowsMigration } = instance.definition.settings;
+    if (hasAction !== true && !allowsMigration) return [];
     const base = resourceIdOf(rsc);
     const failedOn = decision.clusterState.nodes.filter((node) =>
       node.failures.get(base)?.some(({ operation, count }) => operation.startsWith('migrate_') && count > 0),
@@ -24,7 +25,7 @@ export function whyNoMigration(after: Cib, describe: Describe): readonly string[
     const why =
       hasAction === false
         ? `its agent, ${formatAgentName(instance.agent)}, does not support migrate_to`
-        : !instance.allowsMigration
+        : !allowsMigration
           ? `allow-migrate is not set: systole resource meta ${base} set allow-migrate true`
           : failedOn.length > 0
             ? `a migration failed on ${failedOn.map(({ name }) => name).join(', ')}: systole resource cleanup ${base}`
