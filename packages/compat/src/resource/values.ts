@@ -77,7 +77,7 @@ interface ValueEdit {
 
 /** The resources that follow this one through positive colocations, directly or indirectly. */
 function followersOf(state: ClusterState, resource: Instance): readonly Instance[] {
-  const attracting = readConstraints(state).colocations.filter(({ score, isExplicit }) => isExplicit && score > 0);
+  const attracting = readConstraints(state).colocations.filter(({ score }) => score > 0);
   const byPrimary = Map.groupBy(attracting, ({ primary }) => primary);
   // A clone and its direct member count as one resource.
   const reached = new Set([resource.parent?.kind === 'clone' ? resource.parent : resource]);
