@@ -18,15 +18,29 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   remote: ['kernel', 'cib', 'lrm', 'crm'],
   language: ['kernel', 'cib', 'pe', 'api'],
   diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'], // shared by the shell and the console
+  procedures: ['kernel', 'cib', 'pe', 'api', 'language', 'diagnostics'],
   takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'diagnostics'],
   node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics'],
   status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
   compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
   linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
-  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'takeover'], // pe and te for "what if"
+  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'procedures', 'takeover'], // pe and te for "what if"
   console: ['api'], // exposed to the network, so it has no cluster logic
-  daemon: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'node', 'status', 'compat', 'linux'],
-  simulator: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'node', 'status'],
+  daemon: [
+    ...core,
+    'api',
+    'dlm',
+    'alerts',
+    'remote',
+    'language',
+    'diagnostics',
+    'procedures',
+    'node',
+    'status',
+    'compat',
+    'linux',
+  ],
+  simulator: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'procedures', 'node', 'status'],
 };
 
 /**
@@ -61,8 +75,8 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'configuration',
     'host/policy host/replica host/storage',
   ],
-  diagnostics: ['questions incidents reboot', 'admission decision findings history', 'lint', 'text'],
-  language: ['procedures', 'edits', '.'],
+  diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
+  language: ['edits', '.'],
   linux: ['native', 'processes', 'system'],
   messaging: [
     '. corosync keys',
@@ -89,6 +103,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'graph observe',
     'configuration',
   ],
+  procedures: ['reboot', '.'],
   quorum: ['arbiter decision tickets witness', 'base'],
   status: ['.', 'resilience', 'standby'],
   simulator: [

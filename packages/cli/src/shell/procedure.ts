@@ -1,8 +1,8 @@
 /** Runs the procedures of `@systole/language` against the daemon. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
-import type { ClusterSettings, ProcedureHost, Steps } from '@systole/language/procedures/host';
-import { Run } from '@systole/language/procedures/run';
+import type { ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
+import { Run } from '@systole/procedures/run';
 import type { Context } from './context.ts';
 import { interruptible } from './interrupt.ts';
 import { runIdentity } from './turn.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { StandbyProblem, StandbyReport } from '@systole/api';
 import { diff, type Procedure, withQuorum } from '@systole/cib';
-import { advanceReboot, factsNeeded } from '@systole/diagnostics/reboot/reboot';
+import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
 import { bootId } from '@systole/linux/system/boot';
 import type { Logger } from '@systole/linux/system/log';
 import { compareReports } from '@systole/status/standby/compare-reports';

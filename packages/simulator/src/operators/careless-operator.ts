@@ -5,11 +5,11 @@
  */
 import { type NetworkChange, restoredNote } from '@systole/api';
 import { type Configuration, diff, mayStillRun } from '@systole/cib';
-import { changeAddress, permanentLinks, planAddressChange, temporaryPort } from '@systole/language/procedures/address';
-import { cancel } from '@systole/language/procedures/cancel';
-import type { Observation } from '@systole/language/procedures/host';
-import { restartNode } from '@systole/language/procedures/restart';
-import { isOnline } from '@systole/language/procedures/run';
+import { changeAddress, permanentLinks, planAddressChange, temporaryPort } from '@systole/procedures/address';
+import { cancel } from '@systole/procedures/cancel';
+import type { Observation } from '@systole/procedures/host';
+import { restartNode } from '@systole/procedures/restart';
+import { isOnline } from '@systole/procedures/run';
 import { share } from '../determinism/random-choices.ts';
 import type { CarelessCommand, ProcedureCommand } from '../plan/operator-command.ts';
 import { addressOn, fileOf, joinedFile, sharedOf } from '../world/machines/configuration-file.ts';

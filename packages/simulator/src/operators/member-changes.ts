@@ -4,7 +4,7 @@
  */
 import type { SharedSettings } from '@systole/api';
 import { mayStillRun } from '@systole/cib';
-import { isOnline } from '@systole/language/procedures/run';
+import { isOnline } from '@systole/procedures/run';
 import type { KeyRing } from '@systole/messaging';
 import { between, share } from '../determinism/random-choices.ts';
 import { membersMin } from '../plan/member-changes.ts';

@@ -11,9 +11,9 @@ import {
   failReboot,
   finishPhase,
   phaseOf,
-} from '@systole/diagnostics/reboot/reboot';
-import { TurnWaiter } from '@systole/diagnostics/reboot/turn-waiter';
-import { cancel } from '@systole/language/procedures/cancel';
+} from '@systole/procedures/reboot/reboot';
+import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
+import { cancel } from '@systole/procedures/cancel';
 import type { RebootCommand } from '../plan/operator-command.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { type Procedure, runProcedure, sleep } from './procedure.ts';

@@ -1,6 +1,6 @@
 /** The machines that the operator regards as the cluster, and the manual work of putting one in or taking one out. */
 import { joiningNote, type SharedSettings } from '@systole/api';
-import { changeMember, type MemberRequest, planMemberChange } from '@systole/language/procedures/members';
+import { changeMember, type MemberRequest, planMemberChange } from '@systole/procedures/members';
 import { foundersOf } from '../plan/settings.ts';
 import { joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';

@@ -16,7 +16,7 @@ export async function service(context: Context, action: ServiceAction): Promise<
   if (action === 'restart' && !context.options.isForced) {
     const [{ execute, startRun }, { restartNode }] = await Promise.all([
       import('../../shell/procedure.ts'),
-      import('@systole/language/procedures/restart'),
+      import('@systole/procedures/restart'),
     ]);
     await execute(context, restartNode(startRun(context)), control);
   } else control();
@@ -30,7 +30,7 @@ export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
   if (!context.options.isForced && report.nodes.some(({ maintenance }) => maintenance === true)) {
-    const { secondCopyProblem } = await import('@systole/language/procedures/restart');
+    const { secondCopyProblem } = await import('@systole/procedures/restart');
     const problem = secondCopyProblem({ cib: await context.client.cib(), status: report });
     if (problem !== undefined) throw new SystoleError('refused', `${problem}. To stop the daemon anyway, use --force`);
   }

@@ -3,7 +3,7 @@ import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@
 import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
 import { split } from '@systole/diagnostics/lint/split';
 import { fromConfiguration } from '@systole/language/items';
-import type { ClusterSettings } from '@systole/language/procedures/host';
+import type { ClusterSettings } from '@systole/procedures/host';
 import { secretMark } from '../../shell/secret-files.ts';
 
 export interface MemberChange {

@@ -1,14 +1,14 @@
 /** `systole cluster add`, `replace`, `remove` and `cancel`: parses the arguments, runs the procedure and prints the result. */
 import { describeProcedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { cancel as cancelProcedure } from '@systole/language/procedures/cancel';
+import { cancel as cancelProcedure } from '@systole/procedures/cancel';
 import {
   changeMember,
   type MemberPlan,
   type MemberRequest,
   planMemberChange,
   twoNodeMode,
-} from '@systole/language/procedures/members';
+} from '@systole/procedures/members';
 import { noNode } from '@systole/language/edits/operation';
 import { drainOptions } from '../../options/members.ts';
 import { changeConfiguration } from '../../shell/change.ts';

@@ -1,7 +1,7 @@
 /** `systole cluster address`: changes the address of an online node. */
 import { isIP } from 'node:net';
 import { SystoleError } from '@systole/kernel';
-import * as procedure from '@systole/language/procedures/address';
+import * as procedure from '@systole/procedures/address';
 import { addressOptions } from '../../options/members.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';

@@ -4,8 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import process from 'node:process';
 import type { ResourceRow } from '@systole/api';
 import { unitsOf } from '@systole/diagnostics/findings/service-units';
-import type { Restart } from '@systole/diagnostics/reboot/reboot';
-import { rebootRequiredFiles, runsReplacedCode } from '@systole/diagnostics/reboot/replaced-code';
+import type { Restart } from '@systole/procedures/reboot/reboot';
+import { rebootRequiredFiles, runsReplacedCode } from '@systole/procedures/reboot/replaced-code';
 import { sh } from '@systole/kernel';
 
 const DAEMON_UNIT = 'systoled.service';

@@ -1,6 +1,6 @@
 /**
  * `systole node reboot`: waits for the turn, runs the update and reboots this machine. The decisions are in
- * `diagnostics/src/reboot`. Nothing is imported lazily, because the update may replace this program's files.
+ * `procedures/src/reboot`. Nothing is imported lazily, because the update may replace this program's files.
  */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,8 +14,8 @@ import {
   phaseOf,
   type RebootRequest,
   type Restart,
-} from '@systole/diagnostics/reboot/reboot';
-import { TurnWaiter } from '@systole/diagnostics/reboot/turn-waiter';
+} from '@systole/procedures/reboot/reboot';
+import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
 import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
 import { rebootOptions } from '../../options/node-reboot.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';

@@ -1,6 +1,6 @@
 /** The steps that `cluster add`, `replace` and `remove` leave to the operator. */
 import { expect, test } from 'vitest';
-import type { ClusterSettings } from '@systole/language/procedures/host';
+import type { ClusterSettings } from '@systole/procedures/host';
 import { type MemberChange, stepsAfterRemoval, stepsToJoin } from '../../../src/commands/cluster/member-steps.ts';
 import { configured } from '../../support.ts';
 

@@ -4,7 +4,7 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { rebootRequiredFiles, runsReplacedCode } from '@systole/diagnostics/reboot/replaced-code';
+import { rebootRequiredFiles, runsReplacedCode } from '@systole/procedures/reboot/replaced-code';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { Readiness } from '@systole/status/resilience/readiness';
 

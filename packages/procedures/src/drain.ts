@@ -6,10 +6,10 @@ import { type Loss, type ResourceRow, witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { parseBoolean } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '../draft.ts';
-import { setNodeAttribute } from '../edits/edits.ts';
-import { nodeItem } from '../edits/find.ts';
-import { readValue } from '../values.ts';
+import { Draft } from '@systole/language/draft';
+import { setNodeAttribute } from '@systole/language/edits/edits';
+import { nodeItem } from '@systole/language/edits/find';
+import { readValue } from '@systole/language/values';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { isOnline, refused, type Run, type StepOptions } from './run.ts';
 

@@ -19,8 +19,8 @@ import { formatDuration } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
 import { setNodeAttribute } from '@systole/language/edits/edits';
 import type { ClusterState } from '@systole/pe';
-import type { Present } from '../decision/plan.ts';
-import { settled } from '../decision/stranded-services.ts';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { downIn, missingRedundancy, redundancyOn, servicesIn, stateOf } from './redundancy.ts';
 
 const steps = {

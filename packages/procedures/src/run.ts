@@ -5,8 +5,8 @@
 import type { NetworkChange } from '@systole/api';
 import { claimTurn, describeProcedure, diff, type Procedure, type TurnClaim, withProcedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '../draft.ts';
-import { setNodeAttribute } from '../edits/edits.ts';
+import { Draft } from '@systole/language/draft';
+import { setNodeAttribute } from '@systole/language/edits/edits';
 import { call, type Observation, type Steps } from './host.ts';
 
 export interface RunOptions extends Pick<TurnClaim, 'runId' | 'user'> {

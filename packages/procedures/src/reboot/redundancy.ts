@@ -1,7 +1,7 @@
 /** What a reboot must not take away: running services, their instances, and replicas that can be promoted. */
 import { type Cib, parseScore, resourceIdOf, withClusterFacts } from '@systole/cib';
 import { type ClusterState, isPrimitive, type PrimitiveInstance, readClusterState, topOf } from '@systole/pe';
-import type { Present } from '../decision/plan.ts';
+import type { Present } from '@systole/diagnostics/decision/plan';
 
 export interface Service {
   readonly nodes: readonly string[];

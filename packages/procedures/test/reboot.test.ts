@@ -3,7 +3,7 @@ import { type Cib, type Procedure, withProcedure } from '@systole/cib';
 import { type Injections, inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { cluster, edited, present, web } from '../../status/test/resilience-support.ts';
-import { settled } from '../src/decision/stranded-services.ts';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
 import {
   advanceReboot,
   type ClusterFacts,
