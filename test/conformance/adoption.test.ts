@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { adoptionOf, asFound } from '../../packages/takeover/src/adoption.ts';
 import { actionText } from '../../packages/takeover/src/planned-actions.ts';
 import { planOf } from '../../packages/takeover/src/questions.ts';
+import { skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 
 const suite = join(shared, 'scheduler-suite');
@@ -18,7 +19,7 @@ const isLeaving = ({ status }: Cib): boolean =>
     .flatMap(({ transientAttributes }) => transientAttributes.flatMap((set) => set.pairs))
     .some(({ name, value }) => (name === 'shutdown' && value !== '0') || name === 'terminate');
 
-test.skipIf(missing !== undefined)('a takeover changes no decision in any cluster state', () => {
+test('a takeover changes no decision in any cluster state', skipIf(missing), () => {
   const { cases } = JSON.parse(readFileSync(join(suite, 'cases.json'), 'utf8')) as {
     readonly cases: readonly { readonly name: string; readonly at: string }[];
   };

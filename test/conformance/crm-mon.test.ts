@@ -14,6 +14,7 @@ import { describe, expect, test } from 'vitest';
 import type { CommandContext } from '../../packages/compat/src/call/command-context.ts';
 import { runAgentCommand } from '../../packages/compat/src/run.ts';
 import { missingPacemaker } from '../lab/pacemaker.ts';
+import { skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 
 const run = promisify(execFile);
@@ -34,8 +35,7 @@ const cases = [
   'utilization-complex',
 ] as const;
 
-const missing =
-  sharedMissing('scheduler-suite/xml') ?? (missingPacemaker === undefined ? undefined : `no ${missingPacemaker}`);
+const missing = sharedMissing('scheduler-suite/xml') ?? missingPacemaker;
 
 const nothing: CommandContext = {
   self: 'n1',
@@ -59,7 +59,7 @@ const comparable = (text: string): string =>
     .replaceAll(/ id="[^"]*"(?= (?:online|cached|with_quorum))/g, '')
     .trimEnd();
 
-describe.skipIf(missing !== undefined)(`crm_mon${missing === undefined ? '' : ` (${missing})`}`, () => {
+describe('crm_mon', skipIf(missing), () => {
   test.for(cases)('shows %s as Pacemaker does', async (name) => {
     const written = readFileSync(join(shared, 'scheduler-suite/xml', `${name}.xml`), 'utf8');
     const text = written.replaceAll('name="fencing-enabled"', 'name="stonith-enabled"'); // its name in that release

@@ -13,6 +13,7 @@ import { type AgentPlaces, checkAgentName, describeCommand, describeLsb, locateA
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { run } from '../lab/command.ts';
 import { Executor } from '../support/executor.ts';
+import { skipIf } from '../support/needs.ts';
 import { root, shared, sharedMissing } from '../support/repository.ts';
 import { caseAgent, testAgents } from './test-agents.ts';
 
@@ -542,20 +543,17 @@ async function checkProcesses({ id, steps = [] }: Case): Promise<void> {
 const skipped =
   missing ?? (hasDummies ? undefined : 'the packages resource-agents and pacemaker-resource-agents are not installed');
 
-describe.skipIf(skipped !== undefined)(
-  `executor cases from other projects${skipped === undefined ? '' : ` (${skipped})`}`,
-  () => {
-    test.concurrent.for(cases.filter(({ id }) => !(id in exceptions)).map((one) => [one.id, one.title, one] as const))(
-      '%s: %s',
-      { timeout: 120_000 },
-      async ([, , one]) => {
-        await runCase(one);
-      },
-    );
+describe('executor cases from other projects', skipIf(skipped), () => {
+  test.concurrent.for(cases.filter(({ id }) => !(id in exceptions)).map((one) => [one.id, one.title, one] as const))(
+    '%s: %s',
+    { timeout: 120_000 },
+    async ([, , one]) => {
+      await runCase(one);
+    },
+  );
 
-    test('every exception names a case that exists', () => {
-      const ids = new Set(cases.map(({ id }) => id));
-      expect([...Object.keys(exceptions), ...Object.keys(deviations)].filter((id) => !ids.has(id))).toEqual([]);
-    });
-  },
-);
+  test('every exception names a case that exists', () => {
+    const ids = new Set(cases.map(({ id }) => id));
+    expect([...Object.keys(exceptions), ...Object.keys(deviations)].filter((id) => !ids.has(id))).toEqual([]);
+  });
+});

@@ -21,6 +21,7 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { resetMachine, type ResetMode } from '../../packages/linux/src/system/machine-reset.ts';
 import { Sectors } from '../../packages/daemon/src/host/disk/sectors.ts';
 import { WatchdogNotes } from '../../packages/daemon/src/host/disk/watchdog-notes.ts';
+import { skipIf } from '../support/needs.ts';
 import { noteStore } from '../support/note-store.ts';
 import { DiskWatch } from '../../packages/daemon/src/host/disk/watch.ts';
 import { monotonicMs } from '../../packages/daemon/src/host/disk/watch-protocol.ts';
@@ -239,27 +240,24 @@ function* listAll(): DiskProcedure<
   }));
 }
 
-describe.skipIf(missing !== undefined)(
-  `disk fencing cases from other projects${missing === undefined ? '' : ` (${missing})`}`,
-  () => {
-    const applying = cases.filter(({ id }) => !(id in exceptions));
+describe('disk fencing cases from other projects', skipIf(missing), () => {
+  const applying = cases.filter(({ id }) => !(id in exceptions));
 
-    test.concurrent.for(applying.map((one) => [one.id, one.title, one] as const))(
-      '%s: %s',
-      { timeout: 60_000 },
-      async ([id, , { steps }]) => {
-        const driver = new Driver(id);
-        try {
-          for (const step of steps) await driver.take(step);
-        } finally {
-          await driver.close();
-        }
-      },
-    );
+  test.concurrent.for(applying.map((one) => [one.id, one.title, one] as const))(
+    '%s: %s',
+    { timeout: 60_000 },
+    async ([id, , { steps }]) => {
+      const driver = new Driver(id);
+      try {
+        for (const step of steps) await driver.take(step);
+      } finally {
+        await driver.close();
+      }
+    },
+  );
 
-    test('every exception names a case that exists', () => {
-      const ids = new Set(cases.map(({ id }) => id));
-      expect(Object.keys(exceptions).filter((id) => !ids.has(id))).toEqual([]);
-    });
-  },
-);
+  test('every exception names a case that exists', () => {
+    const ids = new Set(cases.map(({ id }) => id));
+    expect(Object.keys(exceptions).filter((id) => !ids.has(id))).toEqual([]);
+  });
+});

@@ -14,6 +14,7 @@ import type { FenceAction, FenceDevice, FenceOutcome } from '@systole/stonith';
 import { describe, expect, test } from 'vitest';
 import { type AgentRecord, VirtualFencers } from '../../packages/stonith/test/virtual-fencers.ts';
 import { ownPlaces } from '../support/executor.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 import { dummyAgents } from './fence-dummy.ts';
 
@@ -371,27 +372,23 @@ const text = (value: unknown): string => (typeof value === 'string' ? value : JS
 const list = (value: unknown): readonly string[] =>
   value === undefined ? [] : Array.isArray(value) ? value.map(text) : [text(value)];
 
-describe.skipIf(missing !== undefined)(
-  `fencing cases from other projects${missing === undefined ? '' : ` (${missing})`}`,
-  () => {
-    const hasAgents = existsSync('/usr/sbin/fence_dummy');
-    const needsAgents = ({ steps }: Case): boolean => steps.some((step) => /^(run-agent|get-metadata)$/.test(step.do));
-    const applying = cases.filter((one) => !(one.id in exceptions) && (hasAgents || !needsAgents(one)));
+describe('fencing cases from other projects', skipIf(missing), () => {
+  const { unmet } = needs('fence_dummy');
+  const needsAgents = ({ steps }: Case): boolean => steps.some((step) => /^(run-agent|get-metadata)$/.test(step.do));
+  const applying = cases.filter((one) => !(one.id in exceptions));
 
-    test.for(applying.map((one) => [one.id, one.title, one] as const))(
-      '%s: %s',
-      ([, , { steps, trace, agent_input }]) => {
-        const driver = new Driver();
-        for (const step of steps) driver.take(step);
-        driver.finish();
-        for (const entry of trace) driver.check(entry);
-        if (agent_input !== undefined) driver.checkInput(agent_input);
-      },
-    );
+  test.for(applying.map((one) => [one.id, one.title, one] as const))('%s: %s', ([, , one], { skip }) => {
+    skip(needsAgents(one) && unmet !== undefined, unmet);
+    const { steps, trace, agent_input } = one;
+    const driver = new Driver();
+    for (const step of steps) driver.take(step);
+    driver.finish();
+    for (const entry of trace) driver.check(entry);
+    if (agent_input !== undefined) driver.checkInput(agent_input);
+  });
 
-    test('every exception names a case that exists', () => {
-      const ids = new Set(cases.map(({ id }) => id));
-      expect(Object.keys(exceptions).filter((id) => !ids.has(id))).toEqual([]);
-    });
-  },
-);
+  test('every exception names a case that exists', () => {
+    const ids = new Set(cases.map(({ id }) => id));
+    expect(Object.keys(exceptions).filter((id) => !ids.has(id))).toEqual([]);
+  });
+});

@@ -11,6 +11,7 @@ import { withoutEmptyProbes } from '../../packages/status/src/empty-probes.ts';
 import { onlyWith } from '../../packages/status/src/one-resource.ts';
 import { placeOf, readWantedRole } from '../../packages/status/src/place.ts';
 import { readCib } from '../../packages/status/src/status-report.ts';
+import { skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 
 const suite = join(shared, 'scheduler-suite');
@@ -29,7 +30,7 @@ function* clusterStates(every: number) {
   }
 }
 
-test.skipIf(missing !== undefined)('the status is the same without the probes that found nothing', () => {
+test('the status is the same without the probes that found nothing', skipIf(missing), () => {
   let compared = 0;
   for (const { file, cib, options } of clusterStates(1)) {
     const [part, whole] = [withoutEmptyProbes(cib), cib].map((one) => ({ ...readCib(one, options), cib: file }));
@@ -39,31 +40,28 @@ test.skipIf(missing !== undefined)('the status is the same without the probes th
   expect(compared).toBeGreaterThan(500);
 });
 
-test.skipIf(missing !== undefined)(
-  `a resource is located as from the whole CIB${missing === undefined ? '' : ` (${missing})`}`,
-  () => {
-    let compared = 0;
-    const wrong: string[] = [];
-    for (const { file, cib, options } of clusterStates(everyCase)) {
-      const { nodes, resources: rows } = readCib(cib, options);
-      const known = resourceIds(cib.configuration.resources);
-      for (const name of known) {
-        const part = onlyWith(cib, name);
-        if (part === undefined) continue;
-        const own = readCib(part, options).resources;
-        // Nodes that are about to be fenced are skipped.
-        for (const { name: node } of nodes.filter(({ kind, unclean }) => kind === 'member' && unclean !== true)) {
-          for (const role of ['started', 'promoted', 'unpromoted']) {
-            const wanted = readWantedRole(role);
-            if (!wanted.ok) throw new Error(wanted.error);
-            const place = (resources: typeof rows) => placeOf({ node, resources }, name, known, wanted.value);
-            if (place(own).text !== place(rows).text) wrong.push(`${file}: ${name} ${role}: ${place(own).text}`);
-            compared += 1;
-          }
+test('a resource is located as from the whole CIB', skipIf(missing), () => {
+  let compared = 0;
+  const wrong: string[] = [];
+  for (const { file, cib, options } of clusterStates(everyCase)) {
+    const { nodes, resources: rows } = readCib(cib, options);
+    const known = resourceIds(cib.configuration.resources);
+    for (const name of known) {
+      const part = onlyWith(cib, name);
+      if (part === undefined) continue;
+      const own = readCib(part, options).resources;
+      // Nodes that are about to be fenced are skipped.
+      for (const { name: node } of nodes.filter(({ kind, unclean }) => kind === 'member' && unclean !== true)) {
+        for (const role of ['started', 'promoted', 'unpromoted']) {
+          const wanted = readWantedRole(role);
+          if (!wanted.ok) throw new Error(wanted.error);
+          const place = (resources: typeof rows) => placeOf({ node, resources }, name, known, wanted.value);
+          if (place(own).text !== place(rows).text) wrong.push(`${file}: ${name} ${role}: ${place(own).text}`);
+          compared += 1;
         }
       }
     }
-    expect(wrong).toEqual([]);
-    expect(compared).toBeGreaterThan(1000);
-  },
-);
+  }
+  expect(wrong).toEqual([]);
+  expect(compared).toBeGreaterThan(1000);
+});

@@ -13,6 +13,7 @@ import { Session } from 'node:inspector';
 import process from 'node:process';
 import { isMainThread, Worker, workerData } from 'node:worker_threads';
 import { seededRandom } from '@systole/kernel';
+import { seedOr } from '../support/tier.ts';
 import { fromHex, keptFor, saveCorpus, targets, toHex } from './corpus.ts';
 import type { Target } from './script.ts';
 
@@ -56,7 +57,7 @@ class Coverage {
   }
 }
 
-const random = seededRandom(Number(process.env['SYSTOLE_FUZZ_SEED'] ?? 1));
+const random = seededRandom(seedOr(1));
 
 function varied(program: Uint8Array, others: readonly Uint8Array[]): Uint8Array {
   const bytes = [...program];

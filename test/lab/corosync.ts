@@ -1,12 +1,12 @@
 /** Runs Debian's Corosync on lab machines. */
-import { existsSync } from 'node:fs';
+import { needs } from '../support/needs.ts';
 import type { Lab } from './cluster.ts';
 import { until } from './command.ts';
 
 const programs = ['/usr/sbin/corosync', '/usr/sbin/corosync-cfgtool'];
 
 /** The first of Corosync's programs that is not installed. */
-export const missingCorosync: string | undefined = programs.find((path) => !existsSync(path));
+export const missingCorosync: string | undefined = needs(...programs).unmet;
 
 /** Boot commands that give each machine private Corosync directories, which are erased when it loses power. */
 export const prepareCorosync = [

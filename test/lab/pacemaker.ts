@@ -2,8 +2,8 @@
  * Runs Debian's Pacemaker and Corosync on lab machines, for migration tests. Their files are private to each machine
  * and are erased when it loses power.
  */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { needs } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import type { Lab } from './cluster.ts';
 import { until } from './command.ts';
@@ -11,7 +11,7 @@ import { until } from './command.ts';
 const theirs = ['/usr/sbin/corosync', '/usr/sbin/pacemakerd', '/usr/sbin/cibadmin', '/usr/sbin/crm_simulate'];
 
 /** The first of Pacemaker's programs that is not installed. */
-export const missingPacemaker: string | undefined = theirs.find((path) => !existsSync(path));
+export const missingPacemaker: string | undefined = needs(...theirs).unmet;
 
 const log = '/var/log/pacemaker/pacemaker.log';
 /** The directory of Systole's programs, the same as on other lab nodes. */

@@ -2,11 +2,12 @@
  * Two machines, `n1` and `n2`, with their own kernels and a shared disk. A third member, `vote`, has no access to the
  * disk.
  */
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { needs } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { Lab, type LabOptions } from './cluster.ts';
 import { run, until } from './command.ts';
 import { KernelMachine } from './kernel-machine.ts';
@@ -23,9 +24,7 @@ const needed = [
 
 /** The reason to skip a test that also needs these programs, or undefined if it can run. */
 export function whyNoStorage(...programs: readonly string[]): string | undefined {
-  const missing = [...needed, ...programs].find((path) => !existsSync(path));
-  if (missing !== undefined) return `${missing} is not installed`;
-  return process.env['LAB_STORAGE'] === undefined ? 'it takes minutes: LAB_STORAGE=1 runs it' : undefined;
+  return tooSlow ?? needs(...needed, ...programs).unmet;
 }
 
 export const diskUsers = ['n1', 'n2'];

@@ -2,7 +2,8 @@
 import type { Policy } from '@systole/quorum';
 import { describe, expect, test } from 'vitest';
 import { rankingAfter } from '../../packages/crm/src/replication/ranking.ts';
-import { isFullRun } from '../support/tier.ts';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import type { Rules } from './cluster.ts';
 import { rulesFor } from './rules.ts';
 import { search } from './search.ts';
@@ -36,7 +37,7 @@ describe('the search finds the fault', { timeout: 1_800_000 }, () => {
     expect(search(broken, { nodes: 4, depth: 3, mishaps: 1 }).violation).toContain('a join cost quorum');
   });
 
-  test.runIf(isFullRun)('if the device counts a learner', () => {
+  test('if the device counts a learner', skipIf(tooSlow), () => {
     const broken = deciding(rooms, (input) => ({ ...rooms.policy.decide(input), learners: [] }));
     expect(search(broken, { nodes: 4, depth: 4, mishaps: 1 }).violation).toContain('an acknowledged change was lost');
   });

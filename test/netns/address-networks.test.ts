@@ -7,9 +7,9 @@ import { sleep } from '../lab/command.ts';
 import { startGuest } from '../lab/guest/guest.ts';
 import { Network } from '../lab/network.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
-
-const optIn = process.env['LAB_NETWORKS'] === undefined ? 'it takes minutes: LAB_NETWORKS=1 runs it' : undefined;
 
 const networkdFile = '/etc/systemd/network/eth1.network';
 
@@ -55,7 +55,7 @@ const managers: readonly Manager[] = [
   },
 ];
 
-describe.skipIf((notHere ?? optIn) !== undefined)('a floating address', () => {
+describe('a floating address', skipIf(tooSlow, notHere), () => {
   test('moves on a bond, a VLAN and a bridge', { timeout: 300_000 }, async () => {
     await using guest = startGuest(['test/netns/guest/link-types.ts'], { seconds: 280 });
     if ((await guest.ended) !== 0) throw new Error(guest.text());

@@ -4,10 +4,12 @@
  * executor on the same distribution. Groups whose programs are not installed are skipped.
  */
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
+import { needs, skipIf } from '../support/needs.ts';
 import { root, shared, sharedMissing } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 
 // Agents spend most of their time waiting for daemons and addresses.
 vi.setConfig({ maxConcurrency: 4 });
@@ -157,35 +159,36 @@ const runsLeftOut: readonly (readonly [names: RegExp, why: string])[] = [
   [/-(fio|logd|smartmontools|virtualdomain|zabbix-agent|zabbixserver|varnish)$/, 'depends on what else is installed'],
 ];
 
-describe.skipIf(why !== undefined)(
-  `third-party agents under Systole's executor${why === undefined ? '' : ` (${why})`}`,
-  () => {
-    for (const [agent, program] of groups) {
-      const ids = scripted.filter((one) => one.agent === `ocf:heartbeat:${agent}`).map(({ id }) => id);
-      test.skipIf(!existsSync(program))(
-        `${agent}: ${ids.length} cases have the same results as under Pacemaker`,
-        { timeout: 400_000, concurrent: true },
-        async () => {
-          expect(failed(await outcomes('agents.json', ids))).toEqual([]);
-        },
-      );
-    }
+describe("third-party agents under Systole's executor", skipIf(tooSlow, why), () => {
+  for (const [agent, program] of groups) {
+    const ids = scripted.filter((one) => one.agent === `ocf:heartbeat:${agent}`).map(({ id }) => id);
+    test(
+      `${agent}: ${ids.length} cases have the same results as under Pacemaker`,
+      { ...skipIf(needs(program).unmet), timeout: 400_000, concurrent: true },
+      async () => {
+        expect(failed(await outcomes('agents.json', ids))).toEqual([]);
+      },
+    );
+  }
 
-    for (const [program, ...ids] of runs) {
-      const names = ids.map((id) => id.replace(/^seq-/, '')).join(', ');
-      test.skipIf(!existsSync(program))(`recorded runs: ${names}`, { timeout: 400_000, concurrent: true }, async () => {
+  for (const [program, ...ids] of runs) {
+    const names = ids.map((id) => id.replace(/^seq-/, '')).join(', ');
+    test(
+      `recorded runs: ${names}`,
+      { ...skipIf(needs(program).unmet), timeout: 400_000, concurrent: true },
+      async () => {
         expect(recorded.map(({ id }) => id)).toEqual(expect.arrayContaining(ids));
         expect(failed(await outcomes('sequences.json', ids))).toEqual([]);
-      });
-    }
+      },
+    );
+  }
 
-    test('every case is either run or excluded with a reason', () => {
-      const names = new Set(scripted.map(({ agent }) => agent.replace('ocf:heartbeat:', '')));
-      expect(new Set([...groups.map(([agent]) => agent), ...Object.keys(leftOut)])).toEqual(names);
-      const run = new Set(runs.flatMap(([, ...ids]) => ids));
-      const rest = recorded.filter(({ id }) => !run.has(id));
-      const unexplained = rest.filter(({ id }) => !runsLeftOut.some(([names]) => names.test(id)));
-      expect(unexplained.map(({ id }) => id)).toEqual([]);
-    });
-  },
-);
+  test('every case is either run or excluded with a reason', () => {
+    const names = new Set(scripted.map(({ agent }) => agent.replace('ocf:heartbeat:', '')));
+    expect(new Set([...groups.map(([agent]) => agent), ...Object.keys(leftOut)])).toEqual(names);
+    const run = new Set(runs.flatMap(([, ...ids]) => ids));
+    const rest = recorded.filter(({ id }) => !run.has(id));
+    const unexplained = rest.filter(({ id }) => !runsLeftOut.some(([names]) => names.test(id)));
+    expect(unexplained.map(({ id }) => id)).toEqual([]);
+  });
+});

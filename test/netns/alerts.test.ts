@@ -6,6 +6,7 @@ import type { AlertMessage } from '@systole/alerts/message-text';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { sleep } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
@@ -35,7 +36,7 @@ alert smtp ${samples}/alert_smtp.sh.sample attributes email_sender=cluster@examp
 alert snmp ${samples}/alert_snmp.sh.sample attributes trap_binary=/usr/local/sbin/snmptrap trap_snmp_persistent_dir=/run/told meta timestamp-format="%Y-%m-%d,%H:%M:%S.%01N" to 192.0.2.1
 `;
 
-describe.skipIf(noSamples !== undefined)('Pacemaker’s sample agents', () => {
+describe('Pacemaker’s sample agents', skipIf(noSamples), () => {
   test('report a failure, a lost node and its fencing', async () => {
     await using cluster = await openCluster(alerts, { prepare: programs });
     const { lab } = cluster;
@@ -81,7 +82,7 @@ alert ops systole:mail attributes server=${receivers}:2525 from=cluster@example.
 alert dead systole:webhook to http://${receivers}:9/nobody
 `;
 
-describe.skipIf(notHere !== undefined)('webhook and email alerts', () => {
+describe('webhook and email alerts', skipIf(notHere), () => {
   test('report a lost node exactly once, even if it was the sender', async () => {
     let told: readonly Told[] = [];
     const beforeDaemons = async (lab: Lab): Promise<void> => {

@@ -1,5 +1,4 @@
 /** The Ansible role, run by Debian's Ansible against machines with systemd. */
-import { existsSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -8,15 +7,13 @@ import { Lab } from '../lab/cluster.ts';
 import { tryRun } from '../lab/command.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, startProbe } from './cluster.ts';
 
-const missing = ['/lib/systemd/systemd', '/usr/bin/ansible-playbook', '/usr/lib/python3/dist-packages/apt'].find(
-  (path) => !existsSync(path),
-);
-const optional = process.env['LAB_ANSIBLE'] === undefined ? 'it takes minutes: LAB_ANSIBLE=1 runs it' : undefined;
-const reason =
-  notHere ?? (missing === undefined ? (optional ?? (await withoutRelease())) : `${missing} is not installed`);
+const missing = needs('/lib/systemd/systemd', '/usr/bin/ansible-playbook', '/usr/lib/python3/dist-packages/apt').unmet;
+const reason = tooSlow ?? notHere ?? missing ?? (await withoutRelease());
 
 const nodes = ['n1', 'n2', 'n3'];
 const machines = [...nodes, 'n4'];
@@ -28,7 +25,7 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=${hasFencing}
 `;
 
-describe.skipIf(reason !== undefined)('the Ansible role', () => {
+describe('the Ansible role', skipIf(reason), () => {
   test(
     'forms a pair of the latest release, upgrades it, forms no second cluster, and adds a node',
     { timeout: 900_000 },

@@ -1,9 +1,9 @@
 /** The packaged arbiter starts with any paths that it could use as root, in releases up to 0.3.0. */
-import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { buildDebianPackage } from '../support/build.ts';
-import { isFullRun } from '../support/tier.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const cases = [
@@ -14,9 +14,9 @@ const cases = [
   ['/var/lib/systole-arbiter', '/etc/systole/web.key', 'systole-arbiter'],
 ] as const;
 
-test.skipIf(notHere !== undefined || !existsSync('/lib/systemd/systemd') || !isFullRun)(
-  'the sandbox follows the paths in arbiter.yaml (needs systemd)',
-  { timeout: 300_000 },
+test(
+  'the sandbox follows the paths in arbiter.yaml',
+  { ...skipIf(tooSlow, notHere, needs('/lib/systemd/systemd').unmet), timeout: 300_000 },
   async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), ['n1'], { usesApt: true });
     await machines.sh('n1', `systole cluster init --name web --address ${machines.lab.address('n1')}`);

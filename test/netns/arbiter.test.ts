@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { startArbiter } from '../lab/arbiter.ts';
 import { sleep, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
+import { skipIf } from '../support/needs.ts';
+import { isFullRun, tooSlow } from '../support/tier.ts';
 import { type ClusterOptions, notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const service = `
@@ -21,14 +23,14 @@ function openWith(arbiter: Machine, options: ClusterOptions = {}): Promise<TestC
   });
 }
 
-describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site', () => {
+describe('two nodes and an arbiter on a third site', skipIf(notHere), () => {
   test('can add and remove the arbiter while they run', async () => {
     const arbiter = new Machine('arbiter');
     await using cluster = await openWith(arbiter, { quorum: { two_node: true } });
     try {
       const { lab } = cluster;
       const add = ['quorum', 'device', 'add', 'arbiter', '10.77.0.240'];
-      if (process.env['LAB_MEMBERS'] === '1') {
+      if (isFullRun) {
         const unreachable = await lab.trySystole('n1', add.with(4, '10.77.0.240:5999'));
         expect(unreachable.stderr).toContain('the arbiter has not voted');
         expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
@@ -77,37 +79,41 @@ describe.skipIf(notHere !== undefined)('two nodes and an arbiter on a third site
     }
   });
 
-  test('fail over while the name of the arbiter does not resolve, also after a restart of the survivor', async () => {
-    const arbiter = new Machine('arbiter');
-    // Each machine has its own hosts file. Its name server is on its own loopback interface, where none listens.
-    const prepare = [
-      'echo 10.77.0.240 arbiter.lab.test >/run/hosts && mount --bind /run/hosts /etc/hosts',
-      'echo nameserver 127.0.0.1 >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf &&',
-    ].join(' && ');
-    await using cluster = await openWith(arbiter, { prepare, quorum: { device: { arbiter: ['arbiter.lab.test'] } } });
-    try {
-      const { lab } = cluster;
-      const first = await cluster.runsOn('address');
-      const survivor = first === 'n1' ? 'n2' : 'n1';
-      await lab.machine(survivor).run('truncate', '--size=0', '/run/hosts');
-      await lab.signalDaemon(survivor, 'SIGTERM');
-      await lab.daemon(survivor).ended;
-      lab.restartDaemon(survivor);
-      await lab.settled([survivor, first]);
-      const warning = new RegExp(
-        `node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`,
-      );
-      await lab.until('the other node shows the problem', async () =>
-        warning.test((await lab.trySystole(first, ['status'])).stdout),
-      );
+  test(
+    'fail over while the name of the arbiter does not resolve, also after a restart of the survivor',
+    skipIf(tooSlow),
+    async () => {
+      const arbiter = new Machine('arbiter');
+      // Each machine has its own hosts file. Its name server is on its own loopback interface, where none listens.
+      const prepare = [
+        'echo 10.77.0.240 arbiter.lab.test >/run/hosts && mount --bind /run/hosts /etc/hosts',
+        'echo nameserver 127.0.0.1 >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf &&',
+      ].join(' && ');
+      await using cluster = await openWith(arbiter, { prepare, quorum: { device: { arbiter: ['arbiter.lab.test'] } } });
+      try {
+        const { lab } = cluster;
+        const first = await cluster.runsOn('address');
+        const survivor = first === 'n1' ? 'n2' : 'n1';
+        await lab.machine(survivor).run('truncate', '--size=0', '/run/hosts');
+        await lab.signalDaemon(survivor, 'SIGTERM');
+        await lab.daemon(survivor).ended;
+        lab.restartDaemon(survivor);
+        await lab.settled([survivor, first]);
+        const warning = new RegExp(
+          `node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`,
+        );
+        await lab.until('the other node shows the problem', async () =>
+          warning.test((await lab.trySystole(first, ['status'])).stdout),
+        );
 
-      await lab.powerOff(first);
-      expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
-      expect(cluster.watch.overlaps()).toEqual([]);
-    } finally {
-      await arbiter.powerOff();
-    }
-  });
+        await lab.powerOff(first);
+        expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
+        expect(cluster.watch.overlaps()).toEqual([]);
+      } finally {
+        await arbiter.powerOff();
+      }
+    },
+  );
 
   test('keep the changes of the node that had the vote last, even if the other has higher view numbers', async () => {
     const arbiter = new Machine('arbiter');

@@ -1,11 +1,12 @@
 /** The ARM64 package under emulation, beside x86-64 members. Emulation checks correctness, and says nothing about timing. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import process from 'node:process';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { run } from '../lab/command.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, web } from './cluster.ts';
 
 /** Unpacks the package, and returns a directory with programs that run it in QEMU. */
@@ -25,7 +26,7 @@ async function emulatedPrograms({ folder }: Lab, debianPackage: string): Promise
   return programs;
 }
 
-describe.skipIf(notHere !== undefined || process.env['LAB_ARM64'] !== '1')('ARM64', () => {
+describe('ARM64', skipIf(tooSlow, notHere), () => {
   test.for(['x86_64-linux-gnu-gcc', 'aarch64-linux-gnu-gcc'])('%s agrees with the native layouts', async (compiler) => {
     expect(await run([compiler, '-fsyntax-only', join(import.meta.dirname, 'native-layouts.c')])).toBe('');
   });

@@ -1,11 +1,11 @@
 /** Dampened attributes, written by Pacemaker's unmodified `ping` and `HealthCPU` agents. */
-import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isFullRun } from '../support/tier.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const hasAgents = existsSync('/usr/lib/ocf/resource.d/pacemaker/ping');
+const pingAgent = needs('/usr/lib/ocf/resource.d/pacemaker/ping');
 const attrdUpdater = fileURLToPath(new URL('../../packages/ra/helpers/attrd_updater', import.meta.url));
 const nodes = ['n1', 'n2'];
 
@@ -20,40 +20,37 @@ location prefers-n1 web 50: n1
 location needs-gateway web rule -inf: not_defined pingd or pingd lt 1
 `;
 
-describe.skipIf(notHere !== undefined || !hasAgents || !isFullRun)(
-  'dampening (needs pacemaker-resource-agents)',
-  () => {
-    test('ignores short gaps, and publishes changes that last', { timeout: 300_000 }, async () => {
-      const settings = { timing: { profile: 'wan' } };
-      await using cluster = await openCluster(configuration, { nodes, quorum: { two_node: true }, settings });
-      const { lab } = cluster;
-      const update = (line: string): Promise<string> => lab.machine('n1').run(attrdUpdater, ...line.split(' '));
-      const valueOf = async (name: string): Promise<string | undefined> =>
-        /value="(.*)"/.exec((await lab.machine('n1').tryRun([attrdUpdater, '-Q', '-n', name])).stdout)?.[1];
-      /** Waits on the daemon's own timers, so that all earlier deadlines have passed. */
-      const waitOut = async (name: string, delay: string): Promise<void> => {
-        await update(`-n ${name} -U 1 -d ${delay}`);
-        await lab.until(`${name} is published`, () => valueOf(name), 60_000, 500);
-      };
-      const stops = (): number =>
-        lab.log.filter((line) => line['resource'] === 'web' && line['operation'] === 'stop').length;
+describe('dampening', skipIf(tooSlow, notHere, pingAgent.unmet), () => {
+  test('ignores short gaps, and publishes changes that last', { timeout: 300_000 }, async () => {
+    const settings = { timing: { profile: 'wan' } };
+    await using cluster = await openCluster(configuration, { nodes, quorum: { two_node: true }, settings });
+    const { lab } = cluster;
+    const update = (line: string): Promise<string> => lab.machine('n1').run(attrdUpdater, ...line.split(' '));
+    const valueOf = async (name: string): Promise<string | undefined> =>
+      /value="(.*)"/.exec((await lab.machine('n1').tryRun([attrdUpdater, '-Q', '-n', name])).stdout)?.[1];
+    /** Waits on the daemon's own timers, so that all earlier deadlines have passed. */
+    const waitOut = async (name: string, delay: string): Promise<void> => {
+      await update(`-n ${name} -U 1 -d ${delay}`);
+      await lab.until(`${name} is published`, () => valueOf(name), 60_000, 500);
+    };
+    const stops = (): number =>
+      lab.log.filter((line) => line['resource'] === 'web' && line['operation'] === 'stop').length;
 
-      // Both agents repeat their values more often than their delays.
-      await cluster.runsOn('web', 'n1', 'n2');
-      await lab.until('#health-cpu is published', () => valueOf('#health-cpu'), 90_000, 500);
-      const before = stops();
+    // Both agents repeat their values more often than their delays.
+    await cluster.runsOn('web', 'n1', 'n2');
+    await lab.until('#health-cpu is published', () => valueOf('#health-cpu'), 90_000, 500);
+    const before = stops();
 
-      for (const value of ['1', '0 -d 4s', '1 -d 4s']) await update(`-n flag -U ${value}`);
-      await lab.systole('n1', 'resource', 'restart', 'gateways');
-      for (const node of nodes) await lab.network.block(node, 'client');
-      await waitOut('gap', '6s');
-      await lab.network.unblock();
-      await waitOut('after-gap', '16s');
-      expect([await valueOf('flag'), await valueOf('pingd'), stops()]).toEqual(['1', '1', before]);
+    for (const value of ['1', '0 -d 4s', '1 -d 4s']) await update(`-n flag -U ${value}`);
+    await lab.systole('n1', 'resource', 'restart', 'gateways');
+    for (const node of nodes) await lab.network.block(node, 'client');
+    await waitOut('gap', '6s');
+    await lab.network.unblock();
+    await waitOut('after-gap', '16s');
+    expect([await valueOf('flag'), await valueOf('pingd'), stops()]).toEqual(['1', '1', before]);
 
-      await lab.network.block('n1', 'client');
-      expect(await cluster.runsOn('web', 'n1', 'n1')).toBe('n2');
-      expect(stops()).toBeGreaterThan(before);
-    });
-  },
-);
+    await lab.network.block('n1', 'client');
+    expect(await cluster.runsOn('web', 'n1', 'n1')).toBe('n2');
+    expect(stops()).toBeGreaterThan(before);
+  });
+});

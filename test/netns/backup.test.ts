@@ -3,6 +3,7 @@ import { chown, cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promise
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { tryRun } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
@@ -16,7 +17,7 @@ location prefer-n1 address 100: n1
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
+describe('a two-node cluster', skipIf(notHere), () => {
   test('is stopped as a whole, restored from one backup, and invites a node once', async () => {
     await using cluster = await openCluster(configuration, { nodes, quorum: { two_node: true } });
     const { lab } = cluster;

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
@@ -49,7 +50,7 @@ setInterval(() => {
 }, 5);
 `;
 
-describe.skipIf(notHere !== undefined)('a cluster on a hostile network', () => {
+describe('a cluster on a hostile network', skipIf(notHere), () => {
   test('tolerates replays, floods and another cluster on its group, and keeps a duplicate node waiting', async () => {
     const lab = await Lab.open({ nodes });
     try {

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { DatagramProbe, startEcho } from '../lab/datagram-probe.ts';
 import type { Machine } from '../lab/namespaces.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
@@ -15,7 +16,7 @@ const exampleFile = (name: string): string => join(root, 'examples', 'bgp', name
 const startBird = (machine: Machine, file: string): Promise<string> =>
   machine.run('sh', '-c', 'mkdir -p /run/bird && bird -c "$0" </dev/null >/dev/null 2>&1', exampleFile(file));
 
-describe.skipIf((notHere ?? missing) !== undefined)('an address that BIRD announces', () => {
+describe('an address that BIRD announces', skipIf(notHere, missing), () => {
   test('follows the cluster with one holder, and the healthy nodes with anycast', { timeout: 120_000 }, async () => {
     const lab = await Lab.open({ nodes, quorum: { two_node: true } });
     await using cleanup = new AsyncDisposableStack();

@@ -5,17 +5,17 @@
  * All three run on Debian's own kernel, because this booth waits forever for the end of a netlink response on Linux 6.9
  * and later (ClusterLabs/booth, pull request 139). Each boothd reaches its cluster through the daemon's socket.
  */
-import { existsSync } from 'node:fs';
 import { symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { KernelMachine } from '../lab/kernel-machine.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
-const missing = ['/usr/sbin/boothd', '/usr/bin/linux.uml', '/usr/bin/socat'].find((one) => !existsSync(one));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/sbin/boothd', '/usr/bin/linux.uml', '/usr/bin/socat').unmet;
 
 const service = `
 primitive db ocf:systole:dummy op monitor interval=10s
@@ -139,8 +139,9 @@ class Booths {
   }
 }
 
-test.skipIf(reason !== undefined)(
+test(
   'booth moves a ticket between two clusters, and the dependent service runs at only one',
+  skipIf(tooSlow, reason),
   async () => {
     const settings = { api: { socket: '/run/systole/systole.sock', group: 'haclient' } };
     await using berlin = await openCluster(service, { nodes: ['berlin'], settings });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { run, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
@@ -15,7 +16,7 @@ property fencing-enabled=false
 /** A graceful shutdown first moves or stops the resources, and dummy resources stop immediately. */
 const LEAVE_MAX_MS = 15_000;
 
-describe.skipIf(notHere !== undefined)('the built programs', () => {
+describe('the built programs', skipIf(notHere), () => {
   test('run under the names that npm links to them', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'systole-npm-'));
     try {

@@ -1,16 +1,16 @@
 /** Services in Podman containers, managed by Debian's agents. The images contain neither Node.js nor Systole. */
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { example } from '../lab/example.ts';
 import { type Image, nginxImage as web, Podman } from '../lab/podman.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const agents = '/usr/lib/ocf/resource.d/heartbeat';
 const helpers = '/usr/lib/systole-container/packages/ra/helpers';
 const programs = ['/usr/bin/podman', '/usr/sbin/runc', '/usr/sbin/iptables', '/bin/busybox', '/usr/sbin/nginx'];
-const missing = notHere ?? [...programs, `${agents}/podman`].find((path) => !existsSync(path));
-const isThorough = process.env['LAB_BUNDLES'] === '1';
+const missing = notHere ?? needs(...programs, `${agents}/podman`).unmet;
 
 const redis: Image = {
   programs: ['/bin/bash', '/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/bin/perl', '/usr/bin/getent'],
@@ -59,9 +59,10 @@ async function reconnected(lab: Lab, replica: string, act: () => Promise<unknown
 const containers = (lab: Lab, host: string): Promise<string> => lab.machine(host).run('podman', 'ps', '--quiet');
 const otherThan = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
-describe.skipIf(missing !== undefined)('a bundle', () => {
-  test.runIf(isThorough)(
+describe('a bundle', skipIf(missing), () => {
+  test(
     'is not said to survive while no other node has its image and room for the executor',
+    skipIf(tooSlow),
     async () => {
       await using podman = await Podman.with({ web });
       const text = `primitive power stonith:fence_netns params socket=POWER
@@ -119,7 +120,7 @@ property fencing-enabled=true systole-bundles=true`;
     expect(await page(lab, '10.77.0.101')).toBe(second);
   });
 
-  test.runIf(isThorough)('keeps its service when the executor and the daemon crash, and stops gracefully', async () => {
+  test('keeps its service when the executor and the daemon crash, and stops gracefully', skipIf(tooSlow), async () => {
     await using podman = await Podman.with({ web, bare: { without: ['sh'] } });
     const text = await example('bundle/web.crm', {
       '/srv/www': '/usr/share/nginx/html',
@@ -156,7 +157,7 @@ property fencing-enabled=true systole-bundles=true`;
     expect((await lab.trySystole('n1', ['status'])).stdout).toContain('it needs /bin/sh');
   });
 
-  test.runIf(isThorough)("promotes another Redis when the primary's host dies, and on request", async () => {
+  test("promotes another Redis when the primary's host dies, and on request", skipIf(tooSlow), async () => {
     await using podman = await Podman.with({ redis });
     await using cluster = await openCluster(store, { prepare: podman.prepare });
     const { lab } = cluster;

@@ -2,6 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const nodes = ['n1', 'n2'];
@@ -22,7 +23,7 @@ location prefers-settled address rule 5: settled eq 1
 rsc_defaults allow-duplicates=true
 property fencing-enabled=false maintenance-mode=true`;
 
-describe.skipIf(notHere !== undefined)('health checks and role programs', () => {
+describe('health checks and role programs', skipIf(notHere), () => {
   test('a failing check moves the address and clears by itself, and the programs follow every change', async () => {
     await using cluster = await openCluster(configuration, { nodes });
     const { lab } = cluster;

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { run, until } from '../lab/command.ts';
 import { fileSystemClone, makeGfs2, SharedStorage, whyNoStorage, Writer } from '../lab/shared-storage.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
 const reason = notHere ?? whyNoStorage('/usr/sbin/mkfs.gfs2', '/usr/sbin/mkfs.ocfs2');
@@ -33,7 +34,7 @@ const lockFile = (path: string, wait: boolean): readonly string[] => [
    fcntl(F, ${wait ? 'F_SETLKW' : 'F_SETLK'}, $l) or do { print "refused\\n"; exit 1 }; print "locked\\n"; sleep 1000`,
 ];
 
-describe.skipIf(reason !== undefined).each(kinds)('$type mounted on two machines', ({ type, make, check }) => {
+describe.each(kinds)('$type mounted on two machines', skipIf(reason), ({ type, make, check }) => {
   let lab: Lab;
   let storage: SharedStorage;
 

@@ -2,13 +2,14 @@
  * Shared by the tests that need root: a cluster of three real daemons with fencing, and a client that sends requests
  * continuously.
  */
-import { appendFileSync, existsSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AddressWatch } from '../lab/address-watch.ts';
 import { Lab, type NodeStatus } from '../lab/cluster.ts';
 import { until } from '../lab/command.ts';
 import type { Machine } from '../lab/namespaces.ts';
 import type { Answer } from '../lab/probe.ts';
+import { needs } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 
 /** An optional file that receives all daemon logs, for debugging a failed test. */
@@ -17,10 +18,7 @@ const logFile = process.env['LAB_LOG'];
 export const address = '10.77.0.100';
 
 /** Why these tests cannot run here, or undefined if they can. */
-export const notHere: string | undefined =
-  process.getuid?.() !== 0
-    ? 'these tests create network namespaces and need root'
-    : ['/usr/sbin/nft', '/usr/bin/nsenter'].find((path) => !existsSync(path));
+export const notHere: string | undefined = needs('root', 'nft', 'nsenter').unmet;
 
 export interface TestCluster extends AsyncDisposable {
   readonly lab: Lab;

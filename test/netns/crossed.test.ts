@@ -1,16 +1,14 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const missing = [
-  '/etc/init.d/nginx',
-  '/usr/bin/redis-server',
-  '/usr/bin/redis-cli',
-  '/usr/lib/ocf/resource.d/heartbeat/redis',
-].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason =
+  notHere ??
+  needs('/etc/init.d/nginx', '/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/lib/ocf/resource.d/heartbeat/redis')
+    .unmet;
 
 const nodes = ['n1', 'n2'] as const;
 const web = '10.77.0.101';
@@ -27,7 +25,7 @@ const prepare = [
   '',
 ].join(' && ');
 
-describe.skipIf(reason !== undefined)('two services on opposite nodes, as in examples/crossed-pair', () => {
+describe('two services on opposite nodes, as in examples/crossed-pair', skipIf(tooSlow, reason), () => {
   test('run apart while both nodes are online, together on the survivor, and apart again', async () => {
     // Remove the time-based failback rule: this test is only about placement.
     const text = (await example('crossed-pair/crossed.crm', { 'systemd:nginx': 'lsb:nginx' })).replace(

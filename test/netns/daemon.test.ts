@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 const others = (node: string): readonly string[] => ['n1', 'n2', 'n3'].filter((name) => name !== node);
 
-describe.skipIf(notHere !== undefined)('a failing daemon', () => {
+describe('a failing daemon', skipIf(notHere), () => {
   test('that hangs is fenced before its services start elsewhere', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');

@@ -1,7 +1,6 @@
 /** The package on Debian 13, with its systemd 257, Pacemaker 3.0, pcs 0.12 and Podman 5. */
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { debian13Root } from '../lab/debian-13.ts';
 import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
@@ -9,7 +8,9 @@ import { ManagementBoards } from '../lab/management-boards.ts';
 import { corosyncConf } from '../lab/pacemaker.ts';
 import { nginxImage, packImage } from '../lab/podman.ts';
 import { buildDebianPackage, buildNamesPackage } from '../support/build.ts';
+import { skipIf } from '../support/needs.ts';
 import { read } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 import { eventually, follow } from './manual-steps.ts';
 
@@ -32,7 +33,7 @@ const shellOf =
 
 const request = (at: string): string => `curl -sf -m 2 http://${at}/`;
 
-describe.skipIf(notHere !== undefined || process.env['LAB_DEBIAN13'] !== '1')('on Debian 13', () => {
+describe('on Debian 13', skipIf(tooSlow, notHere), () => {
   let base: string;
   let debianPackage: string;
   beforeAll(async () => {

@@ -1,11 +1,11 @@
 /** A node whose storage or clock misbehaves is not fenced for it, and recovers by itself. */
-import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const missing = ['/usr/bin/bindfs', '/dev/fuse'].find((path) => !existsSync(path));
+const missing = needs('/usr/bin/bindfs', '/dev/fuse').unmet;
 const agent = '/run/site/resource.d/site/dummy';
 const script = `#!/bin/sh
 case $1 in
@@ -16,8 +16,8 @@ meta-data) echo '<resource-agent name="dummy"><version>1.1</version><parameters/
 esac
 `;
 
-describe.skipIf(notHere !== undefined)('a node', () => {
-  test.skipIf(missing !== undefined)('keeps working while the storage of an agent hangs', async () => {
+describe('a node', skipIf(notHere), () => {
+  test('keeps working while the storage of an agent hangs', skipIf(missing), async () => {
     await using cluster = await openCluster(
       `primitive late ocf:site:dummy op monitor interval=1s timeout=2s on-fail=block
        property fencing-enabled=false`,

@@ -1,13 +1,10 @@
-import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { describe, expect, test } from 'vitest';
 import { directorTrial, openConnections } from '../lab/director-trial.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
-const missing = ['/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/bin/arping', '/usr/bin/socat'].find(
-  (path) => !existsSync(path),
-);
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/bin/arping', '/usr/bin/socat').unmet;
 
 const minutes = 60_000;
 
@@ -17,12 +14,12 @@ const timing = { profile: 'wan' };
 /** Tunnels need four guest kernels, because the host's may lack IPIP. The other methods need two. */
 const canTunnel = availableParallelism() >= 4;
 
-describe.skipIf(reason !== undefined)('a pair of directors, as in examples/lvs-pair', () => {
+describe('a pair of directors, as in examples/lvs-pair', skipIf(reason), () => {
   test.for(['dr', 'nat', 'tun'] as const)(
     '%s: the other director serves clients when the active one fails, and their connections survive',
     { timeout: 6 * minutes },
     async (method, { skip }) => {
-      if (method === 'tun' && !canTunnel) skip('four kernels at once stand still for too long on so few processors');
+      if (method === 'tun' && !canTunnel) skip('needs 4 CPUs');
       const { activeAtFirst, takeovers, deadServer } = await directorTrial({ method, manager: 'systole', timing });
       const [standby, power] = takeovers;
       const other = activeAtFirst === 'lb1' ? 'lb2' : 'lb1';

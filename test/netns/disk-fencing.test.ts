@@ -7,10 +7,10 @@ import { Sectors } from '../../packages/daemon/src/host/disk/sectors.ts';
 import { run, tryRun } from '../lab/command.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { diskFolder, newDiskFile } from '../support/disk-folder.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
-const missing = ['/usr/bin/bindfs', '/dev/fuse'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is missing`);
+const reason = notHere ?? needs('/usr/bin/bindfs', '/dev/fuse').unmet;
 
 const nodes = ['n1', 'n2', 'n3'];
 const times = { watchdogS: 3, allocateS: 1, loopS: 1, msgwaitS: 6 };
@@ -41,7 +41,7 @@ function storage() {
   };
 }
 
-describe.skipIf(reason !== undefined)('a cluster that fences through a shared disk', () => {
+describe('a cluster that fences through a shared disk', skipIf(reason), () => {
   test('starts a service elsewhere only after disk fencing has confirmed that its node is dead', async () => {
     await using san = storage();
     await expect.poll(san.isThere).toBe(true);

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,19 +6,21 @@ import { Lab } from '../lab/cluster.ts';
 import { run, until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { KernelMachine } from '../lab/kernel-machine.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
-const missing = [
-  '/usr/bin/linux.uml',
-  '/usr/bin/socat',
-  '/usr/sbin/drbdadm',
-  '/usr/lib/ocf/resource.d/linbit/drbd',
-  '/usr/lib/ocf/resource.d/heartbeat/Filesystem',
-].find((path) => !existsSync(path));
-/** This test replicates a disk between two guest kernels. It is run manually; see CONTRIBUTING.md. */
-const byHand = process.env['LAB_STORAGE'] === undefined ? 'it takes minutes: LAB_STORAGE=1 runs it' : undefined;
-const reason = notHere ?? (missing === undefined ? byHand : `${missing} is not installed`);
+const reason =
+  tooSlow ??
+  notHere ??
+  needs(
+    '/usr/bin/linux.uml',
+    '/usr/bin/socat',
+    '/usr/sbin/drbdadm',
+    '/usr/lib/ocf/resource.d/linbit/drbd',
+    '/usr/lib/ocf/resource.d/heartbeat/Filesystem',
+  ).unmet;
 
 const users = ['n1', 'n2'];
 const minutes = 60_000;
@@ -36,9 +37,9 @@ const resource = `resource db {
 }
 `;
 
-test.skipIf(reason !== undefined)(
+test(
   'a replicated device keeps all writes when its machine is lost, as in examples/drbd',
-  { timeout: 10 * minutes },
+  { ...skipIf(reason), timeout: 10 * minutes },
   async () => {
     const disks = await mkdtemp(join(tmpdir(), 'systole-disks-'));
     for (const node of users) await run(['truncate', '-s', '48M', join(disks, node)]);

@@ -15,15 +15,17 @@ import { type KernelOptions, labPackages, openInstalledKernelMachines } from '..
 import { type InstalledMachines, type InstallOptions, openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { perform, sectionOf, stepsOf } from './manual-steps.ts';
 
 /** Declares tests that follow examples. The timeout includes the first download of their packages. */
-export function describeExamples(tests: () => void): void {
-  describe.skipIf(notHere !== undefined || process.env['LAB_EXAMPLES'] !== '1')(
+export function describeExamples(tests: () => void, { runsInCi = false } = {}): void {
+  describe(
     'the example',
-    { timeout: 1_800_000 },
+    { ...skipIf(runsInCi ? undefined : tooSlow, notHere, needs('debootstrap').unmet), timeout: 1_800_000 },
     tests,
   );
 }

@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
 import { longestOutage } from '../lab/outage.ts';
+import { skipIf } from '../support/needs.ts';
 import { address, notHere, openCluster, web } from './cluster.ts';
 
 const others = (node: string): readonly string[] => ['n1', 'n2', 'n3'].filter((name) => name !== node);
 
-describe.skipIf(notHere !== undefined)('a service on three machines', () => {
+describe('a service on three machines', skipIf(notHere), () => {
   test('survives the loss of its machine: the node is fenced, the address moves, and the client follows', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');

@@ -1,6 +1,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -8,7 +9,7 @@ const agents = [join(root, 'test', 'netns', 'agents')];
 const fencing = 'primitive power stonith:fence_netns params socket=POWER\nproperty fencing-enabled=true\n';
 const fussy = 'primitive db ocf:trial:fussy params broken=FOLDER/broken op monitor interval=10s\n';
 
-describe.skipIf(notHere !== undefined)('a configuration error', () => {
+describe('a configuration error', skipIf(notHere), () => {
   test('fences one node, then blocks the resource, also under a new DC and after that node has returned', async () => {
     await using cluster = await openCluster(fencing, { agents });
     const { lab } = cluster;

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { address, notHere, openCluster, type TestCluster } from './cluster.ts';
 
@@ -30,7 +31,7 @@ async function behave({ lab }: TestCluster, power1: Conduct, power2: Conduct = '
 const switched = ({ lab }: TestCluster, since: number): readonly string[] =>
   lab.power.log.filter(({ at }) => at >= since).map(({ command, node }) => `${command} ${node}`);
 
-describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be trusted', () => {
+describe('a cluster whose fence devices cannot be trusted', skipIf(notHere), () => {
   test('trusts none that lies, hangs or crashes, uses the next one, and reports that', async () => {
     await using cluster = await open();
     const { lab } = cluster;
@@ -105,7 +106,7 @@ describe.skipIf(notHere !== undefined)('a cluster whose fence devices cannot be 
   });
 });
 
-describe.skipIf(notHere !== undefined)('a cluster that relies on watchdogs which its nodes lack', () => {
+describe('a cluster that relies on watchdogs which its nodes lack', skipIf(notHere), () => {
   test("does not assume that a killed daemon's node has reset, and does not recover its services", async () => {
     await using cluster = await openCluster(
       `primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=5s timeout=10s

@@ -1,12 +1,13 @@
 /** A pair without a fence device: while one node is healthy it has the address, and nobody has to clean up. */
 import { describe, expect, test } from 'vitest';
 import { Network } from '../lab/network.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const nodes = ['n1', 'n2'];
 const addresses = ['10.8.0.100', '10.8.0.101', 'fd08::100'];
 
-describe.skipIf(notHere !== undefined)('a floating address that allows duplicates', () => {
+describe('a floating address that allows duplicates', skipIf(notHere), () => {
   test('follows the link, survives a split brain, and starts on a node that boots alone', async () => {
     let service: Network | undefined;
     await using cluster = await openCluster(

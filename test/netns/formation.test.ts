@@ -1,6 +1,7 @@
 /** When a cluster does not form, the status and the log name the cause. */
 import { describe, expect, test } from 'vitest';
 import { Lab, type LabOptions } from '../lab/cluster.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2'];
@@ -34,7 +35,7 @@ async function stop(lab: Lab, node: string): Promise<void> {
   await lab.daemon(node).ended;
 }
 
-describe.skipIf(notHere !== undefined)('a cluster that does not form', () => {
+describe('a cluster that does not form', skipIf(notHere), () => {
   test('names a blocked port on both sides, and its daemons can be stopped', () =>
     withLab({}, async (lab) => {
       await drop(lab, 'n2', 'input', 'udp dport 5405');

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { parentOf, processesOfMachine, sendSignal } from '../lab/processes.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -42,7 +43,7 @@ function pause(lab: Lab, node: string): () => void {
 const secondsLeft = async (lab: Lab, ask: string): Promise<number> =>
   Number(/fencing grace: (\d+)s left/.exec(await lab.systole(ask, 'status'))?.[1] ?? Number.NaN);
 
-describe.skipIf(notHere !== undefined)('a cluster with a fencing grace period', () => {
+describe('a cluster with a fencing grace period', skipIf(notHere), () => {
   test('restarts nothing when a node or the DC pauses, and does not wait for one that is off', async () => {
     await using cluster = await openCluster(configuration, { settings: { initial_fencing_grace: '600s' } });
     const { lab } = cluster;

@@ -2,6 +2,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -19,7 +20,7 @@ location count-in-g1 count 100: g1
 property fencing-enabled=true systole-guest-nodes=true
 `;
 
-describe.skipIf(notHere !== undefined)('a guest node', () => {
+describe('a guest node', skipIf(notHere), () => {
   test('keeps its services while daemons are restarted, and is recovered with its host', async () => {
     await using cluster = await openCluster('', { agents: [agents] });
     const { lab } = cluster;

@@ -2,7 +2,6 @@
  * Routine administration on two machines with systemd and the Debian package. No well-behaved node is fenced, and the
  * service responds as long as a machine can run it.
  */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
@@ -10,11 +9,11 @@ import { until } from '../lab/command.ts';
 import type { Answer } from '../lab/probe.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { address, notHere } from './cluster.ts';
 
-const missing = ['/lib/systemd/systemd', '/usr/bin/dpkg'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/lib/systemd/systemd', '/usr/bin/dpkg').unmet;
 
 const nodes = ['n1', 'n2'] as const;
 
@@ -34,7 +33,7 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true
 `;
 
-describe.skipIf(reason !== undefined)('two machines with systemd and the Debian package', () => {
+describe('two machines with systemd and the Debian package', skipIf(reason), () => {
   let folder: Awaited<ReturnType<typeof machineFolder>>;
   let lab: Lab;
   let debianPackage = '';

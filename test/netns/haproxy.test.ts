@@ -1,15 +1,15 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { longestOutage } from '../lab/outage.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const missing = ['/usr/sbin/haproxy', '/etc/init.d/haproxy'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/sbin/haproxy', '/etc/init.d/haproxy').unmet;
 
 const proxy = `
 global
@@ -30,7 +30,7 @@ backend servers
   server app2 10.77.0.32:8080 check inter 500
 `;
 
-describe.skipIf(reason !== undefined)('HAProxy on every node and the address on one, as in examples/haproxy', () => {
+describe('HAProxy on every node and the address on one, as in examples/haproxy', skipIf(tooSlow, reason), () => {
   test('serves through another node after a proxy crash, a graceful shutdown or a power cut', async () => {
     const apps = [new Machine('app1'), new Machine('app2')];
     let configuration = '';

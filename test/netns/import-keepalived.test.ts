@@ -3,6 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Network } from '../lab/network.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const nodes = ['n1', 'n2'];
@@ -30,7 +31,7 @@ vrrp_instance VI_1 {
     notify "/bin/sh ${folder}/record \${_INSTANCE}"
 }`;
 
-describe.skipIf(notHere !== undefined)('systole import keepalived', () => {
+describe('systole import keepalived', skipIf(notHere), () => {
   test('the address follows weights, faults and links, and the notify script follows the address', async () => {
     let service: Network | undefined;
     await using cluster = await openCluster('property fencing-enabled=false', {

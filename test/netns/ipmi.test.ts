@@ -1,13 +1,12 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildReleased, withoutRelease } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const needed = ['/usr/bin/ipmi_sim', '/usr/bin/ipmitool', '/usr/sbin/fence_ipmilan', '/usr/bin/nc'];
-const missing = needed.find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
-const isThorough = process.env['LAB_IPMI'] === '1';
+const reason = notHere ?? needs(...needed).unmet;
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 const service = `
@@ -52,7 +51,7 @@ const shows = ({ lab }: TestCluster, node: string, command: string, pattern: Reg
 const switched = ({ lab }: TestCluster): readonly string[] =>
   lab.power.log.filter(({ command }) => command !== 'status').map(({ command, node }) => `${command} ${node}`);
 
-describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
+describe('the unmodified fence_ipmilan', skipIf(reason), () => {
   test('recovers the address of a machine that never powers on, and proves the device when the machine returns', () =>
     withBoards(onePerNode('power_wait=0 pcmk_on_timeout=8s'), async (cluster, boards) => {
       const { lab } = cluster;
@@ -85,7 +84,7 @@ describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
       expect(await lab.systole('n2', 'status')).not.toContain('stays powered off');
     }));
 
-  test.skipIf(!isThorough)('is proven without an outage by the command that resilience shows', () =>
+  test('is proven without an outage by the command that resilience shows', skipIf(tooSlow), () =>
     withBoards(onePerNode(''), async (cluster) => {
       const { lab } = cluster;
       expect(await lab.systole('n1', '--force', 'stonith', 'prove', 'n3')).toContain('fencing of n3 is proven');
@@ -105,7 +104,7 @@ describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
     }),
   );
 
-  test.skipIf(!isThorough)('is completed by the last node if the node that was to power the machine on is lost', () =>
+  test('is completed by the last node if the node that was to power the machine on is lost', skipIf(tooSlow), () =>
     withBoards(onePerNode(''), async (cluster, boards) => {
       const { lab } = cluster;
       await boards.delayPowerOn('n3', Infinity);
@@ -119,7 +118,7 @@ describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
     }),
   );
 
-  test.skipIf(!isThorough)("leaves a machine off if an operator's power-off overtakes a slow power-on", () =>
+  test("leaves a machine off if an operator's power-off overtakes a slow power-on", skipIf(tooSlow), () =>
     withBoards(onePerNode(''), async (cluster, boards) => {
       const { lab } = cluster;
       await boards.delayPowerOn('n3', 12);
@@ -129,32 +128,31 @@ describe.skipIf(reason !== undefined)('the unmodified fence_ipmilan', () => {
     }),
   );
 
-  test.skipIf(!isThorough)(
-    'is distrusted if it controls another machine, and the node is fenced by the next level',
-    () =>
-      withBoards(
-        (boards) => [
-          boards.device('n3').replace(boards.address('n3'), boards.spareAddress),
-          'primitive pdu stonith:fence_netns params socket=POWER op monitor interval=60s',
-          'fencing_topology n3: power-n3 pdu',
-        ],
-        async (cluster) => {
-          const { lab } = cluster;
-          await lab.signalDaemon('n3', 'STOP');
-          await cluster.runsOn('address', 'n1', 'n3');
-          expect(switched(cluster)).toEqual([]);
-          await lab.signalDaemon('n3', 'CONT');
-          await shows(cluster, 'n1', 'status', /power-n3 reported that it had fenced n3, but n3 kept running/);
-          await shows(cluster, 'n1', 'resilience', /n3 +proven on \S+ +by pdu/);
-          expect(switched(cluster)).toEqual(['off n3', 'on n3']);
-          await lab.systole('n1', 'stonith', 'trust', 'power-n3', 'n3');
-          expect(await lab.systole('n1', 'status')).not.toContain('kept running');
-        },
-      ),
+  test('is distrusted if it controls another machine, and the node is fenced by the next level', skipIf(tooSlow), () =>
+    withBoards(
+      (boards) => [
+        boards.device('n3').replace(boards.address('n3'), boards.spareAddress),
+        'primitive pdu stonith:fence_netns params socket=POWER op monitor interval=60s',
+        'fencing_topology n3: power-n3 pdu',
+      ],
+      async (cluster) => {
+        const { lab } = cluster;
+        await lab.signalDaemon('n3', 'STOP');
+        await cluster.runsOn('address', 'n1', 'n3');
+        expect(switched(cluster)).toEqual([]);
+        await lab.signalDaemon('n3', 'CONT');
+        await shows(cluster, 'n1', 'status', /power-n3 reported that it had fenced n3, but n3 kept running/);
+        await shows(cluster, 'n1', 'resilience', /n3 +proven on \S+ +by pdu/);
+        expect(switched(cluster)).toEqual(['off n3', 'on n3']);
+        await lab.systole('n1', 'stonith', 'trust', 'power-n3', 'n3');
+        expect(await lab.systole('n1', 'status')).not.toContain('kept running');
+      },
+    ),
   );
 
-  test.skipIf(!isThorough)('reboots in one step while a member runs 0.3.0, and in two afterwards', async ({ skip }) => {
-    skip((await withoutRelease()) !== undefined);
+  test('reboots in one step while a member runs 0.3.0, and in two afterwards', skipIf(tooSlow), async ({ skip }) => {
+    const noRelease = await withoutRelease();
+    skip(noRelease !== undefined, noRelease);
     const { programs } = await buildReleased('fc944fb6');
     await withBoards(onePerNode('power_wait=0'), async ({ lab }) => {
       const events = (): readonly unknown[] => lab.log.map(({ event }) => event);

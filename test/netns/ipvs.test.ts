@@ -1,13 +1,11 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { startGuest } from '../lab/guest/guest.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { hostile, rulesets } from './guest/rulesets-list.ts';
 
-const missing = ['/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/bin/arping', '/usr/bin/curl'].find(
-  (path) => !existsSync(path),
-);
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/bin/arping', '/usr/bin/curl').unmet;
 
 /** Runs a test program in a guest kernel, and returns its results. */
 async function inGuest(program: string): Promise<ReadonlyMap<string, unknown>> {
@@ -19,7 +17,7 @@ async function inGuest(program: string): Promise<ReadonlyMap<string, unknown>> {
 
 const minutes = 60_000;
 
-describe.skipIf(reason !== undefined)('an IPVS director and its real servers, on a kernel with IPVS', () => {
+describe('an IPVS director and its real servers, on a kernel with IPVS', skipIf(tooSlow, reason), () => {
   test(
     'balance real packets with every forwarding method, follow server health, and survive the loss of the director',
     async () => {

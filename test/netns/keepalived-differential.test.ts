@@ -1,8 +1,8 @@
 /**
  * The import must do what the running keepalived does. Generated configurations are given to both, and the kernel's
- * state and keepalived's own dump must agree with the import. `DIFFERENTIAL_SEED` selects other configurations.
+ * state and keepalived's own dump must agree with the import. `TEST_SEED` selects other configurations.
  */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { allPrimitives } from '@systole/cib';
@@ -12,14 +12,15 @@ import { configured } from '../../packages/cli/test/support.ts';
 import { targetOf } from '../../packages/ra/agents/ipvs/checker/checks.ts';
 import { checksOf, parseRules } from '../../packages/ra/agents/ipvs/checker/rules.ts';
 import { startGuest } from '../lab/guest/guest.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { seedOr, tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { Chooser, instances, virtualServers } from './keepalived-differential/generate.ts';
 import { configuration as verdicts } from './keepalived-differential/servers.ts';
 
-const missing = ['/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/sbin/keepalived'].find((path) => !existsSync(path));
-const optIn = process.env['LAB_KEEPALIVED'] === undefined ? 'it takes minutes: LAB_KEEPALIVED=1 runs it' : undefined;
+const missing = needs('/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/sbin/keepalived').unmet;
 
-const pick = new Chooser(Number(process.env['DIFFERENTIAL_SEED'] ?? 1));
+const pick = new Chooser(seedOr(1));
 const files = {
   table: virtualServers(pick, 120, false),
   checks: virtualServers(pick, 60, true),
@@ -54,7 +55,7 @@ const routingOf = (what: string): readonly string[] =>
     )
     .toSorted();
 
-describe.skipIf((notHere ?? missing ?? optIn) !== undefined)('keepalived and its import', () => {
+describe('keepalived and its import', skipIf(tooSlow, notHere, missing), () => {
   beforeAll(async () => {
     const directory = mkdtempSync(join(tmpdir(), 'systole-differential-'));
     using cleanup = new DisposableStack();

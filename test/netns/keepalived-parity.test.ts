@@ -2,10 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { DatagramProbe } from '../lab/datagram-probe.ts';
 import { type InstanceOptions, KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const address = '10.8.0.100';
-const optIn = process.env['LAB_KEEPALIVED'] === undefined ? 'it takes minutes: LAB_KEEPALIVED=1 runs it' : undefined;
 
 type Start = (node: string) => Promise<void>;
 
@@ -96,7 +97,7 @@ async function runSteps({ options, holders }: Case, manager: 'keepalived' | 'Sys
   }
 }
 
-describe.skipIf((notHere ?? missingKeepalived ?? optIn) !== undefined)('keepalived and its import', () => {
+describe('keepalived and its import', skipIf(tooSlow, notHere, missingKeepalived), () => {
   test.for(cases)('choose the same machine: $name', { timeout: 300_000 }, async (one) => {
     const results = await Promise.allSettled([runSteps(one, 'keepalived'), runSteps(one, 'Systole')]);
     expect(results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))).toEqual([]);

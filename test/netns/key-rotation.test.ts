@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -29,7 +30,7 @@ async function open(): Promise<Lab> {
 
 const keyFile = (lab: Lab, node: string): Promise<string> => readFile(join(lab.folder, node, 'key'), 'utf8');
 
-describe.skipIf(notHere !== undefined)('the key of a running cluster', () => {
+describe('the key of a running cluster', skipIf(notHere), () => {
   test('rotates under traffic without a membership change; each file has only the new key, and no log contains a key', async () => {
     const lab = await open();
     try {

@@ -1,10 +1,11 @@
 /** Checks that NOTICE and the third-party license notices ship in every archive. */
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { buildDebianPackage, buildRpm } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
@@ -12,7 +13,7 @@ const bundled = ['systole', 'pino', 'string-width', 'preact', '@dagrejs/graphlib
 const native = ['Node.js', 'koffi', 'node-addon-api'];
 const slow = { timeoutMs: 120_000 };
 
-describe.skipIf(notHere !== undefined)('the license notices', () => {
+describe('the license notices', skipIf(notHere), () => {
   let work = '';
   beforeEach(() => {
     work = mkdtempSync(join(tmpdir(), 'systole-licenses-'));
@@ -32,7 +33,7 @@ describe.skipIf(notHere !== undefined)('the license notices', () => {
     expect(noticesIn('usr/share/doc/systole')).toEqual(expect.arrayContaining([...bundled, ...native]));
   });
 
-  test.skipIf(!existsSync('/usr/bin/rpmbuild'))('are installed from the RPM even without documentation', async () => {
+  test('are installed from the RPM even without documentation', skipIf(needs('/usr/bin/rpmbuild').unmet), async () => {
     const file = await buildRpm();
     const rpm = (...words: readonly string[]): Promise<string> => run(['rpm', '--root', work, ...words, file], slow);
     await rpm('--install', '--nodeps', '--noscripts', '--excludedocs');

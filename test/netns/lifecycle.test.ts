@@ -1,11 +1,12 @@
 /**
  * The README's cluster grows, has nodes replaced, changes an address, shrinks, and is restored on fresh machines, with the
- * commands of the manual. Prints the longest outage of each step. Set `LAB_LIFECYCLE=1` to run it.
+ * commands of the manual. Prints the longest outage of each step.
  */
-import { existsSync } from 'node:fs';
 import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { Administrator } from './administrator.ts';
 import { notHere } from './cluster.ts';
 import { blocksIn, eventually, withLabAddresses } from './manual-steps.ts';
@@ -16,7 +17,6 @@ const required = [
   '/usr/bin/ipmi_sim',
   '/usr/sbin/fence_ipmilan',
 ];
-const isSkipped = process.env['LAB_LIFECYCLE'] !== '1' || notHere !== undefined || !required.every(existsSync);
 const timeout = 900_000;
 
 /** The shell blocks of a section, with the reader's own names and addresses. */
@@ -164,7 +164,7 @@ async function cutPower(administrator: Administrator): Promise<void> {
   });
 }
 
-describe.skipIf(isSkipped)("the README's cluster", () => {
+describe("the README's cluster", skipIf(tooSlow, notHere, needs(...required).unmet), () => {
   let debianPackage: string;
   beforeAll(async () => {
     debianPackage = await buildDebianPackage();

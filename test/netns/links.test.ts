@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -12,7 +13,7 @@ interface Messaging {
 const viewOf = async (lab: Lab, node: string): Promise<Messaging['view']> =>
   (await lab.ask<Messaging>(node, 'GET', '/v1/messaging')).view;
 
-describe.skipIf(notHere !== undefined)('the link of a node', () => {
+describe('the link of a node', skipIf(notHere), () => {
   test('may be missing when the daemon starts, and may go down and come back', async () => {
     const lab = await Lab.open({ nodes });
     try {

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const agents = [join(import.meta.dirname, 'agents')];
@@ -23,7 +24,7 @@ rsc_defaults resource-stickiness=1
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('operations that take very long', () => {
+describe('operations that take very long', skipIf(notHere), () => {
   test('delay neither fencing nor an independent failover when the DC dies, and hold back only their dependents', async () => {
     await using cluster = await openCluster(configuration, { agents });
     const { lab } = cluster;
@@ -71,7 +72,7 @@ describe.skipIf(notHere !== undefined)('operations that take very long', () => {
   });
 });
 
-describe.skipIf(notHere !== undefined)('transition-delay', () => {
+describe('transition-delay', skipIf(notHere), () => {
   test('postpones the reaction to a change, but not fencing', async () => {
     const [, power] = configuration.split('\n');
     await using cluster = await openCluster(`${power}\n${gated('web')}\nlocation l web 100: n3\n`, { agents });

@@ -1,60 +1,60 @@
 /** Runs the README and the tutorial as a reader would, on machines with systemd and the Debian package. */
-import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 import { eventually, follow } from './manual-steps.ts';
 
-const missing = (...paths: readonly string[]): boolean => paths.some((path) => !existsSync(path));
+describe(
+  'the manual',
+  skipIf(notHere, needs('/lib/systemd/systemd', '/lib/systemd/system/nginx.service', '/usr/bin/curl').unmet),
+  () => {
+    let debianPackage: string;
+    beforeAll(async () => {
+      debianPackage = await buildDebianPackage();
+    });
 
-describe.skipIf(
-  notHere !== undefined || missing('/lib/systemd/systemd', '/lib/systemd/system/nginx.service', '/usr/bin/curl'),
-)('the manual', () => {
-  let debianPackage: string;
-  beforeAll(async () => {
-    debianPackage = await buildDebianPackage();
-  });
+    test('the tutorial produces the output that it shows', { timeout: 240_000 }, async () => {
+      await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
+      await follow('docs/getting-started/tutorial.md', machines);
+    });
 
-  test('the tutorial produces the output that it shows', { timeout: 240_000 }, async () => {
-    await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
-    await follow('docs/getting-started/tutorial.md', machines);
-  });
+    test(
+      "the README's cluster fails over, and does not fail back when the node has rebooted",
+      { ...skipIf(needs('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan').unmet), timeout: 240_000 },
+      async () => {
+        await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2']);
+        const { lab } = machines;
+        const boards = new ManagementBoards(lab);
+        await boards.open();
+        try {
+          await follow('README.md', machines);
+          const outputOf = async (node: string, script: string): Promise<string> =>
+            (await machines.sh(node, script)).stdout;
+          expect((await machines.sh('n1', 'systole stonith verify')).code).toBe(0);
+          expect(await outputOf('n1', 'systole --json verify')).not.toMatch(/"(?:warning|error)"/u);
 
-  test.skipIf(missing('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan'))(
-    "the README's cluster fails over, and does not fail back when the node has rebooted",
-    { timeout: 240_000 },
-    async () => {
-      await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2']);
-      const { lab } = machines;
-      const boards = new ManagementBoards(lab);
-      await boards.open();
-      try {
-        await follow('README.md', machines);
-        const outputOf = async (node: string, script: string): Promise<string> =>
-          (await machines.sh(node, script)).stdout;
-        expect((await machines.sh('n1', 'systole stonith verify')).code).toBe(0);
-        expect(await outputOf('n1', 'systole --json verify')).not.toMatch(/"(?:warning|error)"/u);
-
-        await machines.sh('n1', 'systole resource move web n2');
-        await lab.powerOff('n2');
-        // Fencing reboots n2, whose daemon starts at boot. Unlike a real machine, it could be back before the fence agent
-        // has exited, which would cancel the failover.
-        await lab.network.block('n2', 'n1');
-        await lab.network.block('n1', 'n2');
-        await eventually(async () => {
+          await machines.sh('n1', 'systole resource move web n2');
+          await lab.powerOff('n2');
+          // Fencing reboots n2, whose daemon starts at boot. Unlike a real machine, it could be back before the fence agent
+          // has exited, which would cancel the failover.
+          await lab.network.block('n2', 'n1');
+          await lab.network.block('n1', 'n2');
+          await eventually(async () => {
+            expect(await outputOf('n1', 'systemctl is-active nginx')).toBe('active\n');
+            expect(lab.machine('n2').isOn).toBe(true);
+          });
+          await lab.network.unblock();
+          await lab.settled(['n1', 'n2']);
+          expect(await outputOf('client', 'curl -so /dev/null -w %{http_code} http://10.77.0.100/')).toBe('200');
           expect(await outputOf('n1', 'systemctl is-active nginx')).toBe('active\n');
-          expect(lab.machine('n2').isOn).toBe(true);
-        });
-        await lab.network.unblock();
-        await lab.settled(['n1', 'n2']);
-        expect(await outputOf('client', 'curl -so /dev/null -w %{http_code} http://10.77.0.100/')).toBe('200');
-        expect(await outputOf('n1', 'systemctl is-active nginx')).toBe('active\n');
-        expect(await outputOf('n2', 'systemctl is-active nginx')).toBe('inactive\n');
-      } finally {
-        await boards.close();
-      }
-    },
-  );
-});
+          expect(await outputOf('n2', 'systemctl is-active nginx')).toBe('inactive\n');
+        } finally {
+          await boards.close();
+        }
+      },
+    );
+  },
+);

@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 import { makeDisk, mariadb, prepareMariadb, setUp } from './mariadb.ts';
 
@@ -13,12 +13,11 @@ const needed = [
   '/usr/lib/ocf/resource.d/heartbeat/mysql',
   '/sbin/mkfs.ext4',
 ];
-const missing = needed.find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs(...needed).unmet;
 
 const minutes = 60_000;
 
-describe.skipIf(reason !== undefined)('MariaDB on a shared disk', () => {
+describe('MariaDB on a shared disk', skipIf(reason), () => {
   test(
     'keeps every acknowledged row when the power is cut during writes',
     async () => {

@@ -5,7 +5,9 @@ import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { childrenOf, sendSignal } from '../lab/processes.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { isFullRun } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const service = `
@@ -22,7 +24,7 @@ const untilQuorum = (lab: Lab, reason: string): Promise<boolean> =>
     20_000,
   );
 
-describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
+describe('a two-node cluster', skipIf(notHere), () => {
   test('grows to three, changes an address and shrinks to one, without interrupting its service', async () => {
     await using cluster = await openCluster(service, { nodes: ['n1', 'n2'], quorum: { two_node: true } });
     const { lab } = cluster;
@@ -51,7 +53,7 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
     const nft = (command: string): Promise<string> => lab.machine('n2').run('nft', command);
     await nft('add table ip test; add chain ip test in { type filter hook input priority 0; }');
     const change = ['cluster', 'address', 'n2', '10.77.0.12'];
-    if (process.env['LAB_MEMBERS'] === '1') {
+    if (isFullRun) {
       await nft('add chain ip test out { type filter hook output priority 0; }');
       await nft('add rule ip test out ip saddr 10.77.0.12 udp dport 5405 drop');
       expect((await lab.trySystole('n3', change)).stderr).toContain('n2 keeps its old address');
@@ -82,7 +84,7 @@ describe.skipIf(notHere !== undefined)('a two-node cluster', () => {
   });
 });
 
-describe.skipIf(notHere !== undefined)('a three-node cluster', () => {
+describe('a three-node cluster', skipIf(notHere), () => {
   test('runs one procedure at a time, and refuses to forget a node that left a service running', async () => {
     await using cluster = await openCluster(service.replace('100: n1', '100: n3'));
     const { lab } = cluster;

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const clients = 16;
 const rounds = 3;
 
-describe.skipIf(notHere !== undefined)('a request during a membership change', () => {
+describe('a request during a membership change', skipIf(notHere), () => {
   test('is answered without waiting for the next one', async () => {
     await using cluster = await openCluster('property fencing-enabled=false');
     const { lab } = cluster;

@@ -10,6 +10,7 @@ import type { ConsoleLink, MetricsAccess } from '@systole/api';
 import { expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { withConsoleUser } from '../lab/console-user.ts';
+import { skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
@@ -69,8 +70,9 @@ async function startPrometheus({ lab }: TestCluster): Promise<Monitoring> {
   };
 }
 
-test.skipIf(reason !== undefined)(
-  `Prometheus scrapes all nodes, and its rules detect a service that is down${reason === undefined ? '' : ` (${reason})`}`,
+test(
+  'Prometheus scrapes all nodes, and its rules detect a service that is down',
+  { ...skipIf(reason), timeout: 300_000 },
   async () => {
     await using cluster = await openCluster(configuration, { prepare: withConsoleUser });
     const { lab } = cluster;
@@ -120,5 +122,4 @@ test.skipIf(reason !== undefined)(
     await lab.systole('n1', 'metrics', 'disable');
     await until('nothing listens any more', async () => (await listening()) === '');
   },
-  300_000,
 );

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { expect, test } from 'vitest';
 import { type Finished, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -25,8 +26,9 @@ location not-here dummy -inf: n3
 property stonith-enabled=false
 `;
 
-test.skipIf(reason !== undefined)(
-  `ha_cluster_exporter finds nodes, resources, votes and links${reason === undefined ? '' : ` (${reason})`}`,
+test(
+  'ha_cluster_exporter finds nodes, resources, votes and links',
+  { ...skipIf(reason), timeout: 300_000 },
   async () => {
     await using cluster = await openCluster(configuration);
     const machine = cluster.lab.machine('n1');
@@ -69,37 +71,32 @@ test.skipIf(reason !== undefined)(
     expect(metrics).toContain('ha_cluster_corosync_quorum_votes{type="quorum"} 2');
     expect(metrics).toMatch(/corosync_member_votes\{local="true",node="n1",node_id="\d+"\} 1/u);
   },
-  300_000,
 );
 
-test.skipIf(notHere !== undefined)(
-  `scripts restart resources, wait and check${notHere === undefined ? '' : ` (${notHere})`}`,
-  async () => {
-    await using cluster = await openCluster(configuration);
-    const { lab } = cluster;
-    await lab.settled(['n1', 'n2', 'n3']);
-    const path = `${helpers}:${join(root, 'node_modules', '.bin')}:${process.env['PATH'] ?? ''}`;
-    const call = (line: string): Promise<Finished> =>
-      lab.machine('n1').tryRun(line.split(' '), { environment: { ...process.env, PATH: path }, timeoutMs: 60_000 });
-    const operations = async (): Promise<string> =>
-      (await call('crm_resource -O -r dummy')).stdout.replaceAll(/^(?!.*dummy_start).*\n/gmu, '');
+test('scripts restart resources, wait and check', { ...skipIf(notHere), timeout: 300_000 }, async () => {
+  await using cluster = await openCluster(configuration);
+  const { lab } = cluster;
+  await lab.settled(['n1', 'n2', 'n3']);
+  const path = `${helpers}:${join(root, 'node_modules', '.bin')}:${process.env['PATH'] ?? ''}`;
+  const call = (line: string): Promise<Finished> =>
+    lab.machine('n1').tryRun(line.split(' '), { environment: { ...process.env, PATH: path }, timeoutMs: 60_000 });
+  const operations = async (): Promise<string> =>
+    (await call('crm_resource -O -r dummy')).stdout.replaceAll(/^(?!.*dummy_start).*\n/gmu, '');
 
-    const before = await operations();
-    expect(before).toContain('dummy_start_0');
-    expect(await call('crm_resource --restart -r pair -T 40')).toMatchObject({ code: 0, stderr: '' });
-    expect(await operations()).not.toBe(before);
-    expect((await lab.status('n1'))?.resources.find(({ rsc }) => rsc === 'dummy')?.role).toBe('Started');
-    expect(await call('crm_resource -m -g target-role -r pair')).toMatchObject({ code: 0, stdout: '' });
+  const before = await operations();
+  expect(before).toContain('dummy_start_0');
+  expect(await call('crm_resource --restart -r pair -T 40')).toMatchObject({ code: 0, stderr: '' });
+  expect(await operations()).not.toBe(before);
+  expect((await lab.status('n1'))?.resources.find(({ rsc }) => rsc === 'dummy')?.role).toBe('Started');
+  expect(await call('crm_resource -m -g target-role -r pair')).toMatchObject({ code: 0, stdout: '' });
 
-    expect(await call('crm_resource --wait')).toMatchObject({ code: 0 });
-    const { stdout: dc } = await call('crmadmin -qD');
-    expect((await call(`crmadmin -qS ${dc.trim()}`)).stdout).toBe('S_IDLE\n');
-    expect(await call('crm_verify -L')).toMatchObject({ code: 0, stdout: '', stderr: '' });
-    expect(await call('crm_verify -x /nowhere')).toMatchObject({ code: 1 });
-    expect((await call('corosync-cfgtool -s')).stdout).toMatch(/addr\t= 10\.77\.0\.1\n[^]*connected\n[^]*connected/u);
-  },
-  300_000,
-);
+  expect(await call('crm_resource --wait')).toMatchObject({ code: 0 });
+  const { stdout: dc } = await call('crmadmin -qD');
+  expect((await call(`crmadmin -qS ${dc.trim()}`)).stdout).toBe('S_IDLE\n');
+  expect(await call('crm_verify -L')).toMatchObject({ code: 0, stdout: '', stderr: '' });
+  expect(await call('crm_verify -x /nowhere')).toMatchObject({ code: 1 });
+  expect((await call('corosync-cfgtool -s')).stdout).toMatch(/addr\t= 10\.77\.0\.1\n[^]*connected\n[^]*connected/u);
+});
 
 const askForMetrics = `
   my $s = IO::Socket::INET->new("127.0.0.1:9664") or exit 1;

@@ -1,22 +1,20 @@
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { makeSharedDisk } from '../lab/shared-disk.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
-const missing = [
-  '/usr/bin/ganesha.nfsd',
-  '/usr/bin/nfs-cp',
-  '/usr/lib/ocf/resource.d/heartbeat/anything',
-  '/sbin/mkfs.ext4',
-].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason =
+  notHere ??
+  needs('/usr/bin/ganesha.nfsd', '/usr/bin/nfs-cp', '/usr/lib/ocf/resource.d/heartbeat/anything', '/sbin/mkfs.ext4')
+    .unmet;
 
-describe.skipIf(reason !== undefined)('an NFS server on a shared disk, as in examples/nfs', () => {
+describe('an NFS server on a shared disk, as in examples/nfs', skipIf(tooSlow, reason), () => {
   test('keeps all written files after a planned move and after a power cut', async () => {
     await using disk = await makeSharedDisk('mkdir data .ganesha && chmod 777 data');
     const configuration = await example('nfs/ganesha.crm', {

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const nginx = `
@@ -11,7 +12,7 @@ property fencing-enabled=false
 
 const reason = notHere ?? (existsSync('/etc/init.d/nginx') ? undefined : "Debian's nginx is not installed");
 
-describe.skipIf(reason !== undefined)("Debian's nginx, through its own init script", () => {
+describe("Debian's nginx, through its own init script", skipIf(reason), () => {
   test('is restarted in place after a crash, and moves when it reaches its migration threshold', async () => {
     await using cluster = await openCluster(nginx);
     const first = await cluster.runsOn('www');

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 /** The monitor intervals are too long for this test, so any detection comes from kernel events. */
@@ -11,10 +11,9 @@ primitive disk ocf:heartbeat:Filesystem params device=/var/tmp directory=/run/di
 property fencing-enabled=false
 `;
 
-const missing = ['/etc/init.d/nginx', '/usr/lib/ocf/resource.d/heartbeat/IPaddr2'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/etc/init.d/nginx', '/usr/lib/ocf/resource.d/heartbeat/IPaddr2').unmet;
 
-describe.skipIf(reason !== undefined)("the loss of a resource's process or address", () => {
+describe("the loss of a resource's process or address", skipIf(reason), () => {
   test('is detected long before the next monitor, also by a daemon that adopted the resource', async () => {
     await using cluster = await openCluster(resources, { nodes: ['n1'], prepare: 'mkdir /run/disk &&' });
     const { lab } = cluster;

@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
-describe.skipIf(notHere !== undefined)('an operator', () => {
+describe('an operator', skipIf(notHere), () => {
   test('creates a two-node cluster with init and join', async () => {
     const lab = await Lab.open({ nodes: ['n1', 'n2'] });
     try {

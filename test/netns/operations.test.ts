@@ -6,6 +6,7 @@ import { type Cib, type Configuration, diff } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -17,7 +18,7 @@ ${names.map((name) => `primitive ${name} ocf:trial:gated params folder=FOLDER op
 rsc_defaults resource-stickiness=1000
 `;
 
-describe.skipIf(notHere !== undefined)('the cluster', () => {
+describe('the cluster', skipIf(notHere), () => {
   test('finishes a restart, a move and a relocation after their shells and the DC have died', async () => {
     await using cluster = await openCluster(configuration, { agents: [join(import.meta.dirname, 'agents')] });
     const { lab } = cluster;

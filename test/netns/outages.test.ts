@@ -1,6 +1,7 @@
 import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -11,7 +12,7 @@ primitive spare ocf:trial:writer meta target-role=Stopped
 property fencing-enabled=false
 `;
 
-describe.skipIf(notHere !== undefined)('a service that runs nowhere', () => {
+describe('a service that runs nowhere', skipIf(notHere), () => {
   test('is reported once, and again when it is back, also where on-fail=ignore hides it from the policy engine', async () => {
     const agents = [join(root, 'test', 'netns', 'agents')];
     await using cluster = await openCluster(configuration, { nodes: ['n1'], agents });

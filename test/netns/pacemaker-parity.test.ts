@@ -11,8 +11,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, test } from 'vitest';
 import { type Manager, pacemaker, systole } from '../lab/managers.ts';
 import { missingPacemaker, programs } from '../lab/pacemaker.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { isFullRun } from '../support/tier.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { alerts } from './pacemaker-parity/alerts.ts';
 import { attributes } from './pacemaker-parity/attributes.ts';
@@ -66,9 +67,7 @@ async function outcomeOf(manager: Manager, row: Row): Promise<Outcome> {
   return outcome;
 }
 
-const isSkipped = !isFullRun || notHere !== undefined || missingPacemaker !== undefined;
-
-describe.skipIf(isSkipped)('parity with Pacemaker (needs root, pacemaker and TEST_TIER=full)', () => {
+describe('parity with Pacemaker', skipIf(tooSlow, notHere, missingPacemaker), () => {
   test.concurrent.for(rows)('%s', { timeout: 300_000 }, async ([, row], { expect }) => {
     const runs = [outcomeOf(pacemaker, row), outcomeOf(systole, row)] as const;
     await Promise.allSettled(runs); // close both labs even if one run fails

@@ -1,10 +1,11 @@
-import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import {
   makeDisks,
@@ -17,12 +18,11 @@ import {
   startWriter,
 } from './postgresql.ts';
 
-const missing = [`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsqlms'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs(`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsqlms').unmet;
 
 const minutes = 60_000;
 
-describe.skipIf(reason !== undefined)('PostgreSQL under PAF, as in examples/postgresql', () => {
+describe('PostgreSQL under PAF, as in examples/postgresql', skipIf(tooSlow, reason), () => {
   test(
     'keeps every acknowledged row after a switchover and a power cut, and reintegrates the lost node',
     async () => {

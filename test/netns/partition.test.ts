@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 const withoutFencing = `
@@ -8,7 +9,7 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=false
 `;
 
-describe.skipIf(notHere !== undefined)('a cluster with a network partition', () => {
+describe('a cluster with a network partition', skipIf(notHere), () => {
   test('fences the isolated node before its services start elsewhere', async () => {
     await using cluster = await openCluster(web);
     const first = await cluster.runsOn('www');

@@ -1,12 +1,13 @@
 /**
  * Rolling reboots and automatic updates on machines with systemd. Each machine is a PID namespace, so `systemctl reboot` in it
- * ends only that namespace. Prints the longest interruptions beside those of a planned move. Set `LAB_PATCHING=1` to run it.
+ * ends only that namespace. Prints the longest interruptions beside those of a planned move.
  */
-import { existsSync } from 'node:fs';
 import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { eventually } from './manual-steps.ts';
 import { PatchedCluster } from './patched-cluster.ts';
@@ -17,7 +18,6 @@ const required = [
   '/usr/sbin/fence_ipmilan',
   '/usr/lib/ocf/resource.d/heartbeat/pgsqlms',
 ];
-const isSkipped = process.env['LAB_PATCHING'] !== '1' || notHere !== undefined || !required.every(existsSync);
 const timeout = 900_000;
 const three = ['n1', 'n2', 'n3'];
 const healthy = /Cluster is healthy.\nSurvives the loss of any one node\.\n(?![\s\S]*(?:in progress|standby))/;
@@ -42,7 +42,7 @@ const untilLogged = (cluster: PatchedCluster, pattern: RegExp, count: number): P
       throw new Error(`${await cluster.sharedFile('log')}${await cluster.untilStatus(/Nodes/)}`, { cause: error });
     });
 
-describe.skipIf(isSkipped)('patching', () => {
+describe('patching', skipIf(tooSlow, notHere, needs(...required).unmet), () => {
   let debianPackage: string;
   beforeAll(async () => {
     debianPackage = await buildDebianPackage();

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Finished } from '../lab/command.ts';
 import { pacemakerNames } from '../lab/pacemaker-names.ts';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const pcs = '/usr/sbin/pcs';
@@ -19,8 +21,9 @@ property stonith-enabled=false
 rsc_defaults resource-stickiness=10
 `;
 
-test.skipIf(reason !== undefined)(
-  `pcs creates, moves, changes and removes resources${reason === undefined ? '' : ` (${reason})`}`,
+test(
+  'pcs creates, moves, changes and removes resources',
+  { ...skipIf(tooSlow, reason), timeout: 600_000 },
   async () => {
     using names = pacemakerNames();
     await using cluster = await openCluster(configuration, { prepare: names.prepare, nodes: ['n1', 'n2'] });
@@ -100,5 +103,4 @@ test.skipIf(reason !== undefined)(
     expect(status).not.toMatch(/late\t/u);
     expect((await call('resource delete late')).code).toBe(1);
   },
-  600_000,
 );

@@ -1,20 +1,19 @@
-import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { run, until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 import { inDataDirectory, makeDisks, pgsqlDisks, prepare, programs, startWriter } from './postgresql.ts';
 
-const missing = [`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsql'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs(`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsql').unmet;
 const nodes = ['n1', 'n2'] as const;
 
 const minutes = 60_000;
 
-describe.skipIf(reason !== undefined)('PostgreSQL with synchronous replication, as in examples/postgresql', () => {
+describe('PostgreSQL with synchronous replication, as in examples/postgresql', skipIf(reason), () => {
   test(
     'has every acknowledged row on the promoted node, after a switchover and after a power cut',
     async () => {

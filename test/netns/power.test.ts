@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 
-describe.skipIf(notHere !== undefined)('a cluster', () => {
+describe('a cluster', skipIf(notHere), () => {
   test('keeps every acknowledged change when all nodes lose power', async () => {
     await using cluster = await openCluster(web);
     await cluster.runsOn('www');

@@ -1,16 +1,14 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import { prepareRedis } from './redis.ts';
 
-const missing = ['/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/lib/ocf/resource.d/heartbeat/redis'].find(
-  (path) => !existsSync(path),
-);
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason =
+  notHere ?? needs('/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/lib/ocf/resource.d/heartbeat/redis').unmet;
 
-describe.skipIf(reason !== undefined)('Redis with a primary and replicas, as in examples/redis', () => {
+describe('Redis with a primary and replicas, as in examples/redis', skipIf(reason), () => {
   test('keeps replicated data after a switchover and a power cut, and the old primary becomes a replica', async () => {
     await using cluster = await openCluster(await example('redis/redis.crm'), { prepare: prepareRedis });
     const { lab } = cluster;

@@ -2,6 +2,7 @@
 import type { Resilience, StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
+import { skipIf } from '../support/needs.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const configuration = `
@@ -43,7 +44,7 @@ const findings: readonly (readonly [readonly string[], string])[] = [
   [['resource ban web n3', 'resource ban web n2', 'resource ban web n1'], 'resource.nowhere'],
 ];
 
-describe.skipIf(notHere !== undefined)('the status', () => {
+describe('the status', skipIf(notHere), () => {
   test('prints remedies that work, and none that would cause a split brain', async () => {
     await using cluster = await openCluster(configuration);
     const { lab } = cluster;

@@ -2,7 +2,9 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { RemoteMachine } from '../lab/remote-machine.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const agents = join(root, 'test', 'netns', 'agents');
@@ -15,7 +17,7 @@ location power-anywhere power 0: n1
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('a remote node', () => {
+describe('a remote node', skipIf(notHere), () => {
   test('keeps its services when members, links and its executor fail, and is recovered when it dies', async () => {
     await using cluster = await openCluster('', { agents: [agents] });
     const { lab } = cluster;
@@ -93,9 +95,9 @@ describe.skipIf(notHere !== undefined)('a remote node', () => {
     }
   });
 
-  test.runIf(process.env['LAB_REMOTES'] === '1')(
+  test(
     'is one of 30 whose services keep running while each member dies in turn',
-    { timeout: 600_000 },
+    { ...skipIf(tooSlow), timeout: 600_000 },
     async () => {
       await using cluster = await openCluster('', { agents: [agents] });
       const { lab } = cluster;

@@ -3,6 +3,7 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -13,7 +14,7 @@ location prefer-n2 address 100: n2
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('the cluster settings', () => {
+describe('the cluster settings', skipIf(notHere), () => {
   test('reach a node that was offline, and one that joins with an old token', async () => {
     await using cluster = await openCluster(service, { nodes: ['n1', 'n2', 'n3', 'n4', 'n5'] });
     const { lab } = cluster;

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const configuration = `
@@ -8,7 +9,7 @@ location web-prefers-n1 web 50: n1
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('the resilience analysis', () => {
+describe('the resilience analysis', skipIf(notHere), () => {
   test('names each weak point, and warns before a command creates one', async () => {
     await using cluster = await openCluster(configuration);
     const { lab } = cluster;

@@ -3,8 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { isFullRun } from '../support/tier.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 type Lab = TestCluster['lab'];
@@ -64,7 +65,7 @@ async function startSpares(lab: Lab): Promise<void> {
   );
 }
 
-describe.skipIf(notHere !== undefined || !isFullRun)('a restore beside production', () => {
+describe('a restore beside production', skipIf(tooSlow, notHere), () => {
   test('has no effect on it with --test', async () => {
     await using cluster = await openProduction();
     const { lab } = cluster;

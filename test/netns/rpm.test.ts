@@ -14,10 +14,10 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { buildRpm } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
-const missing = ['/usr/bin/rpmbuild', '/bin/busybox'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/bin/rpmbuild', '/bin/busybox').unmet;
 
 let root = '';
 beforeEach(() => {
@@ -34,7 +34,7 @@ async function copyLibraries(program: string): Promise<void> {
   }
 }
 
-test.skipIf(reason !== undefined)('the RPM installs into an empty root, and its programs run there', async () => {
+test('the RPM installs into an empty root, and its programs run there', skipIf(reason), async () => {
   const rpm = await buildRpm();
   for (const folder of ['bin', 'tmp', 'dev', 'etc']) mkdirSync(join(root, folder), { recursive: true });
   copyFileSync('/bin/busybox', join(root, 'bin', 'busybox'));

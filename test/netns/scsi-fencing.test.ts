@@ -1,18 +1,15 @@
-import { existsSync } from 'node:fs';
 import { digestOfPairs, md5 } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { ScsiLab } from '../lab/scsi-lab.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
-const missing = [
-  '/usr/bin/linux.uml',
-  '/usr/bin/socat',
-  '/usr/sbin/iscsid',
-  '/usr/bin/sg_persist',
-  '/usr/sbin/fence_scsi',
-].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason =
+  notHere ??
+  needs('/usr/bin/linux.uml', '/usr/bin/socat', '/usr/sbin/iscsid', '/usr/bin/sg_persist', '/usr/sbin/fence_scsi')
+    .unmet;
 
 const configuration = `
 primitive disks stonith:fence_scsi params devices=/dev/sda pcmk_host_list="n1 n2" meta provides=unfencing op monitor interval=60s timeout=60s
@@ -78,7 +75,7 @@ const pacemakerCib = `<cib admin_epoch="0" epoch="1" num_updates="0" validate-wi
 
 const timeout = 8 * 60_000;
 
-describe.skipIf(reason !== undefined)('fence_scsi', () => {
+describe('fence_scsi', skipIf(tooSlow, reason), () => {
   test('revokes the key of a hung node, and registers it again after the node has rebooted', { timeout }, async () => {
     await using scsi = await ScsiLab.open();
     const { lab } = scsi;
@@ -100,36 +97,31 @@ describe.skipIf(reason !== undefined)('fence_scsi', () => {
     await scsi.runsOn('data', 'n1');
   });
 
-  // Takes about a minute, so it runs only with LAB_STORAGE=1.
-  test.skipIf(process.env['LAB_STORAGE'] === undefined)(
-    'revokes the key that Pacemaker registered, after a takeover',
-    { timeout },
-    async () => {
-      await using scsi = await ScsiLab.open();
-      const { lab } = scsi;
-      await lab.machine('n2').run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(0)}`);
-      const n1 = lab.machine('n1');
-      await n1.run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(1)}`);
-      await n1.tryRun(['sh', '-c', 'mkdir -p /etc/corosync && cat >/etc/corosync/corosync.conf'], {
-        input: corosyncConf,
-      });
-      await n1.tryRun(['sh', '-c', 'cat >/run/cib.xml'], { input: pacemakerCib });
-      await lab.systole('n1', '--force', 'cib', 'import', '--adopt', '/run/cib.xml');
-      await lab.systole('vote', '--force', 'maintenance', 'off');
-      await scsi.runsOn('disks', 'n1');
-      expect(await scsi.keys('n2')).toEqual([keyOf(0), keyOf(1)]);
-      expect(await lab.systole('vote', 'stonith', 'history')).not.toContain('n1');
+  test('revokes the key that Pacemaker registered, after a takeover', { timeout }, async () => {
+    await using scsi = await ScsiLab.open();
+    const { lab } = scsi;
+    await lab.machine('n2').run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(0)}`);
+    const n1 = lab.machine('n1');
+    await n1.run('fence_scsi', '--action=on', '--devices=/dev/sda', `--key=${keyOf(1)}`);
+    await n1.tryRun(['sh', '-c', 'mkdir -p /etc/corosync && cat >/etc/corosync/corosync.conf'], {
+      input: corosyncConf,
+    });
+    await n1.tryRun(['sh', '-c', 'cat >/run/cib.xml'], { input: pacemakerCib });
+    await lab.systole('n1', '--force', 'cib', 'import', '--adopt', '/run/cib.xml');
+    await lab.systole('vote', '--force', 'maintenance', 'off');
+    await scsi.runsOn('disks', 'n1');
+    expect(await scsi.keys('n2')).toEqual([keyOf(0), keyOf(1)]);
+    expect(await lab.systole('vote', 'stonith', 'history')).not.toContain('n1');
 
-      await lab.signalDaemon('n1', 'STOP');
-      await scsi.runsOn('disks', 'n2');
-      expect(await scsi.keys('n2')).toEqual([keyOf(0)]);
-      expect([await scsi.canWrite('n1'), await scsi.canWrite('n2')]).toEqual([false, true]);
+    await lab.signalDaemon('n1', 'STOP');
+    await scsi.runsOn('disks', 'n2');
+    expect(await scsi.keys('n2')).toEqual([keyOf(0)]);
+    expect([await scsi.canWrite('n1'), await scsi.canWrite('n2')]).toEqual([false, true]);
 
-      await lab.powerOff('n1');
-      await lab.boot('n1');
-      await scsi.settled();
-      await until('n1 can write again', () => scsi.canWrite('n1'), 60_000, 1000);
-      expect(await scsi.keys('n2')).toEqual([keyOf(0), keyOf(1)]);
-    },
-  );
+    await lab.powerOff('n1');
+    await lab.boot('n1');
+    await scsi.settled();
+    await until('n1 can write again', () => scsi.canWrite('n1'), 60_000, 1000);
+    expect(await scsi.keys('n2')).toEqual([keyOf(0), keyOf(1)]);
+  });
 });

@@ -1,16 +1,16 @@
 import { spawnSync } from 'node:child_process';
-import { closeSync, existsSync, mkdtempSync, openSync, rmSync, truncateSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run, tryRun } from '../lab/command.ts';
 import { type Guest, startGuest } from '../lab/guest/guest.ts';
 import { programs } from '../lab/pacemaker.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
-const missing = ['/usr/bin/linux.uml', '/usr/sbin/sbd'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/sbd').unmet;
 
 const minutes = 60_000;
 /** The watchdog timeout that the guest sets. */
@@ -60,7 +60,7 @@ async function fenceDisk(action: string, watcher: 'known' | 'assumed' = 'known')
   return tryRun([join(root, 'packages', 'stonith', 'agents', 'fence_disk')], { input, environment });
 }
 
-describe.skipIf(reason !== undefined)('a machine with a real watchdog', () => {
+describe('a machine with a real watchdog', skipIf(reason), () => {
   test(
     'keeps running while its daemon does and after a graceful shutdown, and resets when the daemon freezes',
     async () => {

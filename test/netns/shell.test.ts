@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import type { Lab } from '../lab/cluster.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 import { commands, shellConfiguration } from './shell-commands.ts';
 
-test.skipIf(notHere !== undefined)(
+test(
   'every command works on a live cluster, with the documented exit status and output',
+  { ...skipIf(notHere), timeout: 900_000 },
   async () => {
     await using cluster = await openCluster(web + shellConfiguration);
     const { lab } = cluster;
@@ -30,7 +32,6 @@ test.skipIf(notHere !== undefined)(
     }
     expect(wrong).toEqual([]);
   },
-  900_000,
 );
 
 function isJson(text: string): boolean {
@@ -42,8 +43,9 @@ function isJson(text: string): boolean {
   }
 }
 
-test.skipIf(notHere !== undefined)(
+test(
   'a change is applied or reported as not applied, whichever node dies',
+  { ...skipIf(notHere), timeout: 200_000 },
   async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;
@@ -75,7 +77,6 @@ test.skipIf(notHere !== undefined)(
       );
     }
   },
-  200_000,
 );
 
 interface Told {
@@ -112,8 +113,9 @@ async function expectTruth(lab: Lab, ask: string, told: readonly Told[]): Promis
   }
 }
 
-test.skipIf(notHere !== undefined)(
+test(
   'the history is the same on all nodes, and survives their restarts',
+  { ...skipIf(notHere), timeout: 120_000 },
   async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;
@@ -140,5 +142,4 @@ test.skipIf(notHere !== undefined)(
     for (const node of ['n1', 'n2', 'n3']) expect(stdout).toContain(`/${node}/events.jsonl`);
     expect(stdout).toMatch(/\/n[23]\/policy-inputs\/transition-\d+-tr_/);
   },
-  120_000,
 );

@@ -8,6 +8,7 @@ import { expect, test } from 'vitest';
 import { run, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { Network } from '../lab/network.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
@@ -28,7 +29,7 @@ property fencing-enabled=true ticket-auto=T ticket-lease=10s ticket-acquire-afte
   return openCluster(text, { nodes: [name], settings: { site: { name, voters, key } } });
 }
 
-test.skipIf(notHere !== undefined)('sites lease a ticket, and the dependent service runs at only one', async () => {
+test('sites lease a ticket, and the dependent service runs at only one', skipIf(notHere), async () => {
   const arbiter = new Machine('arbiter');
   const key = join(await run(['mktemp', '-d']).then((folder) => folder.trim()), 'site-key');
   await run([join(binaries, 'systole'), 'site', 'key', key]);

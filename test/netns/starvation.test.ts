@@ -2,6 +2,7 @@ import os from 'node:os';
 import { describe, expect, test } from 'vitest';
 import { withBusyLoops } from '../lab/busy-loops.ts';
 import { sleep, until } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
 /** How long the host is kept busy. A false failure would occur within the first second. */
@@ -14,7 +15,7 @@ const viewsSince = ({ lab }: TestCluster, since: number): readonly string[] =>
 const fenced = ({ lab }: TestCluster): readonly string[] =>
   lab.power.log.filter(({ command }) => command !== 'status').map(({ node }) => node);
 
-describe.skipIf(notHere !== undefined)('a healthy cluster', () => {
+describe('a healthy cluster', skipIf(notHere), () => {
   test('evicts no node while every core runs two busy loops', async () => {
     await using cluster = await openCluster(web);
     const before = await cluster.runsOn('www');

@@ -2,6 +2,7 @@
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { sleep } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 /** Each machine keeps its state on an ext4 file system of its own. */
@@ -15,7 +16,7 @@ const prepare = [
 const turnReadOnly =
   'device=$(findmnt -no SOURCE /run/state) && echo test >/sys/fs/ext4/${device#/dev/}/trigger_fs_error';
 
-describe.skipIf(notHere !== undefined)('a bad state disk', () => {
+describe('a bad state disk', skipIf(notHere), () => {
   test('is reported, and costs neither quorum nor a service when another node stops or dies', async () => {
     await using cluster = await openCluster(web, { prepare, settings: { state: '/run/state/systole' } });
     const { lab } = cluster;

@@ -10,6 +10,7 @@ import { describeLocated } from '../../packages/ra/src/installed.ts';
 import { standardPlaces } from '../../packages/ra/src/places.ts';
 import { until } from '../lab/command.ts';
 import { makeHungStorage } from '../lab/hung-storage.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -28,7 +29,7 @@ function script(text: string): string {
   return path;
 }
 
-describe.skipIf(notHere !== undefined)('an agent in uninterruptible sleep', () => {
+describe('an agent in uninterruptible sleep', skipIf(notHere), () => {
   test('times out; the stop behind it fails, and the node is fenced before the service starts elsewhere', async () => {
     const fencing = 'primitive power stonith:fence_netns params socket=POWER\nproperty fencing-enabled=true\n';
     await using cluster = await openCluster(writer + fencing, { agents });

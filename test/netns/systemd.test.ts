@@ -2,17 +2,14 @@
  * Systemd units as resources, and the daemon under its own unit, with a real systemd as the init process of a sandbox.
  */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
-const missing = ['/lib/systemd/systemd', '/usr/lib/ocf/resource.d/heartbeat/anything'].find(
-  (path) => !existsSync(path),
-);
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/lib/systemd/systemd', '/usr/lib/ocf/resource.d/heartbeat/anything').unmet;
 
 /** The results of the unit cases, or of the package cases if a package is given. */
 function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string, unknown>> {
@@ -33,7 +30,7 @@ function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string,
   });
 }
 
-describe.skipIf(reason !== undefined)('with a real systemd', () => {
+describe('with a real systemd', skipIf(reason), () => {
   test('units are started, stopped and monitored as resources', { timeout: 120_000 }, async () => {
     const all = await found();
     expect(Object.fromEntries(all)).toEqual({

@@ -1,14 +1,14 @@
 /** Open IPVS connections survive a takeover from keepalived and the rollback. The director has its own kernel. */
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { Farm, Traffic, virtualAddress, Wiring } from '../lab/director-pair.ts';
 import { Machine } from '../lab/namespaces.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
-const missing = ['/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/sbin/keepalived'].find((path) => !existsSync(path));
-const optIn = process.env['LAB_KEEPALIVED'] === undefined ? 'it takes minutes: LAB_KEEPALIVED=1 runs it' : undefined;
+const missing = needs('/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/sbin/keepalived').unmet;
 
 const configuration = `
 global_defs {
@@ -33,7 +33,7 @@ virtual_server ${virtualAddress} 80 {
 }
 `;
 
-describe.skipIf((notHere ?? missing ?? optIn) !== undefined)('takeover of a keepalived director', () => {
+describe('takeover of a keepalived director', skipIf(tooSlow, notHere, missing), () => {
   test('keeps open connections in both directions', { timeout: 480_000 }, async () => {
     const wiring = new Wiring('dr');
     const lab = await Lab.open({

@@ -3,13 +3,14 @@ import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { DatagramProbe } from '../lab/datagram-probe.ts';
 import { KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
-import { isFullRun } from '../support/tier.ts';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const [address, second] = ['10.8.0.100', '10.8.0.101'];
 
-describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from keepalived', () => {
-  test.runIf(isFullRun)('the master keeps its address despite vrrp_startup_delay', async () => {
+describe('takeover from keepalived', skipIf(notHere, missingKeepalived), () => {
+  test('the master keeps its address despite vrrp_startup_delay', skipIf(tooSlow), async () => {
     await using pair = await KeepalivedPair.open({
       addresses: [address],
       blocks: 'global_defs {\n vrrp_startup_delay 12\n}',
@@ -92,9 +93,9 @@ describe.skipIf((notHere ?? missingKeepalived) !== undefined)('takeover from kee
     await pair.heldBy(address, 'n1');
   });
 
-  test.skipIf(process.env['LAB_KEEPALIVED'] === undefined)(
+  test(
     'refuses differences while keepalived still runs, and rolls back what fails only afterwards',
-    { timeout: 400_000 },
+    { ...skipIf(tooSlow), timeout: 400_000 },
     async () => {
       await using pair = await KeepalivedPair.open({
         addresses: [address],

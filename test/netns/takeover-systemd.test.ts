@@ -12,16 +12,14 @@ import { corosyncConf, firstCib, missingPacemaker } from '../lab/pacemaker.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { armWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const missing =
   missingPacemaker ??
-  ['/lib/systemd/systemd', '/usr/sbin/sbd', '/lib/systemd/system/nginx.service', '/usr/bin/redis-server'].find(
-    (path) => !existsSync(path),
-  );
-/** This test runs two cluster managers on each of three machines. It is run manually; see CONTRIBUTING.md. */
-const byHand = process.env['LAB_TAKEOVER'] === undefined ? 'it takes minutes: LAB_TAKEOVER=1 runs it' : undefined;
-const reason = notHere ?? (missing === undefined ? byHand : `${missing} is not installed`);
+  needs('/lib/systemd/systemd', '/usr/sbin/sbd', '/lib/systemd/system/nginx.service', '/usr/bin/redis-server').unmet;
+const reason = tooSlow ?? notHere ?? missing;
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 const [webAddress, dataAddress] = ['10.77.0.100', '10.77.0.101'];
@@ -90,7 +88,7 @@ const constraints =
   '<rsc_location id="web-not-n3" rsc="web" node="n3" score="-INFINITY"/>' +
   '<rsc_location id="primary-not-n3" rsc="store"><rule id="r" role="Promoted" score="-INFINITY"><expression id="e" attribute="#uname" operation="eq" value="n3"/></rule></rsc_location></constraints>';
 
-describe.skipIf(reason !== undefined)('services of Pacemaker, sbd and systemd', () => {
+describe('services of Pacemaker, sbd and systemd', skipIf(reason), () => {
   let folder: Awaited<ReturnType<typeof machineFolder>>;
   let lab: Lab;
   const bitten: string[] = [];

@@ -3,26 +3,22 @@
  * the migration.
  */
 import { chmod, writeFile } from 'node:fs/promises';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { type Finished, until } from '../lab/command.ts';
 import { deadtime, missingPacemaker, PacemakerCluster, preparePacemaker, programs } from '../lab/pacemaker.ts';
 import type { ServiceReport } from '../lab/service-client.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { prepareRedis } from './redis.ts';
 
 const agents = '/usr/lib/ocf/resource.d/heartbeat';
 const missing =
-  missingPacemaker ??
-  ['/usr/bin/redis-server', '/etc/init.d/nginx', `${agents}/redis`, `${agents}/IPaddr2`].find(
-    (path) => !existsSync(path),
-  );
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
-/** The full migration always runs. The failure scenarios are run manually; see CONTRIBUTING.md. */
-const byHand = process.env['LAB_TAKEOVER'] === undefined;
+  missingPacemaker ?? needs('/usr/bin/redis-server', '/etc/init.d/nginx', `${agents}/redis`, `${agents}/IPaddr2`).unmet;
+const reason = notHere ?? missing;
 const nodes = ['n1', 'n2', 'n3'];
 const [webAddress, dataAddress] = ['10.77.0.100', '10.77.0.101'];
 
@@ -116,9 +112,10 @@ async function begin({ lab, systole }: Machines): Promise<void> {
   await lab.settled(nodes, 120_000);
 }
 
-describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
-  test.skipIf(byHand)(
+describe('services that Pacemaker runs', skipIf(reason), () => {
+  test(
     'are adopted manually, with promotion scores and tickets, and are not touched when maintenance ends',
+    { ...skipIf(tooSlow), timeout: 400_000 },
     async () => {
       await using machines = await openMachines();
       const { lab, old, doneToServices } = machines;
@@ -162,7 +159,6 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
       const { resources } = (await lab.status('n1')) ?? { resources: [] };
       expect(resources.filter(({ role }) => role === 'Promoted')).toHaveLength(1);
     },
-    400_000,
   );
 
   test('serve every request during the switch to Systole and back', async () => {
@@ -242,8 +238,9 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
     expect(lab.power.log.filter(({ command }) => command === 'off' || command === 'reboot')).toEqual([]);
   }, 600_000);
 
-  test.skipIf(byHand)(
+  test(
     'keep running when a machine loses power during the switch, and start elsewhere only after it is fenced',
+    { ...skipIf(tooSlow), timeout: 400_000 },
     async () => {
       await using machines = await openMachines();
       const { lab, old, doneToServices, systole } = machines;
@@ -280,6 +277,5 @@ describe.skipIf(reason !== undefined)('services that Pacemaker runs', () => {
       const { stdout } = await lab.machine('n1').tryRun(['cat', '/run/resource-agents/diary']);
       expect(stdout).not.toMatch(/here (?:start|stop)/u);
     },
-    400_000,
   );
 });

@@ -2,18 +2,19 @@
  * A cluster of the latest release is upgraded node by node, while a client requests a page and an operator makes
  * changes.
  */
-import { copyFileSync, existsSync } from 'node:fs';
+import { copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { longestOutage } from '../lab/outage.ts';
 import { buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { address, notHere, openCluster, startProbe, web } from './cluster.ts';
 import { blocksIn } from './manual-steps.ts';
 
 const reason = notHere ?? (await withoutRelease());
-const hasSystemd = ['/lib/systemd/systemd', '/lib/systemd/system/nginx.service'].every((path) => existsSync(path));
+const systemd = needs('/lib/systemd/systemd', '/lib/systemd/system/nginx.service');
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 
@@ -30,15 +31,16 @@ location web-prefers-n1 web 50: n1
 property fencing-watchdog-timeout=15s
 `;
 
-describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
+describe('a rolling upgrade', skipIf(reason), () => {
   let released: Release;
   const after = (): string => process.env['LAB_PROGRAMS'] ?? '';
   beforeAll(async () => {
     released = await buildReleased();
   }, 300_000);
 
-  test.skipIf(!hasSystemd)(
+  test(
     'with apt, as the manual describes it, interrupts no service',
+    { ...skipIf(systemd.unmet), timeout: 400_000 },
     async () => {
       const debianPackage = await buildDebianPackage();
       await using machines = await openInstalledMachines(released.debianPackage, nodes, { usesApt: true });
@@ -117,7 +119,6 @@ describe.skipIf(reason !== undefined)('a rolling upgrade', () => {
       await sh('n2', 'apt-get install -y --allow-downgrades ./package.deb');
       await reportsOutdated('n1');
     },
-    400_000,
   );
 
   test('keeps services, configuration and acknowledged changes, whichever release is the DC or joins', async () => {

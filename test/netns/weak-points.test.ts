@@ -1,8 +1,7 @@
 /**
  * Plants one weak point at a time. `status` must name it on every node, forget it once it is fixed, and be right about what
- * happens when n1 then loses power. Set LAB_WEAK_POINTS=1 to run these tests.
+ * happens when n1 then loses power.
  */
-import { existsSync } from 'node:fs';
 import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { StatusReport } from '@systole/api';
@@ -14,7 +13,9 @@ import { Machine } from '../lab/namespaces.ts';
 import { Network } from '../lab/network.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { type ClusterOptions, notHere, openCluster } from './cluster.ts';
 
 /** Each machine has its own copies of these, under /run. */
@@ -440,9 +441,7 @@ async function isRecovered(lab: Lab): Promise<boolean> {
   return resources.some(({ id, role, nodes }) => id === 'web' && role === 'Started' && !nodes.includes('n1'));
 }
 
-const isSkipped = notHere !== undefined || process.env['LAB_WEAK_POINTS'] !== '1';
-
-describe.skipIf(isSkipped)('status names', () => {
+describe('status names', skipIf(tooSlow, notHere), () => {
   test.for(weakPoints)(
     '$name',
     async ({ nodes: count, fencing, more = '', options, plant, warning, line, fix, isSurvived = false }) => {
@@ -483,7 +482,7 @@ describe.skipIf(isSkipped)('status names', () => {
   );
 });
 
-describe.skipIf(isSkipped || !existsSync('/lib/systemd/systemd'))('on machines with systemd', () => {
+describe('on machines with systemd', skipIf(tooSlow, notHere, needs('/lib/systemd/systemd').unmet), () => {
   test(
     'status names missing and enabled units, and cluster start explains a failure',
     { timeout: 240_000 },

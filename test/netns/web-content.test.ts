@@ -1,15 +1,15 @@
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { tryRun, until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const missing = ['/usr/bin/rsync', '/usr/bin/inotifywait'].find((path) => !existsSync(path));
-const reason = notHere ?? (missing === undefined ? undefined : `${missing} is not installed`);
+const reason = notHere ?? needs('/usr/bin/rsync', '/usr/bin/inotifywait').unmet;
 
 /**
  * Files written this long before the writer was lost must exist on all nodes. One round takes a second, or longer on a
@@ -20,7 +20,7 @@ const lineCount = 20_000;
 /** The content is long enough for a truncated file to be detected. */
 const content = (name: string): string => `${name}\n`.repeat(lineCount);
 
-describe.skipIf(reason !== undefined)('the same files on all nodes, as in examples/web-content', () => {
+describe('the same files on all nodes, as in examples/web-content', skipIf(tooSlow, reason), () => {
   test(
     'continue from the newest copy when the writer is lost, complete and with everything that it had replicated',
     { timeout: 300_000 },

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { run } from '../lab/command.ts';
+import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const service = `
@@ -14,7 +16,7 @@ rsc_defaults resource-stickiness=100
 property fencing-enabled=true
 `;
 
-describe.skipIf(notHere !== undefined)('two nodes with a disk witness', () => {
+describe('two nodes with a disk witness', skipIf(notHere), () => {
   test('keep running when one is lost, because the disk votes for the other', async () => {
     const systoled = join(root, 'node_modules', '.bin', 'systoled');
     await using cluster = await openCluster(service, {
@@ -48,7 +50,6 @@ describe.skipIf(notHere !== undefined)('two nodes with a disk witness', () => {
 const server = '10.77.0.250';
 const pair = { nodes: ['n1', 'n2'], quorum: { two_node: 'auto' } };
 const add = ['quorum', 'device', 'add'];
-const isSlow = process.env['LAB_WITNESS'] === '1';
 
 /** Returns the URL, and a file whose existence makes the server ignore conditions. */
 async function startWitnessServer(lab: Lab): Promise<{ readonly url: string; readonly flag: string }> {
@@ -86,7 +87,7 @@ async function expectFailover(cluster: TestCluster): Promise<void> {
   expect(cluster.watch.overlaps()).toEqual([]);
 }
 
-describe.skipIf(notHere !== undefined)('a witness that is added to two running nodes', () => {
+describe('a witness that is added to two running nodes', skipIf(notHere), () => {
   test('is refused unless its server can vote, and then carries a rolling restart', async () => {
     await using cluster = await openCluster(service, pair);
     const { lab } = cluster;
@@ -110,7 +111,7 @@ describe.skipIf(notHere !== undefined)('a witness that is added to two running n
     await expectRollingRestart(cluster);
   });
 
-  test.runIf(isSlow)('on a disk is initialized, and carries a rolling restart and a failover', async () => {
+  test('on a disk is initialized, and carries a rolling restart and a failover', skipIf(tooSlow), async () => {
     await using cluster = await openCluster(service, pair);
     const disk = await cluster.lab.file('witness', '');
     await truncate(disk, 4 * 1024 * 1024);
@@ -119,7 +120,7 @@ describe.skipIf(notHere !== undefined)('a witness that is added to two running n
     await expectFailover(cluster);
   });
 
-  test.runIf(isSlow)('is reported everywhere if it later ignores conditions', async () => {
+  test('is reported everywhere if it later ignores conditions', skipIf(tooSlow), async () => {
     await using cluster = await openCluster(service, pair);
     const { lab } = cluster;
     const { url, flag } = await startWitnessServer(lab);
@@ -142,7 +143,7 @@ describe.skipIf(notHere !== undefined)('a witness that is added to two running n
     await expectFailover(cluster);
   });
 
-  test.runIf(isSlow)('in S3 needs valid credentials, never shows them, and carries a failover', async () => {
+  test('in S3 needs valid credentials, never shows them, and carries a failover', skipIf(tooSlow), async () => {
     await using cluster = await openCluster(service, pair);
     const { lab } = cluster;
     const [accessKey, secretKey] = ['LABACCESSKEY', 'lab/secret+key'];

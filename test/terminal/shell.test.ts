@@ -6,14 +6,14 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tryRun, until } from '../lab/command.ts';
-import { needs } from '../support/needs.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { LoneNode } from './node.ts';
 import { Terminal, type TerminalOptions } from './tmux.ts';
 import { vendorIds, vendorText, wrongLine, wrongText } from './vendor.ts';
 
 const tmux = needs('tmux');
 
-describe.skipIf(tmux.areMissing)(`the shell in a terminal${tmux.note}`, () => {
+describe('the shell in a terminal', skipIf(tmux.unmet), () => {
   let node: LoneNode;
   beforeAll(async () => {
     node = await LoneNode.open();

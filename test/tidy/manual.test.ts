@@ -1,10 +1,10 @@
 /** The manual mentions only commands that exist, and converts to man pages. `test/netns/manual.test.ts` runs its examples. */
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { manPages } from '../../packaging/man-pages.ts';
 import { isLevel, type Level, wordsOf } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { filesBelow, read } from '../support/repository.ts';
 
 /** Whether the words lead through the command tree, without abbreviations. Words after a command are its arguments. */
@@ -24,7 +24,7 @@ test.for(['README.md', ...filesBelow('docs/getting-started', ['.md']), ...filesB
   },
 );
 
-test.skipIf(!existsSync('/usr/bin/man'))('man formats every page without warnings or leftover Markdown', () => {
+test('man formats every page without warnings or leftover Markdown', skipIf(needs('/usr/bin/man').unmet), () => {
   const pages = manPages('1.2.3');
   expect([...pages.keys()]).toEqual(
     expect.arrayContaining(['man8/systole.8', 'man8/systoled.8', 'man5/systole.yaml.5']),

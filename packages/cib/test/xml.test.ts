@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../../../test/support/needs.ts';
 import { type Cib, exportCib, exportConfiguration, importCib } from '../src/index.ts';
 import { MAX_XML_DEPTH } from '../src/xml/element.ts';
 
@@ -163,7 +164,7 @@ function* documents(folder: string): Generator<string> {
   }
 }
 
-describe.skipIf(!existsSync(shared))('a round trip through XML (needs ../shared)', () => {
+describe('a round trip through XML', skipIf(existsSync(shared) ? undefined : '../shared/ is missing'), () => {
   // About 700 documents, which take several seconds on a busy machine.
   test.each(['scheduler-suite/xml', 'cli-suite'])(
     'preserves the CIB for every document in %s',

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 
 const agents = needs('fence_dummy');
@@ -12,7 +12,7 @@ function stonithAdmin(line: string): { readonly status: number | null; readonly 
   return spawnSync(join(root, 'packages/ra/helpers/stonith_admin'), line.split(' '), { env, encoding: 'utf8' });
 }
 
-describe.skipIf(agents.areMissing)(`stonith_admin${agents.note}`, () => {
+describe('stonith_admin', skipIf(agents.unmet), () => {
   test('lists the installed agents and prints their metadata', () => {
     expect(stonithAdmin('-I').stdout).toMatch(/^fence_dummy\n[^]*\d+ fence devices found\n$/mu);
     expect(stonithAdmin('-M -a fence_dummy').stdout).toContain('<resource-agent name="fence_dummy"');

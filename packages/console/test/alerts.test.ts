@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tryRun } from '../../../test/lab/command.ts';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 
-const { areMissing, note } = needs('promtool');
+const { unmet } = needs('promtool');
 
 /** Series with one value every 15 s, and the labels of the only alert that is expected after a given time. */
 interface Case {
@@ -61,33 +61,30 @@ const cases: Readonly<Record<string, Case>> = {
   },
 };
 
-test.skipIf(areMissing).for(Object.entries(cases))(
-  `an alert fires for %s${note}`,
-  async ([, { series, after, firing }]) => {
-    const directory = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
-    const fixture = {
-      rule_files: [join(root, 'packaging', 'monitoring', 'alerts.yaml')],
-      evaluation_interval: '15s',
-      tests: [
-        {
-          interval: '15s',
-          input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
-          promql_expr_test: [
-            {
-              expr: 'ALERTS{alertstate="firing"}',
-              eval_time: after,
-              exp_samples: [{ labels: `ALERTS{alertstate="firing",${firing}}`, value: 1 }],
-            },
-          ],
-        },
-      ],
-    };
-    writeFileSync(join(directory, 'trial.yaml'), JSON.stringify(fixture));
-    try {
-      const { stdout, stderr } = await tryRun(['promtool', 'test', 'rules', join(directory, 'trial.yaml')]);
-      expect(`${stdout}${stderr}`).toContain('SUCCESS');
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
-  },
-);
+test.for(Object.entries(cases))('an alert fires for %s', skipIf(unmet), async ([, { series, after, firing }]) => {
+  const directory = mkdtempSync(join(tmpdir(), 'systole-alerts-'));
+  const fixture = {
+    rule_files: [join(root, 'packaging', 'monitoring', 'alerts.yaml')],
+    evaluation_interval: '15s',
+    tests: [
+      {
+        interval: '15s',
+        input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
+        promql_expr_test: [
+          {
+            expr: 'ALERTS{alertstate="firing"}',
+            eval_time: after,
+            exp_samples: [{ labels: `ALERTS{alertstate="firing",${firing}}`, value: 1 }],
+          },
+        ],
+      },
+    ],
+  };
+  writeFileSync(join(directory, 'trial.yaml'), JSON.stringify(fixture));
+  try {
+    const { stdout, stderr } = await tryRun(['promtool', 'test', 'rules', join(directory, 'trial.yaml')]);
+    expect(`${stdout}${stderr}`).toContain('SUCCESS');
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+});

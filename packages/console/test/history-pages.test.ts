@@ -1,14 +1,14 @@
 /** The pages that show the past: timeline, availability and configuration history. */
 import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { PageFixture } from './browser.ts';
 import { loadExample } from './example-cluster.ts';
 
-const { areMissing, note } = needs('chromium', 'openssl');
+const { unmet } = needs('chromium', 'openssl');
 const timeout = 120_000;
 
-describe.skipIf(areMissing)(`the history pages${note}`, { timeout }, () => {
+describe('the history pages', { ...skipIf(unmet), timeout }, () => {
   let fixture: PageFixture;
   const lastLogRequest = (): string | undefined => fixture.daemon.requests.findLast((url) => url.includes('/timeline'));
   beforeAll(async () => {

@@ -1,13 +1,13 @@
 /** The pages that show the current state, and the actions on them, in Chromium against a mock daemon. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { PageFixture } from './browser.ts';
 import { accessibilityProblems, tabTo } from './chromium.ts';
 import { loadExample, nginxFailure, nginxFailureRows } from './example-cluster.ts';
 import { finding, plan, resource, status } from './fake-daemon.ts';
 
-const { areMissing, note } = needs('chromium', 'openssl');
+const { unmet } = needs('chromium', 'openssl');
 
 /** A browser is slow on a busy machine. */
 const timeout = 120_000;
@@ -24,7 +24,7 @@ const greenElements = (page: Page): Promise<number> =>
     });
   }).length`);
 
-describe.skipIf(areMissing)(`the console${note}`, { timeout }, () => {
+describe('the console', { ...skipIf(unmet), timeout }, () => {
   let fixture: PageFixture;
   beforeAll(async () => {
     fixture = await PageFixture.open();

@@ -9,15 +9,15 @@ import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import { Hono } from 'hono';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { ensureCertificate } from '../../daemon/src/host/console/certificate.ts';
 import { authorityKey } from '../../daemon/src/host/console/derived-secrets.ts';
 import { Port } from '../src/port.ts';
 
-const { areMissing, note } = needs('openssl');
+const { unmet } = needs('openssl');
 const host = '127.0.0.1';
 
-describe.skipIf(areMissing)(`a port${note}`, () => {
+describe('a port', skipIf(unmet), () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-port-'));
   const key = authorityKey({ id: 0, key: new Uint8Array(32).fill(7), primary: true });
   const made = (node: string) =>

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 
 const tools = needs('secilc', 'matchpathcon');
@@ -43,7 +43,7 @@ function typeOf(path: string): string | undefined {
 const setting = (unit: string, name: string): readonly string[] =>
   new RegExp(`^${name}=(.*)`, 'm').exec(readFileSync(join(root, 'packaging', unit), 'utf8'))?.[1]?.split(' ') ?? [];
 
-describe.skipIf(tools.areMissing)(`the SELinux module${tools.note}`, () => {
+describe('the SELinux module', skipIf(tools.unmet), () => {
   test.for(['systoled.service', 'systole-remote.service'])("gives %s and its directories Pacemaker's types", (unit) => {
     compile(clusterTypes);
     expect(typeOf(setting(unit, 'ExecStart')[0] ?? '')).toBe('cluster_exec_t');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { exportCib, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../../../test/support/needs.ts';
 import { formatProblem, LanguageProblem, LanguageProblems } from '../src/problem.ts';
 import { printConfiguration, Session } from '../src/session.ts';
 
@@ -61,7 +62,7 @@ function run(kind: string, { input = '', base = '', xml = '', dir }: Given): Ans
   }
 }
 
-describe.skipIf(!existsSync(suiteDirectory))('the crm syntax suite (needs ../shared)', async () => {
+describe('the crm syntax suite', skipIf(existsSync(suiteDirectory) ? undefined : '../shared/ is missing'), async () => {
   if (!existsSync(suiteDirectory)) return;
   const scorer = (await import(pathToFileURL(join(suiteDirectory, 'score.mjs')).href)) as Scorer;
   const checks = scorer.loadSuite(suiteDirectory).flatMap((one) => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 
 const agents = join(import.meta.dirname, '..', 'agents');
 const network = needs('root', 'ip');
@@ -55,7 +55,7 @@ const addresses = (): readonly string[] =>
     .filter((address) => !address.startsWith('fe80') && !address.startsWith('127.') && address !== '::1/128');
 
 beforeEach(() => {
-  if (network.areMissing) return;
+  if (network.unmet !== undefined) return;
   mkdirSync(work, { recursive: true });
   for (const namespace of [here, neighbour]) execFileSync('ip', ['netns', 'add', namespace]);
   execFileSync('ip', ['-n', here, 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', neighbour]);
@@ -70,11 +70,11 @@ beforeEach(() => {
   run(neighbour, 'ip', 'address', 'add', '10.77.7.2/24', 'dev', 'eth0');
 });
 afterEach(() => {
-  if (network.areMissing) return;
+  if (network.unmet !== undefined) return;
   for (const namespace of [here, neighbour]) execFileSync('ip', ['netns', 'delete', namespace]);
 });
 
-describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
+describe('an address', skipIf(network.unmet), () => {
   const vip = { ip: '10.77.7.100', cidr_netmask: '24', nic: 'eth0' };
 
   test('that is the primary one leaves the other addresses of its subnet in place when it is removed', () => {
@@ -343,7 +343,7 @@ describe.skipIf(network.areMissing)(`an address${network.note}`, () => {
   });
 });
 
-describe.skipIf(network.areMissing)(`a real server${network.note}`, () => {
+describe('a real server', skipIf(network.unmet), () => {
   test('has the address on lo and does not advertise it, until it stops', async () => {
     const server = { ip: '10.77.7.100 fd77::100' };
     const codes = (...actions: readonly string[]): readonly unknown[] =>

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tryRun } from '../../../test/lab/command.ts';
 import { ownPlaces } from '../../../test/support/executor.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
-import { needs } from '../../../test/support/needs.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
 import { installFor, shells } from '../../../test/support/shells.ts';
 import {
@@ -95,7 +95,7 @@ describe('the bundled agents follow the contract', () => {
   const network = needs('root', 'ip');
   const namespace = `systole-contract-${process.pid}`;
 
-  test.skipIf(network.areMissing)(`realserver${network.note}`, async () => {
+  test('realserver', skipIf(network.unmet), async () => {
     execFileSync('ip', ['netns', 'add', namespace]);
     try {
       const inside = ['ip', 'netns', 'exec', namespace];
@@ -107,7 +107,7 @@ describe('the bundled agents follow the contract', () => {
     }
   });
 
-  test.skipIf(network.areMissing).for([
+  test.for([
     ['IPv4', { ip: '10.77.7.7', cidr_netmask: '24', nic: 'link0' }],
     ['IPv4 without a netmask', { ip: '10.77.7.8', nic: 'link0' }],
     ['an interface found by its route', { ip: '10.77.7.9', cidr_netmask: '24' }],
@@ -118,7 +118,7 @@ describe('the bundled agents follow the contract', () => {
       { ip: 'fd77::8', cidr_netmask: '64', nic: 'link0', check_duplicates: 'before' },
     ],
     ['a label, and periodic announcements', { ip: '10.77.7.11', nic: 'link0', label: 'link0:vip', arp_refresh: '1' }],
-  ] as const)(`vip with %s${network.note}`, { timeout: 30_000 }, async ([, parameters]) => {
+  ] as const)('vip with %s', { ...skipIf(network.unmet), timeout: 30_000 }, async ([, parameters]) => {
     execFileSync('ip', ['netns', 'add', namespace]);
     try {
       const inside = ['ip', 'netns', 'exec', namespace];
@@ -138,7 +138,7 @@ describe('the bundled agents follow the contract', () => {
 });
 
 for (const shell of shells)
-  describe.skipIf(shell.areMissing)(`the bundled agents under ${shell.name}${shell.note}`, { timeout: 60_000 }, () => {
+  describe(`the bundled agents under ${shell.name}`, { ...skipIf(shell.unmet), timeout: 60_000 }, () => {
     const own = (): string => join(work, shell.name, 'ra/agents');
     beforeAll(() => installFor(shell.name, join(work, shell.name)));
 
@@ -153,10 +153,10 @@ for (const shell of shells)
 
     const network = needs('root', 'ip');
 
-    test.skipIf(network.areMissing).for([
+    test.for([
       ['realserver', { ip: '10.77.7.7 fd77::7' }],
       ['vip', { ip: '10.77.7.7', cidr_netmask: '24', nic: 'link0', additional_ips: '10.77.7.8/24 fd77::8/64' }],
-    ] as const)(`%s follows the contract${network.note}`, async ([name, parameters]) => {
+    ] as const)('%s follows the contract', skipIf(network.unmet), async ([name, parameters]) => {
       const namespace = `systole-shell-${process.pid}`;
       execFileSync('ip', ['netns', 'add', namespace]);
       try {
@@ -172,15 +172,21 @@ for (const shell of shells)
   });
 
 describe('third-party agents follow the contract', () => {
-  test.skipIf(!existsSync('/usr/lib/ocf/resource.d/heartbeat/Dummy')).for([
+  test.for([
     ['ocf:heartbeat:Dummy', {}],
     ['ocf:pacemaker:Dummy', {}],
     ['ocf:heartbeat:symlink', { target: '/etc/hostname', link: '/tmp/systole-contract-link' }],
-  ] as const)('%s', { timeout: 60_000 }, async ([name, parameters]) => {
-    if (!existsSync(`/usr/lib/ocf/resource.d/${name.split(':')[1]}/${name.split(':')[2]}`)) return;
-    const all = await findings(name, { parameters });
-    expect(all.filter(({ verdict }) => verdict === 'broken')).toEqual([]);
-  });
+  ] as const)(
+    '%s',
+    {
+      ...skipIf(needs('/usr/lib/ocf/resource.d/heartbeat/Dummy', '/usr/lib/ocf/resource.d/pacemaker/Dummy').unmet),
+      timeout: 60_000,
+    },
+    async ([name, parameters]) => {
+      const all = await findings(name, { parameters });
+      expect(all.filter(({ verdict }) => verdict === 'broken')).toEqual([]);
+    },
+  );
 });
 
 describe('the checks detect an agent', () => {

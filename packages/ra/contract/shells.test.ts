@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tryRun, until } from '../../../test/lab/command.ts';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 import { installFor, shells, shellScripts } from '../../../test/support/shells.ts';
 import { fakeIpvsadm } from './fake-ipvsadm.ts';
@@ -19,7 +19,7 @@ function isRunning(pid: string): boolean {
 }
 
 for (const shell of shells)
-  describe.skipIf(shell.areMissing)(`under ${shell.name}${shell.note}`, { timeout: 60_000 }, () => {
+  describe(`under ${shell.name}`, { ...skipIf(shell.unmet), timeout: 60_000 }, () => {
     let work = '';
     beforeAll(() => {
       work = mkdtempSync(join(tmpdir(), 'systole-shells-'));
@@ -224,7 +224,7 @@ for (const shell of shells)
 
 const linter = needs('shellcheck');
 
-test.skipIf(linter.areMissing)(`shellcheck accepts every script${linter.note}`, { timeout: 120_000 }, async () => {
+test('shellcheck accepts every script', { ...skipIf(linter.unmet), timeout: 120_000 }, async () => {
   // Sourced files are checked as part of the scripts that source them.
   const scripts = shellScripts().filter((script) => !script.endsWith('.sh'));
   // Many helpers differ only in their comments, and one of them is enough.

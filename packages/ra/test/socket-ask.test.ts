@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { expect, onTestFinished, test } from 'vitest';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 
 const script = join(import.meta.dirname, '../helpers/socket-ask');
 /** Larger than a socket's buffer, like a CIB. */
@@ -48,8 +48,8 @@ async function ask(program: string | undefined): Promise<{ readonly code: unknow
 }
 
 for (const program of ['nc.openbsd', 'perl', 'ncat', 'socat', 'node'] as const) {
-  const { areMissing, note } = program === 'node' ? needs() : needs(program);
-  test.skipIf(areMissing)(`gets a late response with only ${program} installed${note}`, async () => {
+  const { unmet } = program === 'node' ? needs() : needs(program);
+  test(`gets a late response with only ${program} installed`, skipIf(unmet), async () => {
     const { code, stdout } = await ask(program);
     expect({ code, isComplete: stdout === request.toUpperCase() }).toEqual({ code: 0, isComplete: true });
   });

@@ -11,8 +11,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run } from '../../../test/lab/command.ts';
 import { diskFolder, newDiskFile } from '../../../test/support/disk-folder.ts';
 import { ownPlaces } from '../../../test/support/executor.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
-import { needs } from '../../../test/support/needs.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
 import { checkFenceAgent, type FenceDevice } from '../src/index.ts';
 
@@ -103,19 +103,11 @@ describe('fence agents satisfy the contract', () => {
 
   const dummy = needs('fence_dummy');
 
-  test.skipIf(dummy.areMissing)(
-    `fence_dummy from the fence-agents package${dummy.note}`,
-    { timeout: 60_000 },
-    async () => {
-      const all = await findings(
-        'fence_dummy',
-        { type: 'file', status_file: join(directory, 'status'), plug: '1' },
-        '1',
-      );
-      // It has one plug and ignores the plug name.
-      expect(broken(all).filter((text) => !text.startsWith('off of a plug that does not exist'))).toEqual([]);
-    },
-  );
+  test('fence_dummy from the fence-agents package', { ...skipIf(dummy.unmet), timeout: 60_000 }, async () => {
+    const all = await findings('fence_dummy', { type: 'file', status_file: join(directory, 'status'), plug: '1' }, '1');
+    // It has one plug and ignores the plug name.
+    expect(broken(all).filter((text) => !text.startsWith('off of a plug that does not exist'))).toEqual([]);
+  });
 });
 
 describe('a lying agent is detected', () => {

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { emptyCib } from '@systole/cib';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ownPlaces } from '../../../test/support/executor.ts';
-import { needs } from '../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { withImpliedHost } from '../src/devices.ts';
 import { RealFencers } from '../test/real-fencers.ts';
 import { device, level } from '../test/virtual-fencers.ts';
@@ -130,7 +130,7 @@ const layouts: Readonly<Record<string, Layout>> = {
 
 const required = needs('root', 'fence_dummy', 'ip', 'openssl');
 
-describe.skipIf(required.areMissing)(`a reboot switches only its target${required.note}`, () => {
+describe('a reboot switches only its target', skipIf(required.unmet), () => {
   let directory = '';
   const path = (name: string): string => join(directory, name);
   const names = ['n1', 'n2', 'n3'];

@@ -2,13 +2,15 @@
  * Gives generated command lines to the installed Pacemaker and to Systole, on the same CIB file, and compares the exit status, the
  * resulting CIB and the output that programs parse. For a longer run:
  *
- *     DIFFERENTIAL_SEED=7 DIFFERENTIAL_COUNT=2000 npm run test:all -- differential -t crm_resource
+ *     TEST_SEED=7 DIFFERENTIAL_COUNT=2000 npm run test:all -- differential -t crm_resource
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { md5 } from '@systole/cib';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { skipIf } from '../../../../test/support/needs.ts';
+import { seedOr } from '../../../../test/support/tier.ts';
 import { likeVersion } from '../../src/call/command-context.ts';
 import { startingCib } from './cluster.ts';
 import { describeDifference, differenceOf, pacemakerVersion, runPacemaker, runSystole } from './compare.ts';
@@ -18,7 +20,7 @@ import type { Choices, Tool } from './tool.ts';
 
 const tools: readonly Tool[] = [...editingTools, ...reportingTools];
 
-const seed = process.env['DIFFERENTIAL_SEED'] ?? '1';
+const seed = String(seedOr(1));
 const count = Number(process.env['DIFFERENTIAL_COUNT'] ?? 20);
 
 /** Each command works on Pacemaker's result of the previous one, until a new sequence starts. */
@@ -52,11 +54,12 @@ async function unexplainedDifferences(tool: Tool, directory: string): Promise<re
   return differences;
 }
 
-const isInstalled = pacemakerVersion() === likeVersion;
-const note = isInstalled ? '' : ` (needs Pacemaker ${likeVersion}: apt install pacemaker-cli-utils on Debian 12)`;
-if (!isInstalled) console.warn(`skipped:${note}`);
+const missing =
+  pacemakerVersion() === likeVersion
+    ? undefined
+    : `needs Pacemaker ${likeVersion}: apt install pacemaker-cli-utils on Debian 12`;
 
-describe.skipIf(!isInstalled)(`Pacemaker and Systole agree${note}`, () => {
+describe('Pacemaker and Systole agree', skipIf(missing), () => {
   test.for(tools.map((tool) => [tool.name, tool] as const))(
     '%s',
     { timeout: 30_000 + count * 1000 },

@@ -6,6 +6,7 @@ import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import type { WatchResource } from '@systole/lrm';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run, sleep, until } from '../../../../test/lab/command.ts';
+import { needs, skipIf } from '../../../../test/support/needs.ts';
 import { kernelEvents } from '../../../linux/src/native/kernel-events.ts';
 import { launchByFork } from '../../../linux/src/processes/launch.ts';
 import { ProcessRunner } from '../../../linux/src/processes/process-runner.ts';
@@ -50,7 +51,7 @@ async function startService(mark: number): Promise<number> {
 }
 
 // Reading the marks of other processes requires CAP_SYS_NICE.
-describe.skipIf(process.getuid?.() !== 0)('the exit of a service', () => {
+describe('the exit of a service', skipIf(needs('root').unmet), () => {
   // Each case has its own mark, because a child that outlives its service still carries it.
   test.each([
     ['by the kernel', 4322, kernelEvents],
@@ -91,7 +92,7 @@ const withoutMarkAccess = `
   console.log(JSON.stringify(found.map(({ name }) => name)));
 `;
 
-test.skipIf(process.getuid?.() !== 0)('a service is found as a new orphan if its mark cannot be read', async () => {
+test('a service is found as a new orphan if its mark cannot be read', skipIf(needs('root').unmet), async () => {
   rmSync(pidFile, { force: true });
   const blind = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice'];
   const node = [process.execPath, '--input-type=module', '-e', withoutMarkAccess, JSON.stringify(start)];

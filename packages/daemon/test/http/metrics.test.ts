@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { selectMetrics } from '@systole/api';
 import { instant } from '@systole/kernel';
 import { expect, test } from 'vitest';
-import { needs } from '../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../test/support/needs.ts';
 import { ownMetrics } from '../../src/http/metrics.ts';
 import { VirtualNodes } from '../../../node/test/virtual-nodes.ts';
 
@@ -29,9 +29,9 @@ test('a deprecated metric is served alongside its replacement unless that is dis
   expect(selectMetrics(text, 'false')).not.toMatch(/deprecated|_milliseconds/);
 });
 
-const { areMissing, note } = needs('promtool');
+const { unmet } = needs('promtool');
 
-test.skipIf(areMissing)(`without the deprecated metrics, promtool finds no problem${note}`, async () => {
+test('without the deprecated metrics, promtool finds no problem', skipIf(unmet), async () => {
   const input = selectMetrics(await exposition(), 'false');
   const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
   expect({ status, output: stdout + stderr }).toEqual({ status: 0, output: '' });

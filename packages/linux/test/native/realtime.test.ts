@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { needs, skipIf } from '../../../../test/support/needs.ts';
 
 const realtime = join(import.meta.dirname, '../../src/native/realtime.ts');
 
@@ -16,7 +17,7 @@ const daemon = `
   console.log(JSON.stringify({ isAgreed, before, after: nicenessOfChild(), own: os.getPriority() }));
 `;
 
-test.skipIf(process.getuid?.() !== 0)("agents do not inherit the daemon's raised priority", () => {
+test("agents do not inherit the daemon's raised priority", skipIf(needs('root').unmet), () => {
   const said = execFileSync(process.execPath, ['--input-type=module', '-e', daemon], { encoding: 'utf8' });
   expect(JSON.parse(said)).toEqual({ isAgreed: true, before: '-5', after: '0', own: -5 });
 });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { until } from '../../../../test/lab/command.ts';
-import { needs } from '../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../test/support/needs.ts';
 import { mainProcesses, markedProcesses, withMark } from '../../src/processes/process-mark.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'systole-mark-'));
@@ -44,9 +44,9 @@ async function startBlocked(program: string, ...args: string[]) {
   return { pid: child.pid, processes, stop };
 }
 
-const { areMissing, note } = needs('CAP_SYS_NICE', 'perl');
+const { unmet } = needs('CAP_SYS_NICE', 'perl');
 
-describe.skipIf(areMissing)(`a process whose command line cannot be read${note}`, () => {
+describe('a process whose command line cannot be read', skipIf(unmet), () => {
   test.each(['IPaddr2', 'a-name-that-the-kernel-truncates'])('is not watched if it runs the agent %s', async (name) => {
     const program = writeAgent(name);
     const { processes } = await startBlocked(program);
@@ -75,7 +75,7 @@ describe.skipIf(areMissing)(`a process whose command line cannot be read${note}`
   });
 });
 
-test.skipIf(areMissing)(`a subshell and its commands are never watched as they start and exit${note}`, async () => {
+test('a subshell and its commands are never watched as they start and exit', skipIf(unmet), async () => {
   const mark = 4331;
   const program = join(directory, 'busy');
   writeFileSync(program, '#!/bin/sh\nwhile :; do /bin/true; done\n', { mode: 0o755 });

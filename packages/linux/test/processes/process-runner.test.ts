@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
+import { skipIf } from '../../../../test/support/needs.ts';
 import { type Launch, launchByFork, notStarted } from '../../src/processes/launch.ts';
 import { nativeLaunch } from '../../src/native/launch.ts';
 import { ProcessRunner } from '../../src/processes/process-runner.ts';
@@ -82,9 +83,9 @@ test.each([true, false])(
 );
 
 const spare = 'echo -500 >/proc/self/oom_score_adj';
-const maySpare = spawnSync('sh', ['-c', spare]).status === 0;
+const cannotSpare = spawnSync('sh', ['-c', spare]).status === 0 ? undefined : 'needs CAP_SYS_RESOURCE';
 
-test.skipIf(!maySpare)("agents do not inherit the daemon's protection from the OOM killer", () => {
+test("agents do not inherit the daemon's protection from the OOM killer", skipIf(cannotSpare), () => {
   const runner = import.meta.resolve('../../src/processes/process-runner.ts');
   const effect = JSON.stringify(shell('sleep 0.05; cat /proc/self/oom_score_adj'));
   const program = `const { ProcessRunner } = await import('${runner}');

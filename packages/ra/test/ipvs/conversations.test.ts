@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { needs } from '../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../test/support/needs.ts';
 import type { Check } from '../../agents/ipvs/checker/check-line.ts';
 import { perform } from '../../agents/ipvs/checker/checks.ts';
 import { parseRules } from '../../agents/ipvs/checker/rules.ts';
@@ -26,7 +26,7 @@ let work = '';
 let certificate = { key: '', cert: '' };
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'systole-checks-'));
-  if (openssl.areMissing) return;
+  if (openssl.unmet !== undefined) return;
   const files = ['-keyout', join(work, 'key'), '-out', join(work, 'cert')];
   const request = [
     'req',
@@ -138,8 +138,9 @@ describe('a check by protocol', () => {
     expect(await perform(check(text), address)).toMatchObject({ ok: false });
   });
 
-  test.skipIf(openssl.areMissing).for(['imaps', 'pops', 'ldaps', 'tcp tls=yes expect=OK', 'smtp tls=yes'])(
-    `%s speaks TLS${openssl.note}`,
+  test.for(['imaps', 'pops', 'ldaps', 'tcp tls=yes expect=OK', 'smtp tls=yes'])(
+    '%s speaks TLS',
+    skipIf(openssl.unmet),
     async (text) => {
       const greeting = text.startsWith('pops') ? '+OK\r\n' : text.startsWith('smtp') ? '220 ready\r\n' : '* OK\r\n';
       const server = createTlsServer(certificate, (socket) =>
@@ -157,28 +158,25 @@ describe('a check by protocol', () => {
     },
   );
 
-  test.skipIf(openssl.areMissing)(
-    `https sends the host name, and verifies the certificate only on request${openssl.note}`,
-    async () => {
-      const names: unknown[] = [];
-      const server = createHttpsServer(
-        { ...certificate, SNICallback: (name, done) => (names.push(name), done(null)) },
-        (request, response) => {
-          response.statusCode = request.headers.authorization === undefined ? 401 : 200;
-          response.end(request.headers.host);
-        },
-      );
-      const address = await listen(server);
-      expect(await perform(check('https host=shop.example user=me password=x contains=^shop'), address)).toMatchObject({
-        ok: true,
-      });
-      expect(names).toEqual(['shop.example']);
-      expect(await perform(check('https'), address)).toEqual({ ok: false, reason: 'status 401' });
-      expect(await perform(check('https verify=yes'), address)).toMatchObject({
-        reason: expect.stringContaining('self-signed') as string,
-      });
-    },
-  );
+  test('https sends the host name, and verifies the certificate only on request', skipIf(openssl.unmet), async () => {
+    const names: unknown[] = [];
+    const server = createHttpsServer(
+      { ...certificate, SNICallback: (name, done) => (names.push(name), done(null)) },
+      (request, response) => {
+        response.statusCode = request.headers.authorization === undefined ? 401 : 200;
+        response.end(request.headers.host);
+      },
+    );
+    const address = await listen(server);
+    expect(await perform(check('https host=shop.example user=me password=x contains=^shop'), address)).toMatchObject({
+      ok: true,
+    });
+    expect(names).toEqual(['shop.example']);
+    expect(await perform(check('https'), address)).toEqual({ ok: false, reason: 'status 401' });
+    expect(await perform(check('https verify=yes'), address)).toMatchObject({
+      reason: expect.stringContaining('self-signed') as string,
+    });
+  });
 
   test('works over IPv6, and from a configured source address', async () => {
     const from: unknown[] = [];
@@ -247,7 +245,7 @@ describe('a check over UDP', () => {
     expect(await perform(check('dns'), await answer(() => undefined))).toMatchObject({ ok: false });
   });
 
-  test.skipIf(ping.areMissing)(`ping reaches this machine over IPv4 and IPv6${ping.note}`, async () => {
+  test('ping reaches this machine over IPv4 and IPv6', skipIf(ping.unmet), async () => {
     expect(await perform(check('ping'), '127.0.0.1:80')).toMatchObject({ ok: true });
     expect(await perform(check('ping'), '[::1]:80')).toMatchObject({ ok: true });
     expect(await perform(check('ping address=nowhere.invalid'), '127.0.0.1:80')).toMatchObject({ ok: false });

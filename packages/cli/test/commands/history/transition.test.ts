@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { StoredInput } from '@systole/api';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { needs } from '../../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../../test/support/needs.ts';
 import { peinputs } from '../../../src/commands/history/policy-inputs.ts';
 import { readShadow } from '../../../src/shell/shadow-copies.ts';
 import { transition } from '../../../src/commands/history/transition.ts';
@@ -191,7 +191,7 @@ describe('history transition', () => {
     expect(await answerTo(join(directory, 'packed'))).toMatch(/start +web +n2/);
   });
 
-  test.skipIf(bzip2.areMissing)(`reads bzip2 files like Pacemaker's${bzip2.note}`, async () => {
+  test("reads bzip2 files like Pacemaker's", skipIf(bzip2.unmet), async () => {
     const xml = join(directory, 'pe-input-2');
     await answerTo('save', '2', `${xml}.xml`);
     writeFileSync(`${xml}.bz2`, spawnSync('bzip2', ['-c', `${xml}.xml`]).stdout);

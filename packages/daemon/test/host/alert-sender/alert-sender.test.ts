@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { needs, skipIf } from '../../../../../test/support/needs.ts';
 import type { AlertMessage } from '../../../../alerts/src/message-text.ts';
 import { postReceiver, webhookReceiver } from '../../../../../test/lab/message-receivers.ts';
 import { freePort } from '../../../../../test/support/free-port.ts';
-import { needs } from '../../../../../test/support/needs.ts';
 
 const program = join(import.meta.dirname, '../../../src/alert-sender.ts');
 
@@ -112,10 +112,11 @@ test('an email has a subject, a sender and the full text', async () => {
   expect(text).toContain('Sent by n2 of cluster web.');
 }, 30_000);
 
-const { areMissing, note } = needs('aiosmtpd');
+const { unmet } = needs('aiosmtpd');
 
-test.skipIf(areMissing)(
-  `Debian's SMTP server accepts the whole message, including a line with a single dot${note}`,
+test(
+  "Debian's SMTP server accepts the whole message, including a line with a single dot",
+  { ...skipIf(unmet), timeout: 90_000 },
   async () => {
     const server = `127.0.0.1:${await freePort()}`;
     const child = spawn('aiosmtpd', ['--nosetuid', '--listen', server], {
@@ -129,5 +130,4 @@ test.skipIf(areMissing)(
     await expect.poll(() => printed, { timeout: 30_000 }).toContain('END MESSAGE');
     expect(printed).toMatch(/^To: ops@example.com$.*heartbeat timeout\n\.\n.*Sent by n2 of cluster web/ms);
   },
-  90_000,
 );

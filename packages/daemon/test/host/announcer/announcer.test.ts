@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { needs } from '../../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../../test/support/needs.ts';
 import {
   addressBytes,
   announcements,
@@ -109,7 +109,7 @@ describe('a duplicate address', () => {
 
 const network = needs('root', 'ip');
 
-describe.skipIf(network.areMissing)(`the daemon announces addresses for its agents${network.note}`, () => {
+describe('the daemon announces addresses for its agents', skipIf(network.unmet), () => {
   const here = `systole-announcer-${process.pid}`;
   const neighbour = `${here}-2`;
   const run = (namespace: string, ...argv: readonly string[]): string =>

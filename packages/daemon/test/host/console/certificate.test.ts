@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { needs } from '../../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../../test/support/needs.ts';
 import { ensureCertificate } from '../../../src/host/console/certificate.ts';
 import { readCertificateFiles } from '../../../src/host/console/certificate-files.ts';
 import { authorityKey, metricsToken } from '../../../src/host/console/derived-secrets.ts';
@@ -35,8 +35,8 @@ test('every cluster key yields an authority key, even one with leading zeros', (
   for (let byte = 0; byte < 256; byte += 1) expect(authorityKey(clusterKey(byte)).asymmetricKeyType).toBe('ec');
 });
 
-const { areMissing, note } = needs('openssl');
-describe.skipIf(areMissing)(`the certificate of a node${note}`, () => {
+const { unmet } = needs('openssl');
+describe('the certificate of a node', skipIf(unmet), () => {
   test('is trusted through the authority of any node of the cluster, and of no other cluster', async () => {
     const [one, two, stranger] = [await made('n1'), await made('n2'), await made('n3', {}, 2)];
     const isTrusted = ({ certificate }: typeof one, { authority }: typeof one): boolean => {

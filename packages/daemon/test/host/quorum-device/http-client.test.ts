@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { needs } from '../../../../../test/support/needs.ts';
+import { needs, skipIf } from '../../../../../test/support/needs.ts';
 import { HttpWitnessClient } from '../../../src/host/quorum-device/http-client.ts';
 
 const respond =
@@ -37,7 +37,7 @@ test('a witness is reached through the proxy, unless it is exempt or the proxy c
 
 const openssl = needs('openssl');
 
-describe.skipIf(openssl.areMissing)(`a witness with a private certificate authority${openssl.note}`, () => {
+describe('a witness with a private certificate authority', skipIf(openssl.unmet), () => {
   let directory = '';
   const path = (name: string): string => join(directory, name);
   beforeAll(() => {

@@ -1,0 +1,61 @@
+/** Prints progress and failures instead of a line for each file, and ends with the skipped tests and their reasons. */
+import { appendFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node';
+import { describeSkips, isAllowed, type Skip } from './skips.ts';
+import { isStrictRun } from './tier.ts';
+
+const progressIntervalMs = 15_000;
+
+/** A file that takes longer than this is listed with its duration. */
+const slowFileMs = 30_000;
+
+function skipsOf(module: TestModule): readonly Skip[] {
+  // After a failed hook, Vitest reports the remaining tests as skipped.
+  const hasFailed = module.state() === 'failed';
+  const file = basename(module.moduleId).replace(/\.\w+\.ts$/u, '');
+  return [...module.children.allTests()].flatMap((test) => {
+    const result = test.result();
+    if (result.state !== 'skipped') return [];
+    const reason = result.note ?? test.meta().skipReason;
+    return reason === undefined && hasFailed ? [] : { file, reason };
+  });
+}
+
+export default class ProgressReporter extends DefaultReporter {
+  #total = 0;
+  #finished = 0;
+  #reportedAt = 0;
+
+  override onTestRunStart(specifications: readonly TestSpecification[]): void {
+    super.onTestRunStart(specifications);
+    [this.#total, this.#finished, this.#reportedAt] = [specifications.length, 0, performance.now()];
+  }
+
+  protected override printTestModule(module: TestModule): void {
+    if (module.state() === 'failed' || module.diagnostic().duration > slowFileMs) super.printTestModule(module);
+    this.#finished += 1;
+    // On a terminal, Vitest shows its own counters.
+    if (this.isTTY || performance.now() - this.#reportedAt < progressIntervalMs) return;
+    this.#reportedAt = performance.now();
+    this.log(` ${this.#finished} of ${this.#total} test files finished`);
+  }
+
+  override onTestRunEnd(...results: Parameters<DefaultReporter['onTestRunEnd']>): void {
+    super.onTestRunEnd(...results);
+    const isFiltered = this.ctx.config.testNamePattern !== undefined;
+    const skips = results[0].flatMap(skipsOf).filter(({ reason }) => reason !== undefined || !isFiltered);
+    if (skips.length === 0) return;
+    const summary = `${describeSkips(skips).join('\n')}\n`;
+    this.log(`Skipped tests:\n${summary}`);
+    // The scripts in .ci run Vitest several times, and repeat the summaries at the end.
+    const collected = process.env['TEST_SKIPS_FILE'];
+    if (collected !== undefined) appendFileSync(collected, summary);
+
+    const unexpected = isStrictRun ? skips.filter((skip) => !isAllowed(skip)) : [];
+    if (unexpected.length === 0) return;
+    this.error('These tests must run in this tier. Install what they need, or allow it in test/support/skips.ts:');
+    this.error(describeSkips(unexpected).join('\n'));
+    process.exitCode = 1;
+  }
+}
