@@ -269,6 +269,8 @@ export interface ResourceRow {
    * to hold the ticket now.
    */
   readonly ticket?: string;
+  /** Set on an unpromoted instance if none is meant to be promoted, for example at a passive site. */
+  readonly isPassive?: true;
 }
 
 export interface TransitionReport {

@@ -2,10 +2,10 @@
 import type { StatusReport } from '@systole/api';
 import { applyChange, type Cib, emptyCib, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { type Change, type ClusterState, readClusterState, schedule, summarize } from '@systole/pe';
+import { type Change, type ClusterState, readClusterState, schedule, summarize, resourceRows } from '@systole/pe';
 import type { CommandContext, LastChange } from '../src/call/command-context.ts';
 import type { Membership } from '../../status/src/membership.ts';
-import { statusRows } from '../../status/src/status-rows.ts';
+import { nodeRows } from '../../status/src/status-rows.ts';
 import type { NodeRequest } from '../../node/src/index.ts';
 
 const nodes = ['alpha', 'beta'] as const;
@@ -132,7 +132,8 @@ export class VirtualContext implements CommandContext {
     quorate: true,
     cibVersion: '0.1.0',
     quorum: { state: 'held', reason: '' },
-    ...statusRows(this.clusterState(), 'beta'),
+    nodes: nodeRows(this.clusterState(), 'beta'),
+    resources: resourceRows(this.clusterState(), { isComplete: true }),
     transition: { state: 'idle', controller: 'following' },
     fencing: [],
     failures: [],

@@ -33,7 +33,6 @@ export {
   reportedWatchdogMs,
   transientAttributes,
 } from './status/node-state.ts';
-export { isMeantToRun, observedRows } from './status/observed-rows.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
 export { futureFailures } from './status/future-failures.ts';

@@ -18,7 +18,7 @@ export {
 export { operationTimeoutMs } from './configuration/operations.ts';
 export { parametersOn } from './configuration/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
-export { ticketDependents, ticketUses } from './constraints/ticket-dependents.ts';
+export { ticketUses } from './constraints/ticket-dependents.ts';
 export type { ActionExplanation } from './explain/explain-actions.ts';
 export { explain } from './explain/explain.ts';
 export { type Decision, schedule } from './schedule.ts';
@@ -26,6 +26,7 @@ export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';
 export { currentNode, isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
+export { observedRows, servicesIn } from './report/observed-rows.ts';
 export { resourceRows, type ResourceStatusRow } from './report/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';

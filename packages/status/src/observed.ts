@@ -2,8 +2,8 @@
 import { ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { absenceCause, observedRows } from '@systole/crm';
-import type { ClusterState, ResourceStatusRow } from '@systole/pe';
+import { absenceCause } from '@systole/crm';
+import { type ClusterState, observedRows } from '@systole/pe';
 
 interface Reading {
   readonly clusterState: ClusterState;
@@ -16,11 +16,11 @@ export const ticketMessages = ({ clusterState, cib, at }: Reading): StatusReport
   ticketRisks(cib, clusterState, at / 1000).map(({ level, text }) => ({ level, text }));
 
 export const asObserved = (
-  { clusterState, cib, at }: Reading,
-  rows: { readonly nodes: StatusReport['nodes']; readonly resources: readonly ResourceStatusRow[] },
+  { clusterState, cib }: Reading,
+  nodes: StatusReport['nodes'],
 ): Pick<StatusReport, 'nodes' | 'resources'> => ({
-  nodes: rows.nodes.map((row) =>
+  nodes: nodes.map((row) =>
     row.unclean === true && row.state !== 'online' ? { ...row, uncleanReason: absenceCause(cib, row.name) } : row,
   ),
-  resources: observedRows(rows.resources, { clusterState, cib, now: at / 1000 }),
+  resources: observedRows(clusterState),
 });

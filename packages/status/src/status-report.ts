@@ -28,7 +28,7 @@ import { outdatedCopies } from './outdated-copies.ts';
 import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
 import { policyMessages } from './policy-problems.ts';
 import { readinessIn } from './resilience/readiness.ts';
-import { failureRows, statusRows } from './status-rows.ts';
+import { failureRows, nodeRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
 import { withheldFencing } from './withheld-fencing.ts';
@@ -65,7 +65,7 @@ export function readCib(
   const readiness = readinessIn(cib);
   const rows = asObserved(
     { clusterState, cib, at },
-    statusRows(clusterState, dc, (name) => {
+    nodeRows(clusterState, dc, (name) => {
       const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
       const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
       const pendingRestart = pendingRestartOf(cib, name);

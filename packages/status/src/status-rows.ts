@@ -1,18 +1,18 @@
-/** The node, resource and failure rows of the status, from the policy engine's evaluation of a CIB. */
+/** The node and failure rows of the status, from the policy engine's evaluation of a CIB. */
 import type { NodeRow, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
 import { describeOutcome } from '@systole/kernel';
-import { type ClusterState, reportStatus, resourceRows, type ResourceStatusRow } from '@systole/pe';
+import { type ClusterState, reportStatus } from '@systole/pe';
 
-export const statusRows = (
+export const nodeRows = (
   clusterState: ClusterState,
   dc: string | undefined,
   problems: (
     node: string,
   ) => Pick<NodeRow, 'diskProblem' | 'disk' | 'dnsProblem' | 'pendingRestart' | 'watchdogProblem'> = () => ({}),
-): Pick<StatusReport, 'nodes'> & { readonly resources: readonly ResourceStatusRow[] } => ({
-  nodes: reportStatus(clusterState, { isComplete: true }).nodes.map((row) => {
+): StatusReport['nodes'] =>
+  reportStatus(clusterState, { isComplete: true }).nodes.map((row) => {
     const node = clusterState.nodeByName.get(row.name);
     const machine = node?.connection?.launcher?.id;
     return {
@@ -22,9 +22,7 @@ export const statusRows = (
       ...problems(row.name),
       isDc: row.name === dc,
     };
-  }),
-  resources: resourceRows(clusterState, { isComplete: true }),
-});
+  });
 
 export const failureRows = (clusterState: ClusterState, { status }: Cib): StatusReport['failures'] =>
   clusterState.nodes.flatMap((node) =>

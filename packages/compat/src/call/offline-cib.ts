@@ -16,8 +16,8 @@ import {
 } from '@systole/cib';
 import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { fail, ok, type Result } from '@systole/kernel';
-import { type ClusterState, readClusterState } from '@systole/pe';
-import { statusRows } from '@systole/status/status-rows';
+import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
+import { nodeRows } from '@systole/status/status-rows';
 import {
   type CommandContext,
   type CommandOutput,
@@ -50,7 +50,13 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
       const state = clusterState();
       const dc = state.nodes.find(({ isDc }) => isDc)?.name;
       const { dc: _live, ...status } = live.status();
-      return { ...status, ...(dc === undefined ? {} : { dc }), ...statusRows(state, dc), fencing: [] };
+      return {
+        ...status,
+        ...(dc === undefined ? {} : { dc }),
+        nodes: nodeRows(state, dc),
+        resources: resourceRows(state, { isComplete: true }),
+        fencing: [],
+      };
     },
     changes: () => [],
     untilIdle: () => Promise.resolve(true),

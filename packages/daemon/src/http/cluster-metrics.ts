@@ -7,7 +7,7 @@ import { resourceIdOf } from '@systole/cib';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
-import { isMeantToRun } from '@systole/crm';
+import { isMeantToRun } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
 
@@ -76,7 +76,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
           { resource },
           rows.filter(isRunning).reduce((sum, { nodes }) => sum + nodes.length, 0),
         );
-        wanted.set({ resource }, Number(!stopsAll && rows.some(({ flags }) => isMeantToRun(flags))));
+        wanted.set({ resource }, Number(!stopsAll && rows.some(isMeantToRun)));
       }
       for (const { resource, node, count } of report.failures)
         failures.inc({ resource: resourceIdOf(resource), node }, count);

@@ -45,11 +45,14 @@ function obstacleTo(
 }
 
 /**
- * Maps the configuration id of each primitive that cannot run without a ticket to that ticket. Includes the resources
- * named in ticket constraints and those that must run with or after them. If only the promoted role requires the
- * ticket, only the resources that depend on that role are included.
+ * Maps the configuration id of each primitive that cannot be started, or promoted, without a ticket to that ticket.
+ * Includes the resources named in ticket constraints and those that must run with or after them.
  */
-export function ticketDependents({ tickets, colocations, orders }: Constraints): ReadonlyMap<string, string> {
+export function ticketDependents({
+  tickets,
+  colocations,
+  orders,
+}: Constraints): Readonly<Record<'started' | 'promoted', ReadonlyMap<string, string>>> {
   const started = new Map<string, string>();
   const promoted = new Map<string, string>();
   const add = (to: Map<string, string>, instance: Instance, ticket: string): void => {
@@ -60,30 +63,39 @@ export function ticketDependents({ tickets, colocations, orders }: Constraints):
   for (const { ticket, resource, role } of tickets) add(role === 'Promoted' ? promoted : started, resource, ticket);
   const links = [
     ...colocations
-      .filter(({ score, dependentRole }) => score >= INFINITY && dependentRole !== 'Promoted')
-      .map(({ primary, primaryRole, dependent }) => ({
+      .filter(({ score }) => score >= INFINITY)
+      .map(({ primary, primaryRole, dependent, dependentRole }) => ({
         primary,
         needsPromotion: primaryRole === 'Promoted',
         dependent,
+        to: dependentRole === 'Promoted' ? promoted : started,
       })),
     ...orders
       .filter(
         ({ kind, firstAction, thenAction, quorum }) =>
-          kind === 'mandatory' && thenAction === 'start' && firstAction !== 'stop' && quorum === undefined,
+          kind === 'mandatory' &&
+          ['start', 'promote'].includes(thenAction) &&
+          firstAction !== 'stop' &&
+          quorum === undefined,
       )
-      .flatMap(({ first, firstAction, then }) =>
+      .flatMap(({ first, firstAction, then, thenAction }) =>
         first.flatMap((primary) =>
-          then.map((dependent) => ({ primary, needsPromotion: firstAction === 'promote', dependent })),
+          then.map((dependent) => ({
+            primary,
+            needsPromotion: firstAction === 'promote',
+            dependent,
+            to: thenAction === 'promote' ? promoted : started,
+          })),
         ),
       ),
   ];
-  for (let known = -1; known !== started.size && tickets.length > 0;) {
-    known = started.size;
-    for (const { primary, needsPromotion, dependent } of links) {
+  for (let known = -1; known !== started.size + promoted.size && tickets.length > 0;) {
+    known = started.size + promoted.size;
+    for (const { primary, needsPromotion, dependent, to } of links) {
       const id = leaves(primary).at(-1)?.configId ?? '';
       const ticket = started.get(id) ?? (needsPromotion ? promoted.get(id) : undefined);
-      if (ticket !== undefined) add(started, dependent, ticket);
+      if (ticket !== undefined) add(to, dependent, ticket);
     }
   }
-  return started;
+  return { started, promoted };
 }

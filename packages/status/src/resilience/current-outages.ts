@@ -1,28 +1,23 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
-import type { Resilience, ResourceRow, StatusReport } from '@systole/api';
-import { isFenceDevice } from '@systole/api/resource-rows';
-import { resourceIdOf } from '@systole/cib';
-import { isMeantToRun } from '@systole/crm';
+import type { Resilience, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
+import { isDown, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
 
-/** The name that commands accept: the bundle's for a replica, and without an instance number. */
-const nameOf = ({ id, parts, within }: ResourceRow): string =>
-  (parts === undefined ? undefined : within) ?? resourceIdOf(id);
+const descriptions: Partial<Record<ServiceState, string>> = {
+  'no-primary': 'not promoted',
+  'crash-loop': 'in a crash loop',
+};
 
-const isUp = ({ role, failed }: ResourceRow): boolean => role !== 'Stopped' && !failed;
-
-/** The services that should run but run nowhere, have no promoted instance, or are blocked. */
-function outages({ resources, modes = [], troubles: findings = [] }: StatusReport): ReadonlyMap<string, string> {
-  const services = resources.filter((row) => !isFenceDevice(row));
+/** The services that are down or blocked. */
+function outages(report: StatusReport): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
-  for (const [name, rows] of Map.groupBy(services, nameOf)) {
-    const isWanted = !modes.includes('stop-all') && rows.some(({ flags }) => isMeantToRun(flags));
+  for (const service of servicesOf(report).values()) {
+    const { name, state, rows, isFenceDevice } = service;
+    if (isFenceDevice) continue;
     if (rows.some(({ flags }) => flags.includes('blocked'))) found.set(name, 'blocked');
-    else if (isWanted && !rows.some(isUp)) found.set(name, 'not running');
+    else if (isDown(service)) found.set(name, descriptions[state] ?? 'not running');
   }
-  for (const { code, level, about } of findings)
-    if (code === 'resource.unpromoted' && level !== 'note') found.set(about.resource ?? '', 'not promoted');
   return found;
 }
 

@@ -4,7 +4,7 @@
 import { routes, type StatusReport } from '@systole/api';
 import { type Cib, type Configuration, nodesOutside, type Replica, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { type ClusterState, readClusterState, schedule, summarize } from '@systole/pe';
+import { type ClusterState, readClusterState, schedule, summarize, resourceRows } from '@systole/pe';
 import { withAdmissionWarnings } from '@systole/compat/admission';
 import { configurationAsStarted, withDefinition } from '@systole/compat/as-started';
 import type { CommandContext } from '@systole/compat/call/command-context';
@@ -13,7 +13,6 @@ import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
 import { refusalFromOutside } from '@systole/compat/writes-from-outside';
 import type { NodeRequest } from '@systole/node';
 import { membershipOf } from '@systole/status/membership';
-import { statusRows } from '@systole/status/status-rows';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import { type App, invalid, refuse } from '../request/respond.ts';
@@ -70,7 +69,7 @@ async function answered(
     readClusterState(withClusterFacts(withQuorum(cib(), isQuorate)), options.now, options);
   const status = (): StatusReport => {
     const report = access.status();
-    return old === undefined ? report : { ...report, resources: statusRows(clusterState(), report.dc).resources };
+    return old === undefined ? report : { ...report, resources: resourceRows(clusterState(), { isComplete: true }) };
   };
   const contextWith = (request: CommandContext['request']): CommandContext => ({
     ...place,

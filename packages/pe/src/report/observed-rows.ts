@@ -1,0 +1,65 @@
+/**
+ * Corrects the resource rows where the observed state differs from what the policy engine assumes. With
+ * `on-fail=ignore`, for example, the engine treats a failed operation as a success, and so considers a dead service
+ * started.
+ */
+import { isLapsed, isTicketHeld, resourceIdOf } from '@systole/cib';
+import { readConstraints } from '../constraints/read-constraints.ts';
+import { ticketDependents } from '../constraints/ticket-dependents.ts';
+import { cloneOf, type ClusterState, type History, isPrimitive } from '../observe/cluster-state.ts';
+import { type Service, servicesOf } from './services.ts';
+import { resourceRows, type ResourceStatusRow } from './status-rows.ts';
+
+export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
+  readonly flags: readonly string[];
+  /** For a stopped resource: the ticket that it needs, directly or through a colocation or order constraint. */
+  readonly ticket?: string;
+  readonly isPassive?: true;
+}
+
+export const servicesIn = (state: ClusterState): ReadonlyMap<string, Service<ObservedRow>> =>
+  servicesOf({ resources: observedRows(state), modes: state.options.stopsAll ? ['stop-all'] : [] });
+
+export function observedRows(state: ClusterState): readonly ObservedRow[] {
+  const hasTickets = state.cib.configuration.constraints.some(({ kind }) => kind === 'ticket');
+  const tickets = hasTickets ? ticketDependents(readConstraints(state)) : undefined;
+  return resourceRows(state, { isComplete: true }).map((row): ObservedRow => {
+    const name = row.inside ?? resourceIdOf(row.id);
+    if (row.flags.includes('failure-ignored') && historiesOf(state, row).some(isFailing))
+      return { ...row, failed: true };
+    if (row.role === 'Unpromoted' && isPassive(state, name, tickets?.promoted.get(name)))
+      return { ...row, isPassive: true };
+    const ticket = row.role === 'Stopped' ? tickets?.started.get(name) : undefined;
+    if (ticket === undefined) return row;
+    return { ...row, ticket, flags: isElsewhere(state, ticket) ? [...row.flags, 'awaits-ticket'] : row.flags };
+  });
+}
+
+/** The resource's history on the nodes of the row. */
+function historiesOf(state: ClusterState, { id, inside, nodes }: ResourceStatusRow): readonly History[] {
+  const [name, places] = inside === undefined ? [id, nodes] : [inside, [id]];
+  return (state.instancesByConfigId.get(name) ?? [state.instanceById.get(name)])
+    .flatMap((instance) => (instance !== undefined && isPrimitive(instance) ? instance.histories : []))
+    .filter(({ node }) => places.includes(node.name));
+}
+
+/** Whether no operation has succeeded since the last failure. */
+function isFailing({ source: { id, operations } }: History): boolean {
+  const failure = operations.find((record) => record.id === `${id}_last_failure_0`);
+  return failure !== undefined && operations.every(({ callId }) => callId <= failure.callId);
+}
+
+/** Whether a promotable clone is meant to have no promoted instance. `ticket` is the one that promotion requires. */
+function isPassive(state: ClusterState, name: string, ticket: string | undefined): boolean {
+  if (ticket !== undefined && isElsewhere(state, ticket)) return true;
+  const [instance] = state.instancesByConfigId.get(name) ?? [];
+  return instance !== undefined && (instance.targetRole !== undefined || cloneOf(instance)?.promotedMax === 0);
+}
+
+/** Whether this site is not meant to hold the ticket now, as opposed to having lost it without a known successor. */
+function isElsewhere({ cib, nowMs }: ClusterState, id: string): boolean {
+  const ticket = cib.status.tickets.find((each) => each.id === id);
+  if (ticket === undefined) return true;
+  if (ticket.isGranted === true) return ticket.isStandby === true && isTicketHeld(ticket, nowMs / 1000);
+  return !isLapsed(ticket);
+}
