@@ -96,6 +96,7 @@ const rootProject = (name: string, include: readonly string[], more: object) => 
 export default defineConfig({
   test: {
     reporters: ['./test/support/reporter.ts'],
+    coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'test/fuzz/*.test.ts']),
       project('unit-mocks', mocking),

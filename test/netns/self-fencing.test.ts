@@ -8,6 +8,7 @@ import { type Guest, startGuest } from '../lab/guest/guest.ts';
 import { programs } from '../lab/pacemaker.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/sbd').unmet;
@@ -88,6 +89,7 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
 
   test(
     'reads the messages that sbd writes to its disk, and resets on a poison pill, which confirms the fencing',
+    { ...skipIf(tooSlow), timeout: 3 * minutes },
     async () => {
       await run(['sbd', '-d', loop, '-1', '2', '-4', '4', 'create']);
       expect((await fenceDisk('off')).code).toBe(1); // the node has no slot
@@ -105,11 +107,11 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
       expect(performance.now() - begin).toBeGreaterThan(Math.max(lived, 4000));
       expect((await fenceDisk('status')).code).toBe(2);
     },
-    3 * minutes,
   );
 
   test(
     "whose disk sbd watches resets on Systole's message, which confirms the fencing only with watcher=assumed",
+    { ...skipIf(tooSlow), timeout: 3 * minutes },
     async () => {
       await run(['sbd', '-d', loop, '-1', '2', '-4', '4', 'create']);
       // Allocating a slot takes as long as sbd's watchdog timeout, after which it would give up.
@@ -120,6 +122,5 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
       expect({ code, stderr }).toMatchObject({ code: 0 });
       expect((await fenceDisk('off')).stderr).toContain('may survive the message');
     },
-    3 * minutes,
   );
 });

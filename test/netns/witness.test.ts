@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { run } from '../lab/command.ts';
-import { skipIf } from '../support/needs.ts';
+import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
@@ -143,55 +143,59 @@ describe('a witness that is added to two running nodes', skipIf(notHere), () => 
     await expectFailover(cluster);
   });
 
-  test('in S3 needs valid credentials, never shows them, and carries a failover', skipIf(tooSlow), async () => {
-    await using cluster = await openCluster(service, pair);
-    const { lab } = cluster;
-    const [accessKey, secretKey] = ['LABACCESSKEY', 'lab/secret+key'];
-    const identities = [{ name: 'lab', credentials: [{ accessKey, secretKey }], actions: ['Read', 'Write', 'List'] }];
-    const config = await lab.file('s3.json', JSON.stringify({ identities }));
-    await mkdir(join(lab.folder, 'weed'));
-    const output: string[] = [];
-    const options = [
-      '-master.telemetry=false',
-      '-master.volumeSizeLimitMB=8',
-      '-volume.max=100',
-      '-volume.minFreeSpace=0',
-      '-s3',
-      `-s3.config=${config}`,
-    ];
-    lab.client.start(['weed', 'server', `-ip=${server}`, `-dir=${join(lab.folder, 'weed')}`, ...options], (line) =>
-      output.push(line),
-    );
-    const createBucket = `echo 's3.bucket.create -name quorum' | weed shell -master=${server}:9333 -filer=${server}:8888`;
-    await lab.until(
-      'the bucket exists',
-      () =>
-        lab.client.run('sh', '-c', createBucket).then(
-          (out) => out.includes('created'),
-          () => false,
-        ),
-      90_000,
-      1000,
-    );
+  test(
+    'in S3 needs valid credentials, never shows them, and carries a failover',
+    skipIf(tooSlow, needs('weed').unmet),
+    async () => {
+      await using cluster = await openCluster(service, pair);
+      const { lab } = cluster;
+      const [accessKey, secretKey] = ['LABACCESSKEY', 'lab/secret+key'];
+      const identities = [{ name: 'lab', credentials: [{ accessKey, secretKey }], actions: ['Read', 'Write', 'List'] }];
+      const config = await lab.file('s3.json', JSON.stringify({ identities }));
+      await mkdir(join(lab.folder, 'weed'));
+      const output: string[] = [];
+      const options = [
+        '-master.telemetry=false',
+        '-master.volumeSizeLimitMB=8',
+        '-volume.max=100',
+        '-volume.minFreeSpace=0',
+        '-s3',
+        `-s3.config=${config}`,
+      ];
+      lab.client.start(['weed', 'server', `-ip=${server}`, `-dir=${join(lab.folder, 'weed')}`, ...options], (line) =>
+        output.push(line),
+      );
+      const createBucket = `echo 's3.bucket.create -name quorum' | weed shell -master=${server}:9333 -filer=${server}:8888`;
+      await lab.until(
+        'the bucket exists',
+        () =>
+          lab.client.run('sh', '-c', createBucket).then(
+            (out) => out.includes('created'),
+            () => false,
+          ),
+        90_000,
+        1000,
+      );
 
-    const url = `http://${server}:8333/quorum/lab (1)`;
-    const credentials = await lab.file('s3', `aws_access_key_id = ${accessKey}\naws_secret_access_key = wrong`);
-    const refusal = async (...more: readonly string[]): Promise<string> =>
-      (await lab.trySystole('n1', [...add, 'http', url, ...more])).stderr;
-    await lab.until('S3 responds', async () => (await refusal()).includes('status 403 (AccessDenied)'), 60_000, 1000);
-    expect(await refusal('--s3-credentials', credentials)).toContain('status 403 (SignatureDoesNotMatch)');
-    await writeFile(credentials, `aws_access_key_id = ${accessKey}\naws_secret_access_key = ${secretKey}`);
-    // SeaweedFS answers requests before it has a volume to write to.
-    const isWritable = async (): Promise<boolean> =>
-      (await lab.trySystole('n1', ['--dry-run', ...add, 'http', url, '--s3-credentials', credentials])).code === 0;
-    await lab.until('S3 stores objects', isWritable, 60_000, 1000).catch((error: unknown) => {
-      throw new Error(`SeaweedFS logged:\n${output.slice(-30).join('\n')}`, { cause: error });
-    });
-    await lab.systole('n1', ...add, 'http', url, '--s3-credentials', credentials);
+      const url = `http://${server}:8333/quorum/lab (1)`;
+      const credentials = await lab.file('s3', `aws_access_key_id = ${accessKey}\naws_secret_access_key = wrong`);
+      const refusal = async (...more: readonly string[]): Promise<string> =>
+        (await lab.trySystole('n1', [...add, 'http', url, ...more])).stderr;
+      await lab.until('S3 responds', async () => (await refusal()).includes('status 403 (AccessDenied)'), 60_000, 1000);
+      expect(await refusal('--s3-credentials', credentials)).toContain('status 403 (SignatureDoesNotMatch)');
+      await writeFile(credentials, `aws_access_key_id = ${accessKey}\naws_secret_access_key = ${secretKey}`);
+      // SeaweedFS answers requests before it has a volume to write to.
+      const isWritable = async (): Promise<boolean> =>
+        (await lab.trySystole('n1', ['--dry-run', ...add, 'http', url, '--s3-credentials', credentials])).code === 0;
+      await lab.until('S3 stores objects', isWritable, 60_000, 1000).catch((error: unknown) => {
+        throw new Error(`SeaweedFS logged:\n${output.slice(-30).join('\n')}`, { cause: error });
+      });
+      await lab.systole('n1', ...add, 'http', url, '--s3-credentials', credentials);
 
-    await expectRollingRestart(cluster);
-    const shown = JSON.stringify([await cluster.status(), await lab.systole('n1', 'quorum', 'status')]);
-    await expectFailover(cluster);
-    for (const secret of [accessKey, secretKey]) expect(`${shown}${JSON.stringify(lab.log)}`).not.toContain(secret);
-  });
+      await expectRollingRestart(cluster);
+      const shown = JSON.stringify([await cluster.status(), await lab.systole('n1', 'quorum', 'status')]);
+      await expectFailover(cluster);
+      for (const secret of [accessKey, secretKey]) expect(`${shown}${JSON.stringify(lab.log)}`).not.toContain(secret);
+    },
+  );
 });

@@ -11,6 +11,8 @@ const allowedReasons: readonly RegExp[] = [
   // Other projects' conformance data is not part of the repository.
   /^\.\.\/shared\/\S* is missing$/u,
   /^set PACEMAKER_SOURCE /u,
+  // Installing SeaweedFS takes micromamba, which Debian does not have.
+  /^needs weed$/u,
   // Containers often withhold these capabilities, even from root.
   /^needs CAP_\w+$/u,
   /^needs \d+ CPUs$/u,
