@@ -1,0 +1,93 @@
+/** Verifies that services are up while a node is out of service, and rolls the procedure back if they are not. */
+import { type Cib, type Procedure, resourceIdOf, withClusterFacts, withProcedure } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { type ClusterState, readClusterState, servicesIn } from '@systole/pe';
+import { isUnavailable } from '@systole/pe/services';
+import { endStandby, failProcedure, mayEndStandby, withData } from './record.ts';
+
+export interface Snapshot {
+  readonly cib: Cib;
+  readonly present: Present;
+  /** The cluster has quorum and nothing to do. */
+  readonly isIdle: boolean;
+}
+
+/** An idle cluster may be waiting for an attribute. A database agent can take several monitors to choose a primary. */
+const graceMs = { stopped: 3000, noPrimary: 30_000 };
+
+export const stateOf = (cib: Cib, present: Present): ClusterState =>
+  readClusterState(withClusterFacts(cib), present.now, present);
+
+/** The services that should be up and are not known to be. */
+export const downIn = (state: ClusterState): readonly string[] =>
+  [...servicesIn(state).values()].filter((one) => isUnavailable(one) && !one.isFenceDevice).map(({ name }) => name);
+
+/**
+ * The services that have gone down during the procedure. `data.down` lists those that were down before or may stop. A drain of
+ * release 0.4.0 lists the ones to watch instead, in `data.services`.
+ */
+export function lostServices(
+  { data: { down, services = '' } = {} }: Procedure,
+  state: ClusterState,
+): readonly string[] {
+  const listed = new Set((down ?? services).split(' '));
+  return downIn(state).filter((name) => (down === undefined ? listed.has(name) : !listed.has(name)));
+}
+
+/** The resources whose start or promotion has failed during the procedure. */
+export const failedTakeovers = ({ startedAt }: Procedure, state: ClusterState): readonly string[] =>
+  state.nodes
+    .flatMap(({ failures }) => [...failures])
+    .filter(([, all]) =>
+      all.some((one) => ['start', 'promote'].includes(one.operation) && one.lastFailure >= startedAt),
+    )
+    .map(([name]) => resourceIdOf(name));
+
+/** Records in `data.outageSince` when an idle cluster was first seen without a service. Returns the same object if that is current. */
+export function timeOutage({ isIdle, present }: Snapshot, procedure: Procedure, state: ClusterState): Procedure {
+  const isLost = lostServices(procedure, state).length > 0;
+  if (procedure.data?.['outageSince'] !== undefined)
+    return isLost ? procedure : withData(procedure, { outageSince: undefined });
+  return isLost && isIdle ? withData(procedure, { outageSince: String(present.now) }) : procedure;
+}
+
+/** The lost services, once waiting is futile: the grace period is over, or a takeover has failed and no other is planned. */
+export function lastingOutage(snapshot: Snapshot, procedure: Procedure, state: ClusterState): readonly string[] {
+  const { cib, present, isIdle } = snapshot;
+  const lost = lostServices(procedure, state);
+  const services = servicesIn(state);
+  const grace = lost.some((name) => services.get(name)?.state === 'no-primary') ? graceMs.noPrimary : graceMs.stopped;
+  if (isIdle && present.now - Number(procedure.data?.['outageSince'] ?? Infinity) >= grace) return lost;
+  const failed = failedTakeovers(procedure, state).filter((name) => lost.includes(name));
+  if (failed.length === 0) return [];
+  const staysDown = lostServices(procedure, stateOf(settled(cib, present), present));
+  return failed.some((name) => staysDown.includes(name)) ? staysDown : [];
+}
+
+/** Whether ending the procedure's standby would bring back one of these services. */
+export function wouldRecover({ cib, present }: Snapshot, procedure: Procedure, lost: readonly string[]): boolean {
+  const after = [...servicesIn(stateOf(settled(endStandby(cib, procedure), present), present)).values()];
+  // A replica's promotion score is known only once it runs.
+  return after.some(
+    ({ name, state, rows }) =>
+      lost.includes(name) && (state === 'up' || rows.some(({ nodes }) => nodes.includes(procedure.node))),
+  );
+}
+
+export const describeOutage = (lost: readonly string[]): string =>
+  `${lost.join(', ')} could not run on the other nodes`;
+
+/** The next change, if any. A lasting outage fails the procedure, and ends its standby if that helps. */
+export function rescueServices(snapshot: Snapshot, procedure: Procedure, state: ClusterState): Cib | undefined {
+  if (!mayEndStandby(procedure)) return undefined;
+  const { cib } = snapshot;
+  const lost = lastingOutage(snapshot, procedure, state);
+  if (lost.length === 0) {
+    const timed = timeOutage(snapshot, procedure, state);
+    return timed === procedure ? undefined : withProcedure(cib, timed);
+  }
+  const { failure = describeOutage(lost) } = procedure;
+  if (wouldRecover(snapshot, procedure, lost)) return endStandby(cib, { ...procedure, failure });
+  return procedure.failure === undefined ? failProcedure(cib, procedure, failure) : undefined;
+}
