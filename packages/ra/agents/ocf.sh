@@ -58,6 +58,12 @@ need_state_dir() {
 	[ -d "$state_dir" ] || mkdir -p "$state_dir"
 }
 
+# Sets now_ms to the time since boot, without starting a process.
+read_clock() {
+	read -r uptime _ </proc/uptime
+	now_ms=$((${uptime%.*} * 1000 + (1${uptime#*.} - 100) * 10))
+}
+
 # Formats milliseconds as an argument for sleep.
 seconds() {
 	printf '%d.%03d' $(($1 / 1000)) $(($1 % 1000))
