@@ -34,6 +34,7 @@ const entries = {
  * chunk would be parsed, run and kept in memory once more by every thread that needs a part of it.
  */
 const standalone = {
+  'packages/ra/agents/check/resource-check': 'packages/ra/agents/check/resource-check.ts',
   'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/watch-thread': 'packages/daemon/src/host/disk/watch-thread.ts',
   'packages/daemon/src/policy-worker': 'packages/daemon/src/host/policy/policy-worker.ts',

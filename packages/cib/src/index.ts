@@ -219,5 +219,6 @@ export {
   linkProblemPrefix,
   parseLinkProblem,
 } from './configuration/floating-addresses.ts';
-export { standbyMeta, standbySettings } from './configuration/standby-settings.ts';
+export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
+export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';

@@ -356,6 +356,8 @@ export interface StartedWith {
    * later may depend on this one.
    */
   readonly calls?: string;
+  /** A health check that was configured after the start, and has passed since. */
+  readonly passedCheck?: string;
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   type AgentDescription,
   type AgentPlaces,
   describeCommand,
+  describeOutcome,
   type FirstExisting,
   formatAgentName,
   locateAgent,
@@ -83,7 +84,7 @@ export class Descriptions {
     const parsed =
       input.outcome.type === 'exited' && input.outcome.code === 0
         ? parseDescription(input.stdout)
-        : ({ ok: false, error: `meta-data ended with ${JSON.stringify(input.outcome)}` } as const);
+        : ({ ok: false, error: `meta-data failed: ${describeOutcome(input.outcome)}` } as const);
     this.#entries.set(
       name,
       parsed.ok ? { type: 'known', description: parsed.value } : { type: 'none', reason: parsed.error },

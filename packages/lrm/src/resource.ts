@@ -30,6 +30,8 @@ type Phase =
       readonly processId: string;
       /** Before this operation, the resource had been started or found here. */
       readonly mayHaveRun: boolean;
+      /** The agent's successful run, if the process is the health check that follows it. */
+      readonly checks?: { readonly result: AgentResult; readonly ended: ProcessEnded };
       /** The parameters with secrets substituted. Never reported. */
       readonly parameters: Readonly<Record<string, string>>;
     }

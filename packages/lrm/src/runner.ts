@@ -1,6 +1,6 @@
 /**
- * Executes one operation: reads its secrets, locates and runs its agent (or asks the fencer, for a fence device), and
- * interprets the result. `lrm.ts` applies the result to the resource.
+ * Executes one operation: reads its secrets, locates and runs its agent (or asks the fencer, for a fence device) and
+ * its health check, and interprets the result. `lrm.ts` applies the result to the resource.
  */
 import { isRemoteAgent, replicaMeta, secretParameters, withoutValues } from '@systole/cib';
 import type { AgentResult, ProcessEnded } from '@systole/kernel';
@@ -12,6 +12,8 @@ import {
   executionStatus,
   exitCode,
   formatAgentName,
+  type HealthCheck,
+  healthCheckCommand,
   type LocatedAgent,
   locateAgent,
   operationResult,
@@ -22,6 +24,7 @@ import type { ConnectionAnswered, Execute, SecretsRead } from './contract.ts';
 import type { Descriptions } from './descriptions.ts';
 import { afterRun, cancelled, type RunOutcome, succeeded, withoutRun } from './run-outcome.ts';
 import { resultOfAnswer, resultWithoutAsking } from './fence-device.ts';
+import { checkAfter, checkedResult, checkTarget, hasPassed, isEnforced } from './health-check.ts';
 import { lastId } from './record.ts';
 import { metaOf, leavesTrace, secretsIn, timeoutOf } from './request.ts';
 import { type Current, delayTimer, type ResourceState } from './resource.ts';
@@ -36,6 +39,9 @@ const killAfterMs = 1000;
 
 /** Maximum time that a restarted daemon waits for a stuck agent. The node cannot join until its probes are done. */
 const adoptionWaitMs = 10_000;
+
+/** A health check gets this long even if the agent has used up the operation's timeout. */
+const checkTimeMinMs = 2000;
 
 /** Bytes kept from the start, and from the end, of each of an agent's output streams. */
 export const outputLimitBytes = 16 * 1024;
@@ -65,6 +71,8 @@ function starterOf(run: Execute, { replicas }: AgentPlaces): readonly string[] {
   const node = run.operation === 'start' ? metaOf(run, replicaMeta) : undefined;
   return node === undefined || replicas === undefined ? [] : [...replicas.starter, node];
 }
+
+type Running = Extract<Current['phase'], { readonly type: 'running' }>;
 
 export class Runner {
   readonly #context: LrmContext;
@@ -209,8 +217,7 @@ export class Runner {
     const context = { ...asked, timeoutMs, parameters, meta, node, nodeId };
     const command = agentCommand({ ...context, ...(featureSet === undefined ? {} : { featureSet }) }, located, places);
     const mayHaveRun = current.phase.type === 'running' ? current.phase.mayHaveRun : state.startedWith !== undefined;
-    this.#processes += 1;
-    const processId = agentProcessId(`${current.callId}.${this.#processes}`, resource, operation);
+    const processId = this.#nextProcessId(current);
     state.current = {
       ...current,
       begunAt: current.begunAt ?? this.#context.now,
@@ -313,7 +320,12 @@ export class Runner {
       return;
     }
     const { current } = state;
-    const { located, parameters, mayHaveRun } = state.current.phase;
+    const { phase } = state.current;
+    const { located, parameters, mayHaveRun, checks } = phase;
+    if (checks !== undefined) {
+      this.#checkEnded(state, current, { ...phase, checks }, ended);
+      return;
+    }
     const isLaunchFailure = ended.outcome.type === 'notStarted';
     if (current.run.operation === 'start') state.wasNeverLaunched = !mayHaveRun;
     state.wasNeverLaunched &&= isLaunchFailure;
@@ -340,13 +352,60 @@ export class Runner {
         return;
       }
     }
+    const result = operationResult(located.kind, current.run.operation, ended, timeoutOf(current.run));
+    const check = checkAfter(current.run, result);
+    if (check === undefined) this.#complete(state, current, { result, ended }, parameters);
+    else this.#startCheck(state, current, { ...phase, checks: { result, ended } }, check);
+  }
+
+  /** Continues the operation with its health check, within what is left of its timeout. */
+  #startCheck(state: ResourceState, current: Current, phase: Required<Running>, check: HealthCheck): void {
     const { run } = current;
-    const { result, ended: redacted } = this.#withoutSecrets(
-      operationResult(located.kind, run.operation, ended, timeoutOf(run)),
-      ended,
-      run,
-      parameters,
-    );
+    const { node, nodeId, places } = this.#context.options;
+    const timeoutMs = Math.max(checkTimeMinMs, Math.floor(timeoutOf(run) - phase.checks.ended.durationMs));
+    const context = { ...run, timeoutMs, parameters: phase.parameters, node, nodeId };
+    const processId = this.#nextProcessId(current);
+    state.current = { ...current, phase: { ...phase, processId } };
+    if (leavesTrace(run)) this.#context.save(state);
+    const command = healthCheckCommand(check, context, phase.located, places);
+    this.#context.emit({ type: 'startProcess', id: processId, ...command, timeoutMs, killAfterMs, outputLimitBytes });
+  }
+
+  #checkEnded(
+    state: ResourceState,
+    current: Current,
+    { checks, parameters }: Required<Running>,
+    check: ProcessEnded,
+  ): void {
+    const { run } = current;
+    const { startedWith } = state;
+    if (hasPassed(check) && startedWith !== undefined && !isEnforced(run, startedWith)) {
+      state.startedWith = { ...startedWith, passedCheck: checkTarget(run) ?? '' };
+      this.#context.save(state);
+    }
+    const result = current.isCancelled ? cancelled : checkedResult(run, checks.result, check, startedWith);
+    const { startedAt, durationMs } = checks.ended;
+    const ended = {
+      ...(hasPassed(check) ? checks.ended : check),
+      startedAt,
+      durationMs: durationMs + check.durationMs,
+    };
+    this.#complete(state, current, { result, ended }, parameters);
+  }
+
+  #nextProcessId({ callId, run }: Current): string {
+    this.#processes += 1;
+    return agentProcessId(`${callId}.${this.#processes}`, run.resource, run.operation);
+  }
+
+  #complete(
+    state: ResourceState,
+    current: Current,
+    raw: Required<Running>['checks'],
+    parameters: Running['parameters'],
+  ): void {
+    const { run } = current;
+    const { result, ended: redacted } = this.#withoutSecrets(raw.result, raw.ended, run, parameters);
     if (this.#mustAwaitDescription(run, result)) {
       state.current = { ...current, phase: { type: 'awaitingDescription', result, ended: redacted, parameters } };
       return;
@@ -368,7 +427,9 @@ export class Runner {
     if (exitReason === undefined && ended.stdout === '' && ended.stderr === '') return { result, ended };
     const marked = (this.#descriptions.of(run.agent)?.parameters ?? []).filter(({ isPrivate }) => isPrivate);
     const names = new Set([...secretsIn(run), ...marked.map(({ name }) => name)]);
-    const secrets = secretParameters(parameters, (name) => names.has(name));
+    const secrets = secretParameters({ ...parameters, 'health-check': checkTarget(run) ?? '' }, (name) =>
+      names.has(name),
+    );
     return {
       result: exitReason === undefined ? result : { ...result, exitReason: withoutValues(exitReason, secrets) },
       ended: { ...ended, stdout: withoutValues(ended.stdout, secrets), stderr: withoutValues(ended.stderr, secrets) },

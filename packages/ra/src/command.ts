@@ -5,7 +5,7 @@
 import type { OperationContext } from './environment.ts';
 import { baseEnvironment, ocfEnvironment } from './environment.ts';
 import type { AgentPlaces, LocatedAgent } from './places.ts';
-import { unitName } from './places.ts';
+import { driverPath, unitName } from './places.ts';
 
 export interface AgentCommand {
   readonly argv: readonly string[];
@@ -152,9 +152,8 @@ export function describeCommand(
 export function failureLogCommand(
   { kind, path }: LocatedAgent,
   operation: string,
-  { systemdDriver }: AgentPlaces,
+  places: AgentPlaces,
 ): { readonly onFailure?: readonly string[] } {
   if (kind !== 'lsb' || (operation !== 'start' && operation !== 'stop')) return {};
-  // All drivers are installed in one directory.
-  return { onFailure: [systemdDriver.replace(/[^/]*$/, 'init-script-log'), path.replace(/^.*\//, '')] };
+  return { onFailure: [driverPath(places, 'init-script-log'), path.replace(/^.*\//, '')] };
 }

@@ -60,7 +60,9 @@ const olderNames: Readonly<Record<string, string>> = {
 /** Returns the meta attributes under the names that agents use, including former names. */
 function metaForAgent(context: OperationContext): Readonly<Record<string, string>> {
   const meta: Record<string, string> = {};
-  for (const [name, value] of Object.entries(context.meta)) meta[name.replaceAll('-', '_')] = value;
+  // Names with a colon are for the executor.
+  for (const [name, value] of Object.entries(context.meta))
+    if (!name.includes(':')) meta[name.replaceAll('-', '_')] = value;
   for (const [name, older] of Object.entries(olderNames)) {
     const value = meta[name];
     if (value !== undefined) meta[older] ??= value;

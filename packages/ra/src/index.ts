@@ -4,6 +4,7 @@ export * from './command.ts';
 export * from './compliance.ts';
 export * from './environment.ts';
 export * from './exit-code.ts';
+export * from './health-check.ts';
 export * from './lsb-info.ts';
 export * from './metadata.ts';
 export * from './places.ts';

@@ -92,6 +92,9 @@ export function searchedFirst(directories: readonly string[], places: AgentPlace
   };
 }
 
+/** All drivers are installed in one directory. */
+export const driverPath = ({ own }: AgentPlaces, name: string): string => own.replace(/[^/]*$/, `drivers/${name}`);
+
 /** Returns the first path that exists, without opening it. */
 export type FirstExisting = (paths: readonly string[]) => string | undefined;
 

@@ -67,3 +67,17 @@ function notStarted(code: string, message: string): AgentResult {
       return { status: executionStatus.error, exitCode: exitCode.generic, exitReason: message };
   }
 }
+
+/** Describes how a process ended, for one that gave no reason of its own. */
+export function describeOutcome(outcome: ProcessEnded['outcome']): string {
+  switch (outcome.type) {
+    case 'exited':
+      return `exit code ${outcome.code}`;
+    case 'signalled':
+      return `killed by ${outcome.signal}`;
+    case 'timedOut':
+      return 'timed out';
+    case 'notStarted':
+      return outcome.message;
+  }
+}

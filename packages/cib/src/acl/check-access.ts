@@ -8,7 +8,7 @@
  * requires write access to all its descendants, and changing any permission requires write access to the whole `acls`
  * section.
  */
-import { standbySettings } from '../configuration/standby-settings.ts';
+import { checkSettings, privilegedMeta } from '../configuration/check-settings.ts';
 import type { Cib } from '../model/cib.ts';
 import type { AclPermission, Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
@@ -122,7 +122,7 @@ function refusedTo(
       const rightsAfter = after === before ? rights : rightsIn(after, permissions);
       new Comparison(rights, rightsAfter, refused).compare(before, after, []);
       if (refused.length === 0 && accessRequest.type === 'change')
-        refused.push(...refusedStandbyChecks(cib.configuration, accessRequest.after.configuration, rightsAfter));
+        refused.push(...refusedChecks(cib.configuration, accessRequest.after.configuration, rightsAfter));
       // The procedure has no element that a permission could select.
       const takesTurn =
         accessRequest.type === 'change' && accessRequest.after.status.procedure !== cib.status.procedure;
@@ -137,21 +137,21 @@ function refusedTo(
 }
 
 /**
- * A standby check runs as root, so write access to meta attributes is not enough to set one. It needs write access to the
+ * A standby or health check runs as root, so write access to meta attributes is not enough to set one. It needs write access to the
  * resource's own element, which allows replacing its agent, or for `rsc_defaults` to the whole resources section.
  */
-function refusedStandbyChecks(
+function refusedChecks(
   before: Configuration,
   after: Configuration,
   rights: ReadonlyMap<Output, Rights>,
 ): readonly string[] {
-  const known = new Set(standbySettings(before).map((setting) => JSON.stringify(setting)));
+  const known = new Set(checkSettings(before, privilegedMeta).map((setting) => JSON.stringify(setting)));
   const mayDefine = (id: string | undefined): boolean =>
     [...rights].some(
       ([{ name, attributes }, { write }]) =>
         write && (id === undefined ? name === 'resources' : resourceElements.has(name) && attributes['id'] === id),
     );
-  return standbySettings(after)
+  return checkSettings(after, privilegedMeta)
     .filter((setting) => !known.has(JSON.stringify(setting)) && !mayDefine(setting.resource))
     .map(({ name, resource = 'rsc_defaults' }) => `set ${name} of ${resource} without the permission to define it`);
 }

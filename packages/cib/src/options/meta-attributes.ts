@@ -1,5 +1,6 @@
 /** The meta attributes of resources and alerts, the attributes of operations, and the node attributes that the cluster reads. */
 import type { OptionTable } from './definition.ts';
+import { healthCheck } from './health-check-type.ts';
 import { absolutePaths, boolean, choice, dateTime, duration, integer, score, text } from './value-types.ts';
 
 const role = choice(['Started', 'Stopped', 'Promoted', 'Unpromoted'], { Master: 'Promoted', Slave: 'Unpromoted' });
@@ -113,6 +114,11 @@ export const resourceMeta = {
     help: 'Move the resource by live migration',
   },
   'allow-unhealthy-nodes': { type: boolean, default: 'false', help: 'Ignore node health when placing the resource' },
+  'health-check': {
+    type: healthCheck,
+    help: 'HTTP, HTTPS or TCP URL, or shell command, that must succeed for a start to complete and at every monitor',
+  },
+  'health-check-timeout': { type: duration, default: '5s', help: 'Timeout for one attempt of the health check' },
   'standby-check': {
     type: text,
     help: 'Shell command that tests whether the resource could start, run periodically on the nodes where it is stopped',

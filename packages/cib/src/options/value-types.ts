@@ -29,7 +29,9 @@ export interface ValueType<T> {
   readonly parse: (text: string) => Parsed<T>;
 }
 
-const invalid = (reason: string, advice: string): Parsed<never> => ({ problem: { level: 'error', reason, advice } });
+export const invalid = (reason: string, advice: string): Parsed<never> => ({
+  problem: { level: 'error', reason, advice },
+});
 
 export const text: ValueType<string> = { kind: 'text', description: 'text', parse: (value) => ({ value }) };
 

@@ -22,6 +22,7 @@ import { addedFindings, type Finding } from './finding.ts';
 import { grace } from './grace.ts';
 import { scriptChecks } from './ipvs.ts';
 import { probes } from './probes.ts';
+import { configuredChecks, unusedChecks } from './health-checks.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
 import { type QuorumFacts, split } from './split.ts';
@@ -53,6 +54,7 @@ export function lint(configuration: Configuration, now: number, facts: LintFacts
 
 function traps(configuration: Configuration, now: number, facts: LintFacts): readonly Finding[] {
   const items = fromConfiguration(configuration);
+  const checks = configuredChecks(configuration);
   const primitives = allPrimitives(configuration.resources);
   return [
     ...problemsOf(items).map((problem): Finding => ({
@@ -69,11 +71,12 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...conflictingPlugs(configuration),
     ...quorum(items),
     ...split(configuration, items, facts),
-    ...primitives.flatMap(monitors),
+    ...primitives.flatMap((primitive) => monitors(primitive, checks.has(primitive.id))),
+    ...unusedChecks(configuration, checks),
     ...primitives.flatMap((primitive) => scriptChecks(primitive, facts.readFile)),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
-    ...promotable(configuration.resources),
+    ...promotable(configuration.resources, checks),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),
     ...connections(configuration),
     ...probes(configuration),

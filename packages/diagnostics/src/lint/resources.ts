@@ -67,12 +67,12 @@ export function migrations(items: readonly Item[], primitives: readonly Primitiv
   ];
 }
 
-export function monitors(primitive: Primitive): readonly Finding[] {
+export function monitors(primitive: Primitive, hasHealthCheck: boolean): readonly Finding[] {
   const { id, operations, template } = primitive;
   const found: Finding[] = [];
   const own = operations.list.filter((operation) => operation.name === 'monitor' && operation.enabled !== false);
   const isRecurring = own.some((operation) => !/^0+\s*[a-z]*$/i.test(operation.interval ?? '0'));
-  if (!isRecurring && template === undefined && operations.idRef === undefined) {
+  if (!isRecurring && !hasHealthCheck && template === undefined && operations.idRef === undefined) {
     found.push({
       level: 'warning',
       id,
@@ -92,7 +92,10 @@ export function monitors(primitive: Primitive): readonly Finding[] {
   return found;
 }
 
-export function promotable(resources: readonly Resource[]): readonly Finding[] {
+export function promotable(
+  resources: readonly Resource[],
+  healthChecks: ReadonlyMap<string, string>,
+): readonly Finding[] {
   return resources.flatMap((resource): readonly Finding[] => {
     if (resource.kind !== 'clone' || !isYes(values(resource.meta, 'promotable'))) return [];
     const member = resource.member.kind === 'group' ? resource.member.members : [resource.member];
@@ -118,7 +121,7 @@ export function promotable(resources: readonly Resource[]): readonly Finding[] {
       const isWatched = primitive.operations.list.some(
         (operation) => operation.name === 'monitor' && operation.role === 'Promoted',
       );
-      return isWatched || primitive.template !== undefined
+      return isWatched || healthChecks.has(primitive.id) || primitive.template !== undefined
         ? []
         : [
             {

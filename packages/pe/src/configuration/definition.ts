@@ -55,6 +55,8 @@ export interface PrimitiveDefinition extends CommonDefinition {
   readonly template: string | undefined;
   readonly operations: readonly ConfiguredOperation[];
   readonly utilization: ReadonlyMap<string, number>;
+  /** The meta attributes that pass its health check to the executor. */
+  readonly healthCheck?: Readonly<Record<string, string>>;
   readonly isFenceDevice: boolean;
   /** The resource connects the cluster to the remote or guest node of the same name. */
   readonly isConnection: boolean;

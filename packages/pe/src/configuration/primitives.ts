@@ -17,6 +17,7 @@ import {
 } from '@systole/cib';
 import type { Context } from './context.ts';
 import type { ConfiguredOperation, Definition, PrimitiveDefinition } from './definition.ts';
+import { withHealthCheck } from './health-check.ts';
 import { readSettings } from './settings.ts';
 import { durationOf, wholeNumber } from './values.ts';
 
@@ -102,7 +103,7 @@ export function definePrimitive(
     isAddress,
     migratesByDefault: isRemoteConnection || (isAddress && mayRunTwice && parameters.every(({ rule }) => !rule)),
   };
-  return {
+  const definition: PrimitiveDefinition = {
     kind: 'primitive',
     id,
     settings: readSettings(meta, traits, options),
@@ -116,6 +117,7 @@ export function definePrimitive(
     reconnectIntervalMs: isConnection ? durationOf(valuesOf(parameters, ruleContext).get('reconnect_interval')) : 0,
     launcherId,
   };
+  return withHealthCheck(context, definition, meta, inherited.isPromotable);
 }
 
 function defineOperation(source: Operation, context: RuleContext): ConfiguredOperation {

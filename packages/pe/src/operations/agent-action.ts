@@ -81,6 +81,7 @@ function buildAction(outlook: Outlook, instance: PrimitiveInstance, operation: O
     meta: operationMeta(state, attributes, intervalMs),
   };
   addResourceMeta(state, instance, action.meta);
+  if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
   if (intervalMs > 0) action.intervalMs = intervalMs;
@@ -96,6 +97,9 @@ function buildAction(outlook: Outlook, instance: PrimitiveInstance, operation: O
     action.stopTimeoutMs = resolveOperation(state, instance.definition, stop, node).timeoutMs;
   return action;
 }
+
+/** The operations that carry the resource's health check. */
+const checked: ReadonlySet<string> = new Set(['start', 'migrate_from', 'promote', 'monitor']);
 
 const stop: OperationName = { name: 'stop', intervalMs: 0 };
 

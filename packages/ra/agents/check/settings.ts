@@ -69,6 +69,19 @@ function readSubject(kind: (typeof subjects)[number], get: Parameters, options: 
     case 'link':
       if (!/^[^\s/]{1,15}$/u.test(value)) throw new RulesError(0, `"${value}" is not an interface name`);
       return { kind, name: value };
+    case 'tcp':
+    case 'http':
+      return networkSubject(kind, value, options);
+  }
+}
+
+/** `value` is HOST:PORT or a URL. @throws RulesError if it or an option is invalid. */
+export function networkSubject(
+  kind: 'tcp' | 'http',
+  value: string,
+  options: readonly string[],
+): Extract<Subject, { readonly kind: 'network' }> {
+  switch (kind) {
     case 'tcp': {
       const port = /^(?:\[[^\s]+\]|[^\s:/]+):([1-9]\d*)$/u.exec(value)?.[1];
       if (port === undefined) throw new RulesError(0, `"${value}" must have the form HOST:PORT`);

@@ -6,7 +6,7 @@ import {
   metaAttribute,
   resourceIdOf,
   standbyMeta,
-  standbySettings,
+  checkSettings,
   withClusterFacts,
 } from '@systole/cib';
 import { mayRun, nodeState } from '@systole/crm';
@@ -22,7 +22,8 @@ export interface ConfiguredCheck {
   readonly paths?: readonly string[];
 }
 
-export const hasStandbyChecks = ({ configuration }: Cib): boolean => standbySettings(configuration).length > 0;
+export const hasStandbyChecks = ({ configuration }: Cib): boolean =>
+  checkSettings(configuration, standbyMeta).length > 0;
 
 /** One check for each meta attribute, however many members or instances inherit it. */
 export function checksOn(node: string, cib: Cib, present: Present): readonly ConfiguredCheck[] {

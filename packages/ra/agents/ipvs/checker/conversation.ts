@@ -3,7 +3,7 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { compilePattern } from './pattern.ts';
-import { bad, good, tlsOptions, type CheckResult, type Target } from './result.ts';
+import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
 /** An optional request, and the expected response. */
 interface Step {
@@ -130,7 +130,7 @@ export function converse(check: Check, target: Target): Promise<CheckResult> {
     const timer = setTimeout(() => done(bad(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
     const socket = open(check, target, advance);
     socket.setEncoding('latin1');
-    socket.on('error', (error) => done(bad(error.message)));
+    socket.on('error', (error) => done(bad(connectionFailure(error))));
     socket.on('end', () => done(bad('the connection closed before the expected response')));
     socket.on('data', (part: string) => {
       const wanted = steps[step];

@@ -8,7 +8,7 @@ import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { type Head, joinChunks, readHead } from './http-response.ts';
 import { compilePattern } from './pattern.ts';
-import { bad, good, tlsOptions, type CheckResult, type Target } from './result.ts';
+import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
 /** Any part of the response beyond this size is ignored. */
 const responseBytesMax = 16 * 1024 * 1024;
@@ -67,7 +67,7 @@ export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
     const timer = setTimeout(() => done(bad(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
     // A server that does not read the request resets the connection after its response.
     const closed = (reason: string): void => done(head === undefined ? bad(reason) : judge(check, head, received));
-    socket.on('error', (error) => closed(error.message));
+    socket.on('error', (error) => closed(connectionFailure(error)));
     socket.on('end', () => closed('the connection closed before an HTTP response'));
     socket.write(requestOf(check, target));
   });

@@ -17,6 +17,12 @@ export interface Target {
 export const good: CheckResult = { ok: true, reason: 'answers' };
 export const bad = (reason: string): CheckResult => ({ ok: false, reason });
 
+/** A connection to a name with several addresses, such as `localhost`, fails with one error for each, and no message. */
+export const connectionFailure = (error: Error): string =>
+  error instanceof AggregateError
+    ? (error.errors as readonly Error[]).map(({ message }) => message).join(', ')
+    : error.message;
+
 /**
  * Certificates are not verified by default, because the check is about availability. The files are read for every
  * check, because certificates get renewed.

@@ -1,4 +1,4 @@
-/** Lists where the meta attributes of standby checks are set. They make every node run commands and read files as root. */
+/** Lists where the meta attributes of checks are set. They make nodes run commands and read files as root. */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
@@ -8,7 +8,9 @@ import { membersOf } from './primitives.ts';
 
 export const standbyMeta = ['standby-check', 'standby-files'] as const;
 
-export interface StandbySetting {
+export const privilegedMeta = [...standbyMeta, 'health-check'] as const;
+
+export interface CheckSetting {
   /** Absent for `rsc_defaults`. */
   readonly resource?: string;
   readonly name: string;
@@ -16,11 +18,11 @@ export interface StandbySetting {
 }
 
 /** Resolves references, and ignores rules. */
-export function standbySettings(configuration: Configuration): readonly StandbySetting[] {
+export function checkSettings(configuration: Configuration, names: readonly string[]): readonly CheckSetting[] {
   const known = references(configuration);
-  const within = (sets: readonly AttributeSet[]): readonly StandbySetting[] =>
-    entriesOf(sets, known).flatMap(([name, value]) => (standbyMeta.some((one) => one === name) ? { name, value } : []));
-  const of = (resource: Resource): readonly StandbySetting[] => [
+  const within = (sets: readonly AttributeSet[]): readonly CheckSetting[] =>
+    entriesOf(sets, known).flatMap(([name, value]) => (names.includes(name) ? { name, value } : []));
+  const of = (resource: Resource): readonly CheckSetting[] => [
     ...within(resource.meta).map((setting) => ({ ...setting, resource: resource.id })),
     ...membersOf(resource).flatMap(of),
   ];

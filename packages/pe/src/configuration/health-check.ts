@@ -1,0 +1,61 @@
+/** Reads a primitive's health check, and derives the monitors that run it. */
+import { digestOf, healthCheckMeta, healthChecks, metaAttribute, type RuleContext, valuesOf } from '@systole/cib';
+import type { Context } from './context.ts';
+import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
+
+/** The interval of the monitor that a check implies. */
+const impliedIntervalMs = 10_000;
+
+/** Each run of the engine has its own rule context. */
+const checksByRun = new WeakMap<RuleContext, ReadonlyMap<string, string>>();
+
+export function withHealthCheck(
+  { cib, ruleContext }: Context,
+  definition: PrimitiveDefinition,
+  meta: ReadonlyMap<string, string>,
+  isPromotable: boolean,
+): PrimitiveDefinition {
+  if (!meta.has('health-check') || definition.isFenceDevice || definition.isConnection) return definition;
+  const checks =
+    checksByRun.get(ruleContext) ??
+    healthChecks(cib.configuration, (sets) => valuesOf(sets, ruleContext).get('health-check'));
+  checksByRun.set(ruleContext, checks);
+  const target = checks.get(definition.id);
+  if (target === undefined) return definition;
+  const healthCheck = {
+    [healthCheckMeta.target]: target,
+    [healthCheckMeta.timeoutMs]: String(metaAttribute(meta, 'health-check-timeout')),
+  };
+  // Executors of every release hash a monitor's parameters, so a changed check replaces the monitor exactly once.
+  const revision = { pairs: [{ name: 'systole_health_check', value: digestOf(healthCheck) }] };
+  const operations = withImpliedMonitors(definition, isPromotable).map((one) =>
+    isMonitor(one) ? { ...one, source: { ...one.source, parameters: [...one.source.parameters, revision] } } : one,
+  );
+  return { ...definition, healthCheck, operations };
+}
+
+const isMonitor = ({ name, intervalMs, source }: ConfiguredOperation): boolean =>
+  name === 'monitor' && intervalMs > 0 && source.role !== 'Stopped';
+
+/** Adds a monitor for each active role that has none. A disabled monitor counts, because it was disabled on purpose. */
+function withImpliedMonitors(
+  { id, operations }: PrimitiveDefinition,
+  isPromotable: boolean,
+): readonly ConfiguredOperation[] {
+  const all = [...operations];
+  for (const isPromoted of isPromotable ? [false, true] : [false]) {
+    if (all.some((one) => isMonitor(one) && (one.source.role === 'Promoted') === isPromoted)) continue;
+    const taken = new Set(all.map((one) => one.intervalMs));
+    let intervalMs = impliedIntervalMs;
+    while (taken.has(intervalMs)) intervalMs += 1000;
+    const source = { name: 'monitor', interval: `${intervalMs / 1000}s`, parameters: [], meta: [] };
+    all.push({
+      id: `${id}-health-check-${source.interval}`,
+      name: 'monitor',
+      intervalMs,
+      isEnabled: true,
+      source: isPromoted ? { ...source, role: 'Promoted' } : source,
+    });
+  }
+  return all;
+}

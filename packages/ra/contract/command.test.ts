@@ -1,0 +1,83 @@
+/** Runs `ocf:systole:command` and the health checker with real processes. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { tryRun } from '../../../test/lab/command.ts';
+import { ownPlaces } from '../../../test/support/executor.ts';
+import { runCommand } from '../../../test/support/run-command.ts';
+import {
+  type AgentCommand,
+  agentCommand,
+  healthCheckCommand,
+  type OperationContext,
+  operationResult,
+} from '../src/index.ts';
+
+let work = '';
+const located = { kind: 'ocf', path: join(ownPlaces().own, 'command/command') } as const;
+const places = () => ({ ...ownPlaces(), agentState: work, node: process.execPath });
+const context = (operation: string, parameters: Readonly<Record<string, string>> = {}): OperationContext => ({
+  agent: { class: 'ocf', provider: 'systole', type: 'command' },
+  resource: 'app',
+  operation,
+  intervalMs: 0,
+  timeoutMs: 20_000,
+  parameters: { log: join(work, 'log'), directory: work, kill_after: '0', ...parameters },
+  meta: {},
+  node: 'local',
+  nodeId: '1',
+});
+const resultOf = async (command: AgentCommand) => operationResult('ocf', '', await runCommand(command, 20_000), 20_000);
+const act = (...args: Parameters<typeof context>) => resultOf(agentCommand(context(...args), located, places()));
+const check = (target: string, waits: boolean) =>
+  resultOf(
+    healthCheckCommand({ target, waits, timeoutMs: 5000, isPromoted: false }, context('start'), located, places()),
+  );
+const log = (): string => readFileSync(join(work, 'log'), 'utf8');
+const patiently = { timeout: 20_000 };
+
+beforeEach(() => {
+  work = mkdtempSync(join(tmpdir(), 'systole-command-'));
+});
+afterEach(async () => {
+  await act('stop');
+  rmSync(work, { recursive: true });
+});
+
+test('the command gets its directory and environment, and none of the parameters', async () => {
+  writeFileSync(join(work, 'env'), '# comment\nB="$x y"\r\nC=1 2\n');
+  const command = 'echo "$PWD|$A|$B|$C|$OCF_RESKEY_log"; sleep 60';
+  await act('start', { command, environment: "A='a b'", environment_file: join(work, 'env') });
+  await expect.poll(log, patiently).toBe(`${work}|a b|$x y|1 2|\n`);
+});
+
+test('detached descendants that ignore SIGTERM keep a probe from reporting "stopped", and do not survive a stop', async () => {
+  const child = `setsid -f sh -c 'trap "" TERM; echo $$; exec sleep 60'`;
+  await act('start', { command: `env -i ${child}; prlimit --locks=5: ${child}` });
+  await expect.poll(log, patiently).toMatch(/^\d+\n\d+\n$/);
+  await expect.poll(() => act('monitor'), patiently).toMatchObject({ exitCode: 1 });
+  expect((await act('stop')).exitCode).toBe(0);
+  const files = log()
+    .trim()
+    .split('\n')
+    .map((pid) => `/proc/${pid}/stat`);
+  expect((await tryRun(['grep', '-s', ') [^Z]', ...files])).stdout).toBe('');
+  expect((await act('monitor')).exitCode).toBe(7);
+});
+
+test('waiting for the check ends when the command exits, with the output of that attempt only', async () => {
+  await act('start', { command: 'sleep 0.3; echo no database; exit 3' });
+  expect((await check('false', true)).exitReason).toMatch(
+    /during startup: the command exited with code 3: no database$/,
+  );
+  await act('start', { command: 'exit 4' });
+  expect((await check('false', true)).exitReason).toMatch(/code 4$/);
+});
+
+test('a start waits for its check, and a monitor tries once', async () => {
+  await act('start', { command: 'sleep 60' });
+  const thirdTime = `echo >>${work}/tries; test $(wc -l <${work}/tries) = 3`;
+  expect((await check(thirdTime, false)).exitReason).toBe('exit code 1');
+  expect((await check(thirdTime, true)).exitCode).toBe(0);
+});

@@ -1,0 +1,40 @@
+/** Builds the command that runs a resource's health check. The program is `agents/check/resource-check.ts`. */
+import { type AgentCommand, agentCommand } from './command.ts';
+import type { OperationContext } from './environment.ts';
+import { type AgentPlaces, driverPath, type LocatedAgent } from './places.ts';
+
+export interface HealthCheck {
+  /** A URL with options, or a shell command. */
+  readonly target: string;
+  /** The timeout of one attempt. */
+  readonly timeoutMs: number;
+  /** Repeat the check until it passes, the service exits or the operation times out. */
+  readonly waits: boolean;
+  readonly isPromoted: boolean;
+}
+
+/** The checker's exit code for a failed check. Node.js and the shell use others for their own errors. */
+export const unhealthyExitCode = 100;
+
+/** What the checker reads from standard input. Arguments would be visible to all users, and to `pgrep -f`. */
+export interface HealthCheckJob extends HealthCheck {
+  /** What is left of the operation's timeout. */
+  readonly remainingMs: number;
+  /** The agent's monitor, which shows whether waiting is still worthwhile. */
+  readonly monitor: readonly string[];
+}
+
+/** Agents take a monitor without an interval for a probe. */
+const monitorIntervalMs = 1000;
+
+export function healthCheckCommand(
+  check: HealthCheck,
+  context: OperationContext,
+  located: LocatedAgent,
+  places: AgentPlaces,
+): AgentCommand {
+  const intervalMs = context.intervalMs || monitorIntervalMs;
+  const { argv, environment } = agentCommand({ ...context, operation: 'monitor', intervalMs }, located, places);
+  const job: HealthCheckJob = { ...check, remainingMs: context.timeoutMs, monitor: argv };
+  return { argv: [driverPath(places, 'health-check')], environment, stdin: JSON.stringify(job) };
+}
