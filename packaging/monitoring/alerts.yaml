@@ -23,6 +23,17 @@ groups:
           summary: '{{ $labels.resource }} is not running in cluster {{ $labels.cluster }}'
           description: 'Run "systole explain {{ $labels.resource }}" on a node'
 
+      # A service that stays stopped is reported by SystoleResourceDown instead.
+      - alert: SystoleServiceUnavailable
+        expr: >-
+          max by (cluster, resource) (systole_service_unavailable) == 1
+          unless max by (cluster, resource) (max_over_time(systole_resource_running[25s])) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.resource }} is not serving clients in cluster {{ $labels.cluster }}'
+          description: 'It may have no primary, or be in a crash loop. Run "systole status" on a node'
+
       - alert: SystoleError
         expr: max by (cluster, code, resource, node) (systole_trouble{level="error"}) == 1
         for: 1m

@@ -23,7 +23,7 @@ export function describeEvent(event: NotifiableEvent): string {
     case 'outage':
       return event.isOver
         ? `${event.resource} is running again`
-        : `${event.resource} should be running but is not running on any node`;
+        : `${event.resource} should be running but is not available on any node`;
     case 'attribute':
       if (event.name === procedureAttribute) return event.value ?? 'the stopped procedure was resumed or cancelled';
       if (event.name === resilienceAttribute)

@@ -28,7 +28,7 @@ const textFor = (resource: string): string =>
 
 test("an outage alert has its incident's cause and next step", () => {
   expect(textFor('db')).toBe(
-    `db should be running but is not running on any node: it failed to start on n1; disk is full\n  → ${incident.next}`,
+    `db should be running but is not available on any node: it failed to start on n1; disk is full\n  → ${incident.next}`,
   );
 });
 

@@ -86,6 +86,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.several': 'A resource is active on several nodes.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
   'resource.unmanaged': 'A resource is unmanaged.',
+  'resource.crashLoop': 'A resource keeps failing soon after it starts.',
   'resource.unpromoted': 'A promotable clone has no promoted instance.',
   'settings.differ':
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',

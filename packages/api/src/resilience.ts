@@ -13,6 +13,8 @@ export interface Resilience {
   readonly state: 'resilient' | 'degraded' | 'unknown';
   /** One sentence: "Survives the loss of any one node", or the weakest point. */
   readonly summary: string;
+  /** The weak point that the summary of a resilient cluster mentions. */
+  readonly risk?: WeakPoint;
   /** How to remove the weakest point. */
   readonly fix?: string;
   /** Further weak points, the most serious first. */

@@ -271,6 +271,10 @@ export interface ResourceRow {
   readonly ticket?: string;
   /** Set on an unpromoted instance if none is meant to be promoted, for example at a passive site. */
   readonly isPassive?: true;
+  /** The state of the whole service that this instance belongs to. Absent in reports from earlier releases. */
+  readonly serviceState?: 'up' | 'unknown' | 'crash-loop' | 'changing' | 'no-primary' | 'down' | 'unwanted';
+  /** For a service that is not up, the probes that failed. They have no fail count. */
+  readonly failedProbes?: readonly { readonly node: string; readonly reason: string }[];
 }
 
 export interface TransitionReport {
@@ -345,6 +349,8 @@ export interface FailureRow {
   readonly last: number;
   /** The result of the last failure: `not running`, `timed out`, `error (port 80 is in use)`. */
   readonly reason?: string;
+  /** The same result for programs: the OCF exit code, the execution status and the agent's exit reason. */
+  readonly result?: { readonly exitCode: number; readonly status: number; readonly exitReason?: string };
 }
 
 /** An event, as it appears in the log and the event stream. */

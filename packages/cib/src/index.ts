@@ -222,3 +222,4 @@ export {
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';
+export { isCrashLooping, withCrashCount } from './model/crash-loop.ts';

@@ -31,6 +31,14 @@ const cases: Readonly<Record<string, Case>> = {
     after: '2m',
     firing: `alertname="SystoleResourceDown",${shop},resource="www",severity="critical"`,
   },
+  'a service that runs without serving clients': {
+    series: {
+      [`systole_service_unavailable{${shop},resource="db",instance="n1"}`]: '1x12',
+      [`systole_resource_running{${shop},resource="db",instance="n1"}`]: '3x12',
+    },
+    after: '2m',
+    firing: `alertname="SystoleServiceUnavailable",${shop},resource="db",severity="critical"`,
+  },
   'a cluster without quorum, and not one in which a part has it': {
     series: {
       [`systole_quorate{${shop},instance="n1"}`]: '0x12',

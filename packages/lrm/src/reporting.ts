@@ -1,5 +1,5 @@
 /** Records operation results in the history, and reports them to the node. */
-import type { OperationRecord } from '@systole/cib';
+import { type OperationRecord, withCrashCount } from '@systole/cib';
 import type { AgentResult, Epoch } from '@systole/kernel';
 import { type AgentDescription, executionStatus, exitCode } from '@systole/ra';
 import type { LrmContext } from './lrm-context.ts';
@@ -42,7 +42,7 @@ export function report(context: LrmContext, { state, current, outcome, descripti
   const result = request.operation === 'notify' && !isCancelled ? succeeded : outcome.result;
   const startCalls = callsOfStart(context, state, current, result);
   const failure = failureContext(current, state.startedWith, state.records.get(lastFailureId(state.name)));
-  const [record, ...alsoKept] = recordsOf({
+  const [plain, ...alsoKept] = recordsOf({
     request,
     result,
     isPromoted: state.records.get(lastId(state.name))?.operation === 'promote',
@@ -55,6 +55,11 @@ export function report(context: LrmContext, { state, current, outcome, descripti
     queueMs: Math.max(0, (current.begunAt ?? context.now) - current.queuedAt),
     ...(description === undefined ? {} : { description }),
   });
+  const latest = {
+    operation: state.records.get(lastId(state.name)),
+    failure: state.records.get(lastFailureId(state.name)),
+  };
+  const record = plain.id === latest.failure?.id ? withCrashCount(plain, latest) : plain;
   const isKept = isRecorded(request.operation) && !isCancelled;
   const settled = isKept ? settledFailure(state, request, result) : undefined;
   const uncovered = uncover(state, pendingRecord(request, context.options.node).id, isKept ? record.id : undefined);

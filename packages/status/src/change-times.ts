@@ -5,7 +5,7 @@
 import { resourceIdOf } from '@systole/cib';
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { confirmedManually } from '@systole/kernel';
+import { confirmedManually, defined } from '@systole/kernel';
 import type { EventRow, FailureRow } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
@@ -14,6 +14,8 @@ const resourcesMax = 10_000;
 const outputsMax = 50;
 /** The time of a failure comes from the failing node's clock, and the time of its event from this node's. */
 const clockSkewMaxMs = 60_000;
+/** A node that is fenced for a failed stop disappears within this time. */
+const selfFencingMaxMs = 120_000;
 
 export interface EventSource {
   /** The events from that number on, oldest first. */
@@ -23,8 +25,8 @@ export interface EventSource {
 
 interface RecordedFailure {
   readonly at: number;
-  readonly output: string;
-  readonly reason: string;
+  readonly output: string | undefined;
+  readonly outcome: Pick<FailureRow, 'reason' | 'result'>;
 }
 
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');
@@ -34,6 +36,8 @@ export class ChangeTimes {
   readonly #endings = new Map<string, number>();
   /** By `outputKey`; the most recent failure is last. */
   readonly #outputs = new Map<string, RecordedFailure>();
+  readonly #restarted = new Set<string>();
+  readonly #failedStops = new Map<string, EventRow>();
   #quorumLostAt: number | undefined;
 
   constructor(events: EventSource) {
@@ -41,34 +45,38 @@ export class ChangeTimes {
     events.listen((row) => this.#handle(row));
   }
 
-  get facts(): Pick<FindingFacts, 'departures' | 'endings' | 'outputOf' | 'reasonOf' | 'quorumLostAt'> {
+  get facts(): Pick<FindingFacts, 'departures' | 'endings' | 'outputOf' | 'resultOf' | 'restarted' | 'quorumLostAt'> {
     return {
       departures: this.#departures,
       endings: this.#endings,
-      outputOf: (failure) => this.#recorded(failure, 'output'),
-      reasonOf: (failure) => this.#recorded(failure, 'reason'),
+      outputOf: (failure) => this.#recorded(failure)?.output,
+      resultOf: (failure) => this.#recorded(failure)?.outcome,
+      restarted: this.#restarted,
       ...(this.#quorumLostAt === undefined ? {} : { quorumLostAt: this.#quorumLostAt }),
     };
   }
 
-  #recorded(failure: FailureRow, part: 'output' | 'reason'): string | undefined {
+  #recorded(failure: FailureRow): RecordedFailure | undefined {
     const recorded = this.#outputs.get(outputKey(failure));
     // This node may have been down during a later failure.
     if (recorded === undefined || recorded.at <= failure.last * 1000 - clockSkewMaxMs) return undefined;
-    return recorded[part] === '' ? undefined : recorded[part];
+    return recorded;
   }
 
   #handle(row: EventRow): void {
     const { event, at, fields } = row;
     const node = word(fields['node']);
     switch (event) {
-      case 'node.lost':
+      case 'node.lost': {
+        const stop = this.#failedStops.get(node);
         this.#departures.set(node, {
           at: at - silenceOf(row),
           text: 'it was lost without shutting down',
           isLost: true,
+          ...(stop !== undefined && at - stop.at < selfFencingMaxMs && { failedStop: stop.text }),
         });
         break;
+      }
       case 'node.left':
         this.#departures.set(node, { at, text: 'it shut down gracefully' });
         break;
@@ -84,6 +92,7 @@ export class ChangeTimes {
       }
       case 'node.joined':
         this.#departures.delete(node);
+        this.#failedStops.delete(node);
         break;
       case 'quorum.lost':
         this.#quorumLostAt ??= at;
@@ -93,14 +102,21 @@ export class ChangeTimes {
         this.#quorumLostAt = undefined;
         break;
       case 'resource.failed':
+        this.#restarted.delete(resourceIdOf(word(fields['resource'])));
+        if (fields['operation'] === 'stop') this.#failedStops.set(node, row);
         this.#recordOutput(row);
         this.#ended(fields, at);
         break;
       case 'operation.done':
         if (fields['operation'] === 'stop') this.#ended(fields, at);
+        if (fields['operation'] === 'start') this.#started(resourceIdOf(word(fields['resource'])));
         break;
       default:
     }
+  }
+
+  #started(name: string): void {
+    if (this.#endings.has(name)) this.#restarted.add(name);
   }
 
   #ended({ resource }: EventRow['fields'], at: number): void {
@@ -108,13 +124,23 @@ export class ChangeTimes {
     this.#endings.delete(name);
     this.#endings.set(name, at);
     const [oldest] = this.#endings.keys();
-    if (this.#endings.size > resourcesMax && oldest !== undefined) this.#endings.delete(oldest);
+    if (this.#endings.size <= resourcesMax || oldest === undefined) return;
+    this.#endings.delete(oldest);
+    this.#restarted.delete(oldest);
   }
 
   #recordOutput({ at, fields }: EventRow): void {
     const key = outputKey(fields);
     this.#outputs.delete(key);
-    this.#outputs.set(key, { at, output: word(fields['output']), reason: word(fields['reason']) });
+    const [output, reason, exitReason] = ['output', 'reason', 'exitReason'].map(
+      (name) => word(fields[name]) || undefined,
+    );
+    const result = {
+      exitCode: Number(fields['exitCode']),
+      status: Number(fields['status']),
+      ...defined({ exitReason }),
+    };
+    this.#outputs.set(key, { at, output, outcome: reason === undefined ? {} : { reason, result } });
     const [oldest] = this.#outputs.keys();
     if (this.#outputs.size > outputsMax && oldest !== undefined) this.#outputs.delete(oldest);
   }

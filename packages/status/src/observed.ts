@@ -3,7 +3,9 @@ import { ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { absenceCause } from '@systole/crm';
+import { describeOutcome } from '@systole/kernel';
 import { type ClusterState, observedRows } from '@systole/pe';
+import { serviceNameOf, servicesOf } from '@systole/pe/services';
 
 interface Reading {
   readonly clusterState: ClusterState;
@@ -22,5 +24,22 @@ export const asObserved = (
   nodes: nodes.map((row) =>
     row.unclean === true && row.state !== 'online' ? { ...row, uncleanReason: absenceCause(cib, row.name) } : row,
   ),
-  resources: observedRows(clusterState),
+  resources: resourceRows(clusterState),
 });
+
+function resourceRows(state: ClusterState): StatusReport['resources'] {
+  const resources = observedRows(state);
+  const services = servicesOf({ resources, modes: state.options.stopsAll ? ['stop-all'] : [] });
+  const probes = Map.groupBy(
+    state.failedOperations.filter(({ record }) => record.operation === 'monitor' && record.intervalMs === 0),
+    ({ instance }) => instance.configId,
+  );
+  return resources.map((row) => {
+    const name = serviceNameOf(row);
+    const serviceState = services.get(name)?.state ?? 'unknown';
+    const failedProbes = probes
+      .get(name)
+      ?.map(({ node, record }) => ({ node: node.name, reason: describeOutcome(record) }));
+    return { ...row, serviceState, ...(serviceState !== 'up' && failedProbes && { failedProbes }) };
+  });
+}

@@ -122,10 +122,7 @@ export class SharedStatus {
   #explained(bare: StatusReport, facts: FindingFacts): StatusReport {
     const now = this.#sources.wall();
     // These reasons come from this node's log, so they stay out of `failures`, which is the same on all nodes.
-    const failures = bare.failures.map((row) => {
-      const reason = row.reason ?? facts.reasonOf?.(row);
-      return reason === undefined ? row : { ...row, reason };
-    });
+    const failures = bare.failures.map((row) => ({ ...facts.resultOf?.(row), ...row }));
     const report = { ...bare, failures, troubles: collectFindings({ ...bare, failures }, now, facts) };
     return { ...report, failures: bare.failures, incidents: incidentsOf(report, now, facts) };
   }

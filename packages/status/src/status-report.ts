@@ -8,6 +8,7 @@ import {
   linkProblemPrefix,
   parseBoolean,
   parseLinkProblem,
+  resourceIdOf,
   unmetChecks,
   withClusterFacts,
   withQuorum,
@@ -86,7 +87,7 @@ export function readCib(
     cibVersion: `${adminEpoch}.${epoch}.${updates}`,
     ...rows,
     ...degradedResources(cib, rows.resources),
-    ranTwice: splitBrains(cib, at),
+    ranTwice: splitBrains(cib, at).filter(({ resource }) => isConfigured(clusterState, resource)),
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
@@ -101,6 +102,9 @@ export function readCib(
     ...withheldFencing(clusterState),
   };
 }
+
+const isConfigured = ({ instancesByConfigId }: ClusterState, resource: string): boolean =>
+  instancesByConfigId.get(resourceIdOf(resource))?.some(({ isRemoved }) => !isRemoved) === true;
 
 /** How long a harmless second copy is listed. Nobody has to acknowledge it. */
 const harmlessListedMs = 3_600_000;

@@ -1,8 +1,8 @@
 /** The node and failure rows of the status, from the policy engine's evaluation of a CIB. */
-import type { NodeRow, StatusReport } from '@systole/api';
+import type { FailureRow, NodeRow, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
-import { describeOutcome } from '@systole/kernel';
+import { defined, describeOutcome } from '@systole/kernel';
 import { type ClusterState, reportStatus } from '@systole/pe';
 
 export const nodeRows = (
@@ -45,7 +45,7 @@ export const failureRows = (clusterState: ClusterState, { status }: Cib): Status
 function reasonOf(
   { nodes }: Cib['status'],
   failed: { readonly node: string; readonly resource: string; readonly operation: string; readonly intervalMs: number },
-): { readonly reason?: string } {
+): Pick<FailureRow, 'reason' | 'result'> {
   const history = nodes.find(({ name }) => name === failed.node)?.history.find(({ id }) => id === failed.resource);
   // A migration has a single record, whatever its result.
   const id = failed.operation.startsWith('migrate_')
@@ -53,5 +53,6 @@ function reasonOf(
     : lastFailureId(failed.resource);
   const record = history?.operations.find((one) => one.id === id);
   if (record?.operation !== failed.operation || record.intervalMs !== failed.intervalMs) return {};
-  return { reason: describeOutcome(record) };
+  const { exitCode, status, exitReason } = record;
+  return { reason: describeOutcome(record), result: { exitCode, status, ...defined({ exitReason }) } };
 }

@@ -33,9 +33,9 @@ export function withoutSecrets(text: string, known: readonly string[] = []): str
   );
 }
 
-/** `password: value` and `Authorization: Bearer value`, but not a path such as `/etc/passwd: permission denied`. */
+/** `password: value` and `Authorization: Bearer value`, but not `/etc/passwd: busy` or `credentials: No such process`. */
 const labelledSecret = new RegExp(
-  `((?<![\\w./-])${secretName}\\s*(?::|=)\\s+(?:(?:basic|bearer)\\s+)?)(?:"[^"]*"|'[^']*'|\\S+)`,
+  `((?<![\\w./-])${secretName}\\s*(?::|=)\\s+(?:(?:basic|bearer)\\s+)?)(?!no such |permission denied)(?:"[^"]*"|'[^']*'|\\S+)`,
   'gi',
 );
 

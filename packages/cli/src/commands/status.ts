@@ -5,7 +5,7 @@ import type { Resilience, StatusReport } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { didYouMean } from '@systole/language/suggest';
-import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
+import { healthOf, simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import type { Context } from '../shell/context.ts';
@@ -54,7 +54,7 @@ export async function status(context: Context, args: readonly string[]): Promise
     : await knownResilience(context);
   if (context.isJson) context.out(JSON.stringify({ ...withFindings(report), resilience }));
   else await show(context, report, words, resilience);
-  return words.includes('simple') ? simpleExit(report) : undefined;
+  return words.includes('simple') ? pluginExit[healthOf(report, Date.now())] : undefined;
 }
 
 /** The JSON output: the status report plus the findings that the text output shows at the top. */
@@ -66,11 +66,8 @@ function readDuration(text: string): number {
   return duration.value;
 }
 
-/** Exit status by the monitoring plugin convention: 0 OK, 1 warning, 2 critical. */
-function simpleExit(report: StatusReport): number {
-  const [worst] = statusFindings(report, Date.now());
-  return worst === undefined || worst.level === 'note' ? 0 : worst.level === 'warning' ? 1 : 2;
-}
+/** Exit status by the monitoring plugin convention. */
+const pluginExit = { OK: 0, WARNING: 1, CRITICAL: 2 };
 
 async function show(
   context: Context,

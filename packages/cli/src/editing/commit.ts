@@ -4,6 +4,7 @@ import { changedItems } from '@systole/language/select';
 import type { Session } from '@systole/language/session';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { commit } from '../shell/change.ts';
+import type { WantedState } from '../shell/wanted-state.ts';
 import type { Context } from '../shell/context.ts';
 import { clusterTimeZone, present } from '../shell/time-zone.ts';
 import { isCollecting, openSession } from './editing-session.ts';
@@ -51,13 +52,18 @@ async function agreed(context: Context, session: Session, cib: Cib): Promise<boo
   return answer === 'yes';
 }
 
-export async function commitSession(context: Context, command: string, isForced = false): Promise<void> {
+export async function commitSession(
+  context: Context,
+  command: string,
+  isForced = false,
+  wanted?: WantedState,
+): Promise<void> {
   const open = context.session;
   if (open === undefined) return;
   const configuration = open.session.draft.finish();
   const after: Cib = { ...open.cib, configuration };
   await printNewFindings(context, open.cib.configuration, configuration);
-  const committed = await commit(context, command, open.cib, after, undefined, isForced ? 'force' : undefined);
+  const committed = await commit(context, command, open.cib, after, wanted, isForced ? 'force' : undefined);
   if (context.options.isDryRun) return;
   if (committed !== undefined && isCollecting(context)) {
     const { copy } = context;

@@ -100,8 +100,10 @@ function advice(error: SystoleError): string {
   return findingsText(error.details);
 }
 
-/** Lists the cluster's findings that were attached to the error of a failed command. */
-function findingsText({ troubles: findings }: Readonly<Record<string, unknown>>): string {
+/** Lists the outages, or else the findings, that were attached to the error of a failed command. */
+function findingsText({ outages, troubles: findings }: Readonly<Record<string, unknown>>): string {
+  if (Array.isArray(outages))
+    return (outages as readonly string[][]).map((lines) => `\n  ${lines.join('\n    ')}`).join('');
   if (!Array.isArray(findings)) return '';
   return (findings as readonly StatusFinding[])
     .map((each) => `\n${formatStatusFinding(each)}`.replaceAll('\n', '\n  '))

@@ -20,19 +20,23 @@ export async function waitIfAsked(context: Context, wanted?: WantedState): Promi
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
     await waitUntilIdle(context, waitMs, wanted);
-    if (wanted === undefined) await printErrors(context);
+    await printErrors(context, wanted);
   } else if (wanted !== undefined) await printObstacles(context, wanted);
 }
 
 /** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
-async function printErrors(context: Context): Promise<void> {
+async function printErrors(context: Context, wanted: WantedState | undefined): Promise<void> {
   const report = await statusNow(context);
   if (report === undefined) return;
   const [{ statusFindings }, { findingText }] = await Promise.all([
     import('@systole/diagnostics/findings/findings'),
     import('@systole/diagnostics/findings/format'),
   ]);
-  const errors = statusFindings(report, Date.now()).filter(({ level }) => level === 'error');
+  // A start succeeds without a primary, because many agents set their promotion score only in a later monitor.
+  const clones = wanted?.concerns(report).map(({ within }) => within);
+  const errors = statusFindings(report, Date.now()).filter(({ level, code, about }) =>
+    clones === undefined ? level === 'error' : code === 'resource.unpromoted' && clones.includes(about.resource),
+  );
   for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
     context.remark(`the cluster is idle but has an error: ${findingText(error)}`);
 }
@@ -105,9 +109,18 @@ async function failure(
   unmet: readonly string[],
 ): Promise<SystoleError> {
   const { statusFindings } = await import('@systole/diagnostics/findings/findings');
+  const { incidentHeadline } = await import('@systole/diagnostics/incidents/format');
+  const outages = (report.incidents ?? [])
+    .filter(({ level }) => level === 'down')
+    .slice(0, MAX_FINDINGS_SHOWN)
+    .map((one) => [incidentHeadline(one, Date.now()), ...one.details, ...(one.next === undefined ? [] : [one.next])]);
   const message = unmet.length === 0 ? text : `${text}: ${unmet.slice(0, MAX_UNMET_SHOWN).join('; ')}`;
   return new SystoleError(code, message, {
-    details: { unmet, troubles: statusFindings(report, Date.now()).slice(0, MAX_FINDINGS_SHOWN) },
+    details: {
+      unmet,
+      ...(outages.length > 0 && { outages }),
+      troubles: statusFindings(report, Date.now()).slice(0, MAX_FINDINGS_SHOWN),
+    },
   });
 }
 

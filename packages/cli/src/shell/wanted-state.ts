@@ -6,6 +6,7 @@ import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft';
 import { membersOf } from '@systole/language/items';
+import { isDown, isKnownToRun, servicesOf } from '@systole/pe/services';
 
 export interface WantedState {
   /** Describes each condition that is not met. */
@@ -46,7 +47,7 @@ const isActive = ({ role, nodes }: ResourceRow): boolean => role !== 'Stopped' &
 /** Counts a subject's running instances, excluding those that are starting or stopping. */
 const placesOf = (report: StatusReport, subject: Subject): number =>
   report.resources
-    .filter((row) => isOf(row, subject) && /^(?:Started|Unpromoted|Promoted)$/.test(row.role))
+    .filter((row) => isOf(row, subject) && isKnownToRun(row))
     .reduce((sum, { nodes }) => sum + nodes.length, 0);
 
 const described = ({ id, role, nodes }: ResourceRow): string =>
@@ -73,8 +74,11 @@ export function started(
 ): WantedState {
   const concerns = concerning(subjects);
   const unmet = (report: StatusReport): readonly string[] => {
+    const services = servicesOf(report);
     const missing = subjects.flatMap((subject) => {
       const places = placesOf(report, subject);
+      const { state } = services.get(subject.id) ?? {};
+      if (state === 'crash-loop') return [`${subject.id} is in a crash loop`];
       if (places === 0) return [`${subject.id} is not running`];
       const earlier = isRestart && before !== undefined ? placesOf(before, subject) : 0;
       return places < earlier ? [`${subject.id} has ${places} of ${earlier} instances running`] : [];
@@ -85,6 +89,20 @@ export function started(
     const cloned = subjects.filter(({ isCloned }) => isCloned);
     return [...missing, ...failed, ...(before === undefined ? [] : newFailures(cloned, before, report))];
   };
+  return { concerns, unmet };
+}
+
+/** The new primitive is not down because it failed. One that only waits for a later constraint is fine. */
+export function created(id: string): WantedState {
+  const concerns = concerning([{ id, kind: 'primitive', isCloned: false }]);
+  const unmet = (report: StatusReport): readonly string[] =>
+    [...servicesOf({ ...report, resources: concerns(report) }).values()]
+      .filter(isDown)
+      .filter(
+        ({ name, rows }) =>
+          rows[0]?.failedProbes !== undefined || report.failures.some((one) => isFailureOf(one, name)),
+      )
+      .map(({ name }) => `${name} was created, but is not running`);
   return { concerns, unmet };
 }
 
@@ -128,7 +146,7 @@ export function promoted(subjects: readonly Subject[], isWanted: boolean): Wante
     unmet: (report) => {
       const there = concerns(report).filter(({ role }) => /^(?:Promoted|Promoting|Demoting)$/.test(role));
       if (!isWanted) return there.map(described);
-      return there.some(({ role }) => role === 'Promoted')
+      return there.some((row) => row.role === 'Promoted' && isKnownToRun(row))
         ? []
         : [`${subjects.map(({ id }) => id).join(', ')} is not promoted on any node`];
     },

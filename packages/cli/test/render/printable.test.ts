@@ -4,7 +4,7 @@ import { SystoleError } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import { readable } from '../../src/commands/report/report.ts';
 import { events } from '../../src/commands/history/timeline.ts';
-import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
+import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { renderStatus } from '../../src/render/status.ts';
 import { statusHtml } from '../../src/render/status-html.ts';
 import { statusXml } from '../../src/render/status-xml.ts';

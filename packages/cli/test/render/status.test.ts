@@ -1,6 +1,6 @@
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
-import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
+import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { renderStatus } from '../../src/render/status.ts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { node, report, resource } from '../../../diagnostics/test/status-report.ts';

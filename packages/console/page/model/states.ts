@@ -41,19 +41,22 @@ export function classify(rows: readonly ResourceRow[]): readonly Instance[] {
 }
 
 /** `hasActiveCopy`: an interchangeable instance of the same clone is active, so a stopped one is not an outage. */
-function stateOf({ role, failed, flags }: ResourceRow, hasActiveCopy: boolean): ResourceState {
+function stateOf({ role, failed, flags, serviceState }: ResourceRow, hasActiveCopy: boolean): ResourceState {
   const has = (...wanted: readonly string[]): boolean => wanted.some((flag) => flags.includes(flag));
-  if (failed || has('blocked', 'unclean')) return 'failed';
-  if (role === 'Stopped') return hasActiveCopy || has('disabled', 'awaits-ticket') ? 'inactive' : 'stopped';
+  if (failed || has('blocked', 'unclean', 'crash-loop') || serviceState === 'no-primary') return 'failed';
+  if (role === 'Stopped')
+    return hasActiveCopy || serviceState === 'unwanted' || has('disabled', 'awaits-ticket') ? 'inactive' : 'stopped';
   if (role.endsWith('ing') || has('migrating')) return 'changing';
   return has('unmanaged', 'maintenance') ? 'unmanaged' : 'running';
 }
 
-function labelOf({ role, failed, flags }: ResourceRow, state: ResourceState): string {
-  const others = flags.filter((flag) => !['failed', 'unclean', 'disabled', 'monitoring'].includes(flag));
+function labelOf({ role, failed, flags, serviceState }: ResourceRow, state: ResourceState): string {
+  const others = flags.filter((flag) => !['failed', 'unclean', 'disabled', 'monitoring', 'crash-loop'].includes(flag));
   let main = role === 'Started' ? 'Running' : role;
   if (flags.includes('unclean')) main = 'Unknown (node lost)';
+  else if (flags.includes('crash-loop')) main = 'Crash loop';
   else if (failed) main = 'Failed';
+  else if (serviceState === 'no-primary') main = `${role}, no primary`;
   else if (state === 'inactive' && flags.includes('disabled')) main = 'Disabled';
   return [main, ...others].join(', ');
 }

@@ -62,6 +62,7 @@ export function operationEnded(from: string, message: ResultMessage): Report {
   return report('warn', 'resource.failed', `${name} failed: ${describeOutcome(record)}`, {
     ...fields,
     reason: describeOutcome(record),
+    ...(record.exitReason === undefined ? {} : { exitReason: record.exitReason }),
     ...(message.output === undefined ? {} : { output: message.output }),
   });
 }
@@ -99,7 +100,11 @@ export function configurationChanged(
   isRenewal: boolean,
 ): Report {
   const version = formatVersion(cib.version);
-  const what = command ?? `${change.edits.length} edits`;
+  const what =
+    command
+      ?.trim()
+      .replaceAll(/\s*\\\n\s*/g, ' ')
+      .replaceAll(/\s*\n\s*/g, '; ') ?? `${change.edits.length} edits`;
   return report(isRenewal ? 'debug' : 'info', 'cib.changed', `CIB ${version} by ${user} on ${from}: ${what}`, {
     user,
     version,

@@ -1,5 +1,5 @@
 /**
- * Decides when the DC checks for resources that are not running anywhere. It checks whenever the cluster becomes idle,
+ * Decides when the DC checks for services that are down. It checks whenever the cluster becomes idle,
  * so that a successful failover raises no alert, and periodically while busy, so that a long operation does not delay
  * one. A check reads the whole CIB, so it is skipped if no alert is configured.
  */
@@ -25,6 +25,7 @@ export class OutageWatch {
    */
   #suspects: readonly string[] = [];
   #isTimerSet = false;
+  #hasCrashLoop = false;
 
   constructor(options: CrmOptions, context: CrmContext, isDc: () => boolean) {
     this.#options = options;
@@ -42,7 +43,7 @@ export class OutageWatch {
 
   /** Called after each step. */
   watch(isIdle: boolean): void {
-    const needsTimer = !isIdle && this.#isWatching;
+    const needsTimer = (!isIdle || this.#hasCrashLoop) && this.#isWatching;
     if (needsTimer === this.#isTimerSet) return;
     this.#isTimerSet = needsTimer;
     if (!needsTimer) this.#suspects = [];
@@ -93,6 +94,10 @@ export class OutageWatch {
 
   #findOutages(): Outages | undefined {
     const { wallClock, timeZone = 'UTC' } = this.#options;
-    return this.#isWatching ? outagesIn(this.#context.cib(), this.#down, wallClock(), timeZone) : undefined;
+    const found = this.#isWatching ? outagesIn(this.#context.cib(), this.#down, wallClock(), timeZone) : undefined;
+    this.#hasCrashLoop = found?.hasCrashLoop === true;
+    if (found === undefined) return undefined;
+    const { hasCrashLoop: _hasCrashLoop, ...outages } = found;
+    return outages;
   }
 }

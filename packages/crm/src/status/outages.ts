@@ -15,9 +15,14 @@ const isTakenOver = ({ rows }: Service): boolean =>
 
 /**
  * The report for the members, or undefined if nothing is or was down. `known` lists the resources that were down at the
- * last check.
+ * last check. `hasCrashLoop` means that an outage may end without any change to the CIB.
  */
-export function outagesIn(cib: Cib, known: readonly string[], at: Epoch, timeZone: string): Outages | undefined {
+export function outagesIn(
+  cib: Cib,
+  known: readonly string[],
+  at: Epoch,
+  timeZone: string,
+): (Outages & { readonly hasCrashLoop: boolean }) | undefined {
   const clusterState = readClusterState(withClusterFacts(withQuorum(cib, true)), at, { timeZone });
   const services = servicesIn(clusterState);
   const wasDown = new Set(known);
@@ -28,7 +33,14 @@ export function outagesIn(cib: Cib, known: readonly string[], at: Epoch, timeZon
     .map(({ name }) => name);
   if (down.length === 0 && known.length === 0) return undefined;
   const begun = down.filter((name) => !wasDown.has(name));
-  return { type: 'outages', down, begun, ended: known.filter((name) => services.get(name)?.state === 'up') };
+  const hasCrashLoop = down.some((name) => services.get(name)?.state === 'crash-loop');
+  return {
+    type: 'outages',
+    hasCrashLoop,
+    down,
+    begun,
+    ended: known.filter((name) => services.get(name)?.state === 'up'),
+  };
 }
 
 /** `id` builds an event's id from its index. */

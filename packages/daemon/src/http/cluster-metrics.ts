@@ -7,7 +7,7 @@ import { resourceIdOf } from '@systole/cib';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/availability';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
-import { isMeantToRun } from '@systole/pe/services';
+import { isMeantToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
 
@@ -47,6 +47,11 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   const wanted = gauge('resource_wanted', '0 if the resource is deliberately stopped, or another site has its ticket', [
     'resource',
   ]);
+  const unavailable = gauge(
+    'service_unavailable',
+    '1 if the service should be up but is not, which includes a crash loop and a missing primary',
+    ['resource'],
+  );
   const failures = gauge('resource_failures', 'fail count of the resource on the node', ['resource', 'node']);
   const survives = gauge('survives_loss', '1 if all services would survive the loss of the component', [
     'kind',
@@ -59,7 +64,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
     const { losses = [], standbyProblems = [] } = report === undefined ? {} : await sources.resilience();
-    for (const one of [findings, online, running, wanted, failures, survives, standby]) one.reset();
+    for (const one of [findings, online, running, wanted, unavailable, failures, survives, standby]) one.reset();
     for (const { resource, node } of standbyProblems) standby.set({ resource, node }, 1);
     for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
     if (report !== undefined) {
@@ -78,6 +83,8 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
         );
         wanted.set({ resource }, Number(!stopsAll && rows.some(isMeantToRun)));
       }
+      for (const service of servicesOf(report).values())
+        if (!service.isFenceDevice) unavailable.set({ resource: service.name }, Number(isUnavailable(service)));
       for (const { resource, node, count } of report.failures)
         failures.inc({ resource: resourceIdOf(resource), node }, count);
     }

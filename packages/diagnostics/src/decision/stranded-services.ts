@@ -1,16 +1,7 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
 import { type Cib, type Location, withClusterFacts } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
-import {
-  applyTransition,
-  type ClusterState,
-  type Decision,
-  explain,
-  inject,
-  isPrimitive,
-  readClusterState,
-  schedule,
-} from '@systole/pe';
+import { applyTransition, type Decision, explain, inject, readClusterState, schedule, servicesIn } from '@systole/pe';
 import type { Present } from './plan.ts';
 
 export interface StrandedServices {
@@ -50,7 +41,10 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
   const cib = withClusterFacts(given);
   const state = readClusterState(cib, present.now, present);
   // A remote node's connection has the node's name, and is not a service that could run elsewhere.
-  const before = new Map([...servicesIn(state, undefined)].filter(([id]) => id !== lostNode));
+  let services = servicesIn(state);
+  const before = [...services.values()]
+    .filter((one) => one.state === 'up' && !one.isFenceDevice && one.name !== lostNode)
+    .map(({ name }) => name);
   const isMember = state.nodeByName.get(lostNode)?.kind === 'member';
   const failed = inject(
     isMember ? cib : withBans(cib, [{ node: lostNode }]),
@@ -60,21 +54,27 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
   invariant(failed.ok, 'the lost node is part of the cluster');
 
   let resources: readonly string[] = [];
-  let left: ReadonlyMap<string, string> = before;
   for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
     const next = afterTransition(after, present);
-    const roles = (left = servicesIn(readClusterState(next, present.now, present), lostNode));
-    resources = [...before]
-      .filter(([id, role]) => roles.get(id) !== 'promoted' && roles.get(id) !== role)
-      .map(([id]) => id);
+    services = servicesIn(readClusterState(next, present.now, present));
+    resources = before.filter((name) => services.get(name)?.servers.some((node) => node !== lostNode) !== true);
     if (resources.length === 0 || next === after) break;
     after = next;
   }
   if (resources.length === 0) return noneStranded;
   const decision = schedule(failed.value, { ...present });
-  const causes = resources
-    .slice(0, causesMax)
-    .map((resource) => ({ resource, isUnpromoted: left.has(resource), ...causeOf(decision, resource, lostNode) }));
+  // A bundle is placed through its containers, so they have the cause.
+  resources = resources.flatMap((name) => {
+    const { rows = [], state: after } = services.get(name) ?? {};
+    const parts =
+      after === 'no-primary' ? [] : rows.flatMap((row) => (row.parts === undefined ? [] : [...row.parts, row.id]));
+    return parts.length === 0 ? [name] : [...parts, ...(rows[0]?.inside === undefined ? [] : [name])];
+  });
+  const causes = resources.slice(0, causesMax).map((resource) => ({
+    resource,
+    isUnpromoted: services.get(resource)?.state === 'no-primary',
+    ...causeOf(decision, resource, lostNode),
+  }));
   return { resources, causes };
 }
 
@@ -93,18 +93,6 @@ export function settled(given: Cib, present: Present): Cib {
 function afterTransition(cib: Cib, present: Present): Cib {
   const { transition, clusterState } = schedule(cib, present);
   return transition.actions.length === 0 ? cib : applyTransition(cib, transition, { at: clusterState.now }).cib;
-}
-
-/** The highest role of each resource that is running. Fence devices are not services. */
-function servicesIn(state: ClusterState, lostNode: string | undefined): ReadonlyMap<string, 'started' | 'promoted'> {
-  const roles = new Map<string, 'started' | 'promoted'>();
-  for (const instance of state.instances.filter(isPrimitive)) {
-    const { configId, role, agent, activeNodes, isFailed, isRemoved } = instance;
-    const isUp = !isFailed && activeNodes.some(({ name }) => name !== lostNode);
-    if (!isUp || isRemoved || agent.class === 'stonith') continue;
-    if (roles.get(configId) !== 'promoted') roles.set(configId, role === 'Promoted' ? 'promoted' : 'started');
-  }
-  return roles;
 }
 
 /** A ban without a resource applies to all resources. */
@@ -126,12 +114,13 @@ function causeOf(decision: Decision, resource: string, lostNode: string): Pick<S
   const affected = instances.find(({ before }) => before.nodes.includes(lostNode)) ?? instances[0];
   const { held = [], nodes = [], after } = affected ?? {};
   const candidates = after?.node === undefined ? nodes.filter(({ node }) => node !== lostNode) : [];
-  const obstacles = candidates.flatMap(({ node, sentence, contributions }): readonly Obstacle[] => {
-    const [worst] = contributions.filter(({ score }) => score < 0).toSorted((a, b) => a.score - b.score);
-    if (worst?.type === 'limit') return [];
-    const reason = sentence.replace(/^not possible: (?:score \S+, because \S+ )?/, '');
-    const text = reason.split(' ').includes(node) ? reason : `${node}: ${reason}`;
-    return [{ node, text, ...defined({ type: worst?.type, constraint: worst?.constraint }) }];
-  });
+  const obstacles = candidates.flatMap(
+    ({ node, sentence, obstacle: reason = sentence, contributions }): readonly Obstacle[] => {
+      const [worst] = contributions.filter(({ score }) => score < 0).toSorted((a, b) => a.score - b.score);
+      if (worst?.type === 'limit') return [];
+      const text = reason.split(' ').includes(node) ? reason : `${node}: ${reason}`;
+      return [{ node, text, ...defined({ type: worst?.type, constraint: worst?.constraint }) }];
+    },
+  );
   return { held, obstacles };
 }

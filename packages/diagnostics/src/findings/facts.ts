@@ -22,7 +22,9 @@ export interface FindingFacts {
   /** The agent's output at the most recent failure of an operation, if this node has recorded it. */
   readonly outputOf?: (failure: FailureRow) => string | undefined;
   /** The result of that failure. The CIB keeps only the last failed operation of a resource on each node. */
-  readonly reasonOf?: (failure: FailureRow) => string | undefined;
+  readonly resultOf?: (failure: FailureRow) => Pick<FailureRow, 'reason' | 'result'> | undefined;
+  /** The resources that have started successfully since their last failure. */
+  readonly restarted?: ReadonlySet<string>;
   /** The top-level resources that one cannot run without, because of mandatory constraints. */
   readonly needs?: (resource: string) => readonly string[];
   /** Looks up who last changed a setting. */
@@ -84,6 +86,8 @@ export interface Departure {
   readonly text: string;
   /** The node was lost and has not been confirmed down since. */
   readonly isLost?: true;
+  /** Describes a stop that failed on the node just before it was lost. */
+  readonly failedStop?: string;
 }
 
 export interface Leftover {

@@ -165,13 +165,22 @@ function changeFindings(report: StatusReport): readonly StatusFinding[] {
   return found;
 }
 
-const multipleActiveFindings = ({ ranTwice = [] }: StatusReport): readonly StatusFinding[] =>
+const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): readonly StatusFinding[] =>
   ranTwice.map(({ resource, nodes, at, isHarmless }) => {
     const text = `${resource} ran on ${nodes.join(' and ')} at the same time (split brain)`;
     const history = `to see what happened: ${sh`systole history resource ${resource}`}`;
     const common = { code: 'resource.twice', since: at * 1000, about: { resource }, cures: [] };
     if (isHarmless === true) return { ...common, level: 'note', text, advice: history };
     const advice = `check its data; ${history}; afterwards, clear this error: ${sh`systole resource cleanup ${resource}`}`;
+    if (resources.some(({ id, agent }) => id === resource && agent?.startsWith('lsb:')))
+      return {
+        ...common,
+        level: 'error',
+        text: `the init script of ${resource} reported it as running on ${nodes.join(' and ')} at the same time`,
+        cause:
+          'either its status action does not exit with 3 when it is stopped, or it ran twice (split brain) and its data may be corrupt',
+        advice: `test the script with systole ra test, and ${advice}`,
+      };
     return { ...common, level: 'error', text: `${text}: its data may be corrupt`, advice };
   });
 

@@ -87,8 +87,8 @@ function offline({ name }: NodeRow, { departures, devicesFor }: FindingFacts): S
     text: `node ${name} is offline`,
     ...(departure === undefined ? {} : { cause: `${departure.text}${doubt}`, since: departure.at }),
     advice: isUnproven
-      ? 'make sure that the machine is powered off, or start its daemon to stop any duplicate resources: systole cluster start'
-      : 'power it on, or start its daemon: systole cluster start',
+      ? `make sure that ${name} is powered off, or stop any duplicate resources by running on ${name}: systole cluster start`
+      : `power it on, or run on ${name}: systole cluster start`,
     about: { node: name },
     cures: devicesFor(name).length === 0 ? [] : [switchOn(name)],
   };

@@ -4,10 +4,11 @@ import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
+import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 import { listed, groupNames } from './names.ts';
 import { requestedBy } from './requested-by.ts';
-import { isFailureIgnored, isKnownToRun } from './running.ts';
+import { isFailureIgnored } from './running.ts';
 
 /** The fail count INFINITY, which bans the resource from the node. */
 export const failCountInfinity = 1_000_000;
@@ -116,6 +117,10 @@ function findingsForResource(
   if (isFailureIgnored(resource)) {
     const text = `${id} has failed${at} and is not being recovered because of on-fail=ignore`;
     return [{ ...rest, code: 'resource.failed', text, advice: logAdvice(resource, node) }];
+  }
+  if (flags.includes('crash-loop')) {
+    const text = `${id} is in a crash loop${at}`;
+    return [{ ...rest, code: 'resource.crashLoop', text, advice: logAdvice(resource, node) }];
   }
   if (resource.failed)
     return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: logAdvice(resource, node) }];
@@ -239,26 +244,20 @@ const ticketNotes = (waiting: readonly ResourceRow[]): readonly StatusFinding[] 
     return { code: 'ticket.awaited', level: 'note', text, about: {}, cures: [] };
   });
 
-/**
- * Reports running promotable clones that have no promoted instance. In a multi-site cluster, that is normal at all
- * sites but one.
- */
-function unpromotedFindings({ transition, quorate, resources, site }: StatusReport): readonly StatusFinding[] {
-  if (transition.state !== 'idle' || !quorate) return [];
-  return [...Map.groupBy(resources, ({ within }) => within)].flatMap(([clone, rows]): readonly StatusFinding[] => {
-    if (clone === undefined || rows.some(({ role }) => role === 'Promoted')) return [];
-    if (!rows.some(({ role, flags }) => role === 'Unpromoted' && flags.length === 0)) return [];
-    return [
-      {
-        code: 'resource.unpromoted',
-        level: site === undefined ? 'warning' : 'note',
-        text: `${clone} is running but has no promoted instance`,
-        advice: `for details: ${sh`systole explain ${clone}`}`,
-        about: { resource: clone },
-        cures: [],
-      },
-    ];
-  });
+/** While the cluster is busy, a promotion may be about to begin. */
+function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
+  if (report.transition.state !== 'idle' || !report.quorate) return [];
+  const clones = [...servicesOf(report).values()]
+    .filter(({ state }) => state === 'no-primary')
+    .map(({ name, rows }) => rows[0]?.within ?? name);
+  return [...new Set(clones)].map((clone) => ({
+    code: 'resource.unpromoted',
+    level: 'error',
+    text: `${clone} is running but has no promoted instance`,
+    advice: `for details: ${sh`systole explain ${clone}`}`,
+    about: { resource: clone },
+    cures: [],
+  }));
 }
 
 /** Returns the name to use in commands: the bundle's for a replica, otherwise the resource's own. */

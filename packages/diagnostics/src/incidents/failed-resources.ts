@@ -1,15 +1,24 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { sh } from '@systole/kernel';
+import { describeOutcome, sh } from '@systole/kernel';
+import { exitCode } from '@systole/ra/exit-code';
 import { cleanUp } from '@systole/language/edits/remedies';
 import { failCountInfinity } from '../findings/resources.ts';
-import { firstCause } from './first-cause.ts';
+import { firstCause, hasTimedOut, lastLine } from './first-cause.ts';
 import { are, distinct, instruction, inWords, they } from './phrases.ts';
-import { isAllInStandby, isDown, namesOf, type Service } from './services.ts';
+import { isAllInStandby, isOutage, isStopped, namesOf, probeFailuresOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
-const failureCodes: ReadonlySet<string> = new Set(['resource.failed', 'resource.failures', 'resource.blocked']);
+const failureCodes: ReadonlySet<string> = new Set([
+  'resource.failed',
+  'resource.failures',
+  'resource.blocked',
+  'resource.crashLoop',
+]);
+
+/** Failures that precede the latest one by more than this belong to an earlier incident. */
+const incidentS = 300;
 
 interface Failure extends FailureRow {
   readonly output: readonly string[];
@@ -25,26 +34,43 @@ interface Failed {
 
 export function failedResources(situation: Situation): readonly Incident[] {
   const { services, report } = situation;
-  const found = situation.claimFindings(
-    ({ code, about: { resource = '' } }) => failureCodes.has(code) && services.named(resource) !== undefined,
-  );
   const rows = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
-  const failed = [...Map.groupBy(found, ({ about }) => about.resource ?? '')].flatMap(
-    ([name, findings]): readonly Failed[] => {
-      const service = services.named(name);
-      if (service === undefined) return [];
-      const own = distinct([name, ...service.rows.flatMap(({ parts = [], inside }) => [...parts, inside])]);
-      const failures = own.flatMap((part) => rows.get(part) ?? []).map((row) => explained(row, situation));
-      return [{ service, findings, failures: failures.toSorted((a, b) => rank(a) - rank(b) || a.last - b.last) }];
-    },
-  );
+  // A service that recovered and was stopped later is not stopped because of its failures.
+  const isUnrelated = (service: Service): boolean =>
+    isStopped(service) &&
+    report.transition.state === 'idle' &&
+    situation.facts.restarted?.has(service.name) === true &&
+    rows.get(service.name)?.some(isBan) !== true;
+  const serviceOf = ({ about }: StatusFinding): Service | undefined => services.named(about.resource ?? '');
+  const found = situation.claimFindings((finding) => {
+    const service = serviceOf(finding);
+    return failureCodes.has(finding.code) && service !== undefined && !isUnrelated(service);
+  });
+  const failed = [...Map.groupBy(found, serviceOf)].flatMap(([service, findings]): readonly Failed[] => {
+    if (service === undefined) return [];
+    const own = distinct([service.name, ...service.rows.flatMap(({ id, parts = [] }) => [id, ...parts])]);
+    const failures = current(
+      own.flatMap((part) => rows.get(part) ?? []),
+      service,
+    ).map((row) => explained(row, service, situation));
+    return [{ service, findings, failures: failures.toSorted((a, b) => rank(a) - rank(b) || a.last - b.last) }];
+  });
   if (!isAllInStandby(report)) situation.claimStopped((service) => failed.some((one) => one.service === service));
   return [...Map.groupBy(failed, signature).values()].map((alike) => incidentOf(alike as [Failed], situation));
 }
 
-function explained(row: FailureRow, { facts }: Situation): Failure {
+const isBan = ({ count }: FailureRow): boolean => count >= failCountInfinity;
+
+/** An old failure matters only while it keeps a stopped service off a node. */
+function current(failures: readonly FailureRow[], service: Service): readonly FailureRow[] {
+  const latest = Math.max(...failures.map(({ last }) => last));
+  return failures.filter((one) => one.last >= latest - incidentS || (isBan(one) && isStopped(service)));
+}
+
+function explained(row: FailureRow, { rows }: Service, { facts }: Situation): Failure {
   const output = facts.outputOf?.(row)?.split('\n') ?? [];
-  return { ...row, output, cause: firstCause(row.reason, output) };
+  const isWrapped = /^(?:systemd|service|stonith):/u.test(rows[0]?.agent ?? '');
+  return { ...row, output, cause: firstCause(row, output, isWrapped) };
 }
 
 /** A failed start explains why a service stays down better than the crash before it, or the stop after it. */
@@ -61,13 +87,26 @@ function signature({ service, findings, failures: [first] }: Failed): string {
 function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation): Incident {
   const [{ service: own }] = alike;
   // With all nodes in standby, the failures are not the reason why the service is stopped.
-  const service: Service =
-    own.state === 'stopped' && isAllInStandby(situation.report) ? { ...own, state: 'unwanted' } : own;
+  let service: Service = isStopped(own) && isAllInStandby(situation.report) ? { ...own, state: 'unwanted' } : own;
+  // Only a failed promotion explains a missing primary. Otherwise, that is an incident of its own.
+  if (
+    own.state === 'no-primary' &&
+    situation.report.transition.state === 'idle' &&
+    alike[0].failures[0]?.operation !== 'promote'
+  )
+    service = { ...own, state: 'up' };
   const names = alike.map((one) => one.service.name);
-  const findings = alike.flatMap((one) => one.findings);
+  const findings = alike.flatMap((one) => [
+    ...one.findings,
+    ...(one.failures[0]?.operation === 'promote'
+      ? situation.claimFindings(
+          ({ code, about }) => code === 'resource.unpromoted' && about.resource === one.service.top,
+        )
+      : []),
+  ]);
   const failures = alike.flatMap((one) => one.failures);
   const blocked = findings.filter(({ code }) => code === 'resource.blocked');
-  const dependents = !isDown(service)
+  const dependents = !isOutage(service)
     ? []
     : situation.claimStopped((one) => situation.services.prerequisitesOf(one).some(({ name }) => names.includes(name)));
   const [first] = failures;
@@ -82,13 +121,18 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   return {
     ...summary,
     key: `resource ${service.name}`,
-    level: isDown(service) ? 'down' : isOver || service.state === 'unwanted' ? 'warning' : 'error',
+    level: isOutage(service) ? 'down' : isOver || service.state === 'unwanted' ? 'warning' : 'error',
     title: titleOf(service, names, distinct(blocked.map(({ about }) => about.node))),
     ...(reason === undefined ? {} : { reason }),
-    ...(times.length === 0 ? {} : { since: isOver ? Math.max(...times) : Math.min(...times) }),
+    // Only the latest failure of a crash loop has a time, which is not when the outage began.
+    ...(times.length === 0 || service.state === 'crash-loop'
+      ? {}
+      : { since: isOver ? Math.max(...times) : Math.min(...times) }),
     ...(service.state === 'up' || service.state === 'unwanted' ? { isPast: true } : {}),
     details: [
+      ...(failures.some(({ operation }) => operation !== 'stop') ? [] : probeFailuresOf(service)),
       ...causesOf(failures),
+      ...(first === undefined ? [] : hintsFor(first)),
       ...consequencesOf(service, failures, blocked, situation),
       ...(dependents.length === 0 ? [] : [`As a result, ${are(namesOf(dependents))} stopped too.`]),
     ],
@@ -100,23 +144,22 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   };
 }
 
-function titleOf(
-  { state, isFenceDevice, runsOn, rows }: Service,
-  names: readonly string[],
-  blockedOn: readonly string[],
-): string {
+function titleOf(service: Service, names: readonly string[], blockedOn: readonly string[]): string {
+  const { state, isFenceDevice, runsOn, rows } = service;
   const subject = `${isFenceDevice ? `fence device${names.length === 1 ? '' : 's'} ` : ''}${are(names)}`;
   if (blockedOn.length > 0) return `${subject} blocked on ${inWords(blockedOn)}`;
   if (state === 'up')
     return names.length === 1
       ? `${subject} running on ${inWords(runsOn)} after a failure`
       : `${subject} running after a failure`;
+  if (state === 'crash-loop') return `${subject} in a crash loop`;
+  if (state === 'no-primary') return `${subject} running without a primary`;
   if (state === 'unwanted') return `${subject} stopped on request`;
   if (state === 'changing' && !isFenceDevice) {
     const { role = '', nodes = [] } = rows.find((row) => row.role.endsWith('ing')) ?? {};
     return `${subject} ${role.toLowerCase()} on ${inWords(nodes)}`;
   }
-  return `${subject} not ${isFenceDevice || state === 'failed' ? 'working' : 'running'}`;
+  return `${subject} not ${isFenceDevice || !isStopped(service) ? 'working' : 'running'}`;
 }
 
 const verbs: Readonly<Record<string, string>> = {
@@ -132,17 +175,18 @@ const verbs: Readonly<Record<string, string>> = {
 function whatFailed(first: Failure, failures: readonly Failure[]): string {
   const same = failures.filter(({ operation }) => operation === first.operation);
   const count = same.reduce((sum, one) => sum + (one.count >= failCountInfinity ? 1 : one.count), 0);
-  const hasExited = first.operation === 'monitor' && first.reason?.startsWith('not running') === true;
+  const hasExited = first.operation === 'monitor' && first.result?.exitCode === exitCode.notRunning;
   const verb = hasExited ? 'stopped unexpectedly' : (verbs[first.operation] ?? `failed to ${first.operation}`);
-  const result = first.reason?.replace(/ \(.*/su, '');
-  const isTelling = result !== undefined && !hasExited && (first.cause === undefined || result !== 'error');
+  const result = first.result === undefined ? first.reason : describeOutcome({ ...first.result, exitReason: '' });
+  const isGeneric = first.result?.exitCode === exitCode.generic && !hasTimedOut(first);
+  const isTelling = result !== undefined && !hasExited && (first.cause === undefined || !isGeneric);
   const nodes = inWords(distinct(same.map(({ node }) => node)).toSorted());
   return `${verb} on ${nodes}${count > same.length ? ` ${count} times` : ''}${isTelling ? ` (${result})` : ''}`;
 }
 
 /** The first cause, and at most one different cause from other nodes. */
 function causesOf(failures: readonly Failure[]): readonly string[] {
-  const operation = failures.find(({ cause }) => cause !== undefined)?.operation;
+  const operation = failures[0]?.operation;
   const telling = failures.filter((one) => one.cause !== undefined && one.operation === operation);
   // Messages that differ only in process IDs, times and node names are the same.
   const groups = [
@@ -154,25 +198,39 @@ function causesOf(failures: readonly Failure[]): readonly string[] {
   });
 }
 
+function hintsFor(failure: Failure): readonly string[] {
+  const { resource, operation, result, output } = failure;
+  if (hasTimedOut(failure)) {
+    const edit = sh`systole configure edit ${resourceIdOf(resource)}`;
+    const what = instruction(result?.exitReason ?? `${operation} timed out`);
+    return [`${what}. If it needs longer, raise "op ${operation} timeout" with: ${edit}`];
+  }
+  const line = lastLine(failure, output);
+  return line === undefined || failure.cause?.includes(line) === true ? [] : [`Last output: ${line}`];
+}
+
 function consequencesOf(
-  { name, state, isFenceDevice, rows }: Service,
+  service: Service,
   failures: readonly Failure[],
   blocked: readonly StatusFinding[],
   { report }: Situation,
 ): readonly string[] {
+  const { name, state, isFenceDevice, rows } = service;
   const stop = failures.find(({ operation }) => operation === 'stop');
   const isIgnored = rows.some(({ flags }) => flags.includes('failure-ignored'));
   if (stop !== undefined && (blocked.length > 0 || isIgnored)) {
     const isWithheld = report.withheldFencing?.some(({ resource }) => resourceIdOf(resource) === name) === true;
     const what = stop === failures[0] ? 'It' : 'Its stop failed too, so it';
-    return [`${what} may still be running on ${stop.node}${isWithheld ? '; fencing would not fix this' : ''}.`];
+    const why = stop === failures[0] || stop.cause === undefined ? [] : [`The stop reported: ${stop.cause}`];
+    return [`${what} may still be running on ${stop.node}${isWithheld ? '; fencing would not fix this' : ''}.`, ...why];
   }
   if (blocked.length > 0) return ['The cluster does not restart it automatically.'];
   if (isIgnored && state !== 'up') return ['It is not restarted, because of on-fail=ignore.'];
+  if (state !== 'up' && isUnmanaged(rows)) return ['It is not restarted, because it is unmanaged.'];
   const untried = report.nodes.filter(
     (node) => node.state === 'online' && !failures.some((one) => one.node === node.name),
   );
-  if (state === 'stopped' && !isFenceDevice && untried.length > 0 && report.transition.state === 'idle') {
+  if (isStopped(service) && !isFenceDevice && untried.length > 0 && report.transition.state === 'idle') {
     const others = untried.map((node) => node.name);
     return untried.every(({ standby }) => standby === true)
       ? [`${are(others)} in standby.`]
@@ -180,6 +238,8 @@ function consequencesOf(
   }
   return isFenceDevice && state !== 'up' ? ['Fencing will probably fail, and a lost node would block recovery.'] : [];
 }
+
+const isUnmanaged = (rows: Service['rows']): boolean => rows.every(({ flags }) => flags.includes('unmanaged'));
 
 interface Circumstances {
   readonly failures: readonly Failure[];
@@ -189,7 +249,7 @@ interface Circumstances {
 }
 
 function nextStep(
-  { name, state, isFenceDevice, rows }: Service,
+  { name, top, state, isFenceDevice, rows }: Service,
   { failures, nodes, isBlocked, isOver }: Circumstances,
   [remedy, ...others]: Incident['remedies'],
 ): string {
@@ -197,8 +257,10 @@ function nextStep(
     return 'No action is needed yet: the cluster is recovering it.';
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
-  const isBanned = failures.some(({ count }) => count >= failCountInfinity);
-  if (isOver && !isBanned) return `To clear this warning, run: ${command}`;
+  if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
+  if (state === 'crash-loop' && nodes.length === 1)
+    return `Fix it on ${where}, or move it away: ${sh`systole resource ban ${top} ${where}`}`;
+  if (isOver && !failures.some(isBan)) return `To clear this warning, run: ${command}`;
   if (isBlocked && failures.some(({ operation }) => operation === 'stop'))
     return `Fix this and stop it manually on ${where}, then run: ${command}`;
   if (failures.some(({ cause }) => cause !== undefined)) return `Fix this on ${where}, then run: ${command}`;

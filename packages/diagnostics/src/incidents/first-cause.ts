@@ -1,41 +1,75 @@
-/** Finds the line that explains a failure. Programs print the cause first, and then its consequences. */
+/** Finds the line of a program's output that explains its failure. No cause is better than a wrong one. */
+import type { FailureRow } from '@systole/api';
+import { printable } from '@systole/kernel';
+import { executionStatus } from '@systole/ra/exit-code';
 
-const looksLikeError =
-  /\b(?:emerg|alert|fatal|panic|err(?:or)?|denied|cannot|can't|could ?n[o']t|unable|no such|not (?:found|exist)|doesn't exist|invalid|unknown|unexpected|refused|in use|fail(?:ed|ure)|killed)\b/iu;
+/** The summary line of a stack trace. In a chain of exceptions, the last one counts. */
+const exception = /^(?:Caused by: |Exception in thread \S+ )?[\w.$]*\w(?:Error|Exception)(?::| \[|$)/u;
+const fatal = /\b(?:emerg|fatal|panic(?:ked)?|crit(?:ical)?)\b/iu;
+const error =
+  /\b(?:alert|err(?:or|no)?|denied|cannot|can't|could ?n[o']t|unable|no such|not (?:found|exist)|doesn't exist|invalid|unknown|unexpected|refused|in use|fail(?:ed|ure)|killed)\b/iu;
+/** A low log level or an access log entry. Such lines may contain any of the words above. */
+const routine =
+  /^\W*(?:debug|info|notice|warn(?:ing)?)\b|(?:\[|level"?[=:] ?"?|- )(?:debug|info|notice|warn(?:ing)?)\b|HTTP\/[\d.]+" \d{3}\b|\] code \d{3}, message /iu;
 
-/** What systemd logs about every unit that fails. It is only informative if the process was killed. */
-const fromSystemd = /\bsystemd\[1\]: (?!.*\bkilled\b)|^(?:Job for |See "systemctl)/u;
+/** What systemd and systemctl print about every unit that fails. */
+const fromSystemd = /\bsystemd\[1\]: |^(?:Job for |See "systemctl)/u;
+const jobFailed = /Job for \S+ failed/u;
 
-/** The journal's prefix, a program's own timestamp, or a log level before the message. */
-const prefix =
-  /^(?:\w{3} +\d+ \d\d:\d\d:\d\d )?(?:\S+\[\d+\]: )?(?:\d{4}[-/]\d\d[-/]\d\d[ T][\d:.,]+\S* )?(?:ERROR: )?/u;
-/** nginx's process and thread IDs. */
-const processId = /(?<=\]) \d+#\d+:/u;
-
-/** Exit reasons that repeat that the operation failed, without saying why. */
-const onlyTheResult = /Job for \S+ failed|did not finish within/u;
+/** The journal's prefix, or a program's own timestamp. */
+const prefix = /^(?:\w{3} +\d+ \d\d:\d\d:\d\d )?(?:\S+\[\d+\]: )?(?:\d{4}[-/]\d\d[-/]\d\d[ T][\d:.,]+\S* )?/u;
+/** A redundant log level, or nginx's process and thread IDs. */
+const clutter = /^ERROR: |(?<=\]) \d+#\d+:/u;
 
 const lengthMax = 185;
 
-/**
- * `reason` is the result of the operation, such as `timed out` or `error (port 80 is in use)`. Returns the agent's own
- * explanation, or undefined if it gave none.
- */
-export function firstCause(reason: string | undefined, output: readonly string[]): string | undefined {
-  const exitReason = /^[^(]*\((.+)\)$/su.exec(reason ?? '')?.[1];
-  const stated =
-    exitReason === undefined || onlyTheResult.test(exitReason)
-      ? undefined
-      : exitReason.replace(/^the agent exited with code \d+: /u, '');
-  const printed = lastAttempt(output)
-    .filter((line) => !fromSystemd.test(line))
-    .map((line) => line.trim().replace(prefix, '').replace(processId, ''))
-    .find((line) => looksLikeError.test(line));
-  const cause = printed === undefined || stated?.includes(printed) === true ? stated : withStated(printed, stated);
-  return cause === undefined || cause.length <= lengthMax ? cause : `${cause.slice(0, lengthMax).toWellFormed()}…`;
+type Failure = Pick<FailureRow, 'operation' | 'result'>;
+
+export const hasTimedOut = ({ result }: Failure): boolean => result?.status === executionStatus.timedOut;
+
+/** `isWrapped`: the exit reason comes from a driver, which knows less than the program's own output. */
+export function firstCause(failure: Failure, output: readonly string[], isWrapped = false): string | undefined {
+  const { exitReason = '' } = failure.result ?? {};
+  const stated = hasTimedOut(failure) || jobFailed.test(exitReason) ? '' : printable(exitReason);
+  const printed = errorIn(lastWords(failure, output))?.replace(clutter, '') ?? '';
+  let cause = `${stated}: ${printed}`;
+  if (printed !== '' && (isWrapped || printed.includes(stated))) cause = printed;
+  else if (stated.includes(printed)) cause = stated;
+  return cause === '' ? undefined : shortened(cause);
 }
 
-/** The last journal lines of a unit may include those of an earlier attempt. */
+/** The last line of a program that exited without a recognizable error. It may or may not be the cause. */
+export function lastLine(failure: Failure, output: readonly string[]): string | undefined {
+  const lines = lastWords(failure, output);
+  const line = hasTimedOut(failure) || errorIn(lines) !== undefined ? undefined : lines.at(-1);
+  return line === undefined ? undefined : shortened(line);
+}
+
+const shortened = (text: string): string =>
+  text.length <= lengthMax ? text : `${text.slice(0, lengthMax).toWellFormed()}…`;
+
+function lastWords({ operation }: Failure, output: readonly string[]): readonly string[] {
+  const lines = lastAttempt(output)
+    .filter((line) => !fromSystemd.test(line))
+    .map((line) => line.trim().replace(prefix, '').trim())
+    .filter((line) => line !== '');
+  // A service that carried on with its work after an error did not die of it.
+  return operation === 'monitor'
+    ? lines.slice(lines.findLastIndex((line) => routine.test(line)) + 1)
+    : lines.filter((line) => !routine.test(line));
+}
+
+/** Among consecutive errors, the first is the cause and the others are its consequences. */
+function errorIn(lines: readonly string[]): string | undefined {
+  const upToLast = lines.slice(0, lines.findLastIndex((line) => error.test(line)) + 1);
+  return (
+    lines.findLast((line) => exception.test(line)) ??
+    lines.find((line) => fatal.test(line)) ??
+    upToLast[upToLast.findLastIndex((line) => !error.test(line)) + 1]
+  );
+}
+
+/** A unit's journal may include an earlier attempt from the same second. */
 function lastAttempt(output: readonly string[]): readonly string[] {
   const end = output.findLastIndex((line) => line.includes('systemd[1]: Failed to start '));
   const earlier = output.slice(0, end === -1 ? undefined : end);
@@ -43,9 +77,3 @@ function lastAttempt(output: readonly string[]): readonly string[] {
     earlier.findLastIndex((line) => /systemd\[1\]: (?:Start(?:ing|ed)|Failed to start) /u.test(line)) + 1,
   );
 }
-
-/** An agent's exit reason is kept beside its output, unless it only repeats systemd's result. */
-const withStated = (printed: string, stated: string | undefined): string =>
-  stated === undefined || printed.includes(stated) || /\b(?:unit|systemd)\b|\.service\b/u.test(stated)
-    ? printed
-    : `${stated}: ${printed}`;

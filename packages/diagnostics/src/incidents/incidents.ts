@@ -7,7 +7,7 @@ import { lostNodes } from './lost-nodes.ts';
 import { lostQuorum } from './lost-quorum.ts';
 import { instruction, inWords, remedyStep } from './phrases.ts';
 import { Situation, summaryOf } from './situation.ts';
-import { stoppedServices } from './stopped-services.ts';
+import { missingPrimaries, stoppedServices } from './stopped-services.ts';
 import { postponedServices, unmonitoredServices } from './unfenced-services.ts';
 
 /** Returns the incidents that the daemon reported, or derives them if it is an older release that reports none. */
@@ -26,6 +26,7 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
     unmonitoredServices,
     lostNodes,
     postponedServices,
+    missingPrimaries,
     stoppedServices,
     remaining,
   ].flatMap((find) => find(situation));

@@ -5,7 +5,7 @@ import { isKnownAlive } from '../findings/fencing.ts';
 import { findingText } from '../findings/format.ts';
 import { formatTime } from '../text/time.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
-import { isDown, namesOf, type Service } from './services.ts';
+import { isOutage, namesOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.grace', 'node.offline']);
@@ -37,7 +37,7 @@ function offline(
   const summary = summaryOf([absence]);
   const [remedy] = summary.remedies;
   const hosts = distinct(services.all.flatMap(({ runsOn, isFenceDevice }) => (isFenceDevice ? [] : runsOn)));
-  const isFine = hosts.length > 0 && !services.all.some(isDown);
+  const isFine = hosts.length > 0 && !services.all.some(isOutage);
   return {
     ...summary,
     key: `node ${name}`,
@@ -69,10 +69,16 @@ function unfenced(
   const { report, services } = situation;
   const isThere = (service: Service): boolean =>
     service.rows.some(({ nodes, flags }) => nodes.includes(name) && flags.includes('unclean'));
-  const hosted = services.all.filter((service) => isDown(service) && isThere(service));
-  const down = namesOf([...hosted, ...situation.claimStopped(isDown)]);
-  const failure = result?.code === 'fencing.failed' ? result : undefined;
+  const hosted = services.all.filter((service) => isOutage(service) && isThere(service));
+  const down = namesOf([...hosted, ...situation.claimStopped(isOutage)]);
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
+  // A watchdog wait starts again after a membership change. That is no reason to bypass fencing.
+  const isWaitingAgain =
+    pending !== undefined &&
+    report.selfFencing?.watchdog !== undefined &&
+    situation.facts.devicesFor(name).length === 0;
+  const failure = result?.code === 'fencing.failed' && !isWaitingAgain ? result : undefined;
+  const { failedStop } = situation.facts.departures.get(name) ?? {};
   const what = state === 'online' ? 'must be fenced' : 'is not responding';
   const summary = summaryOf(failure === undefined ? [absence] : [absence, failure]);
   // An operator who has powered the node off need not wait for a fence device that does not respond.
@@ -99,6 +105,7 @@ function unfenced(
       : { title: `${are(down)} probably down`, reason: `${name} ${what}` }),
     details: [
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
+      ...(failedStop === undefined ? [] : [`Just before, the ${failedStop}.`]),
       failure === undefined ? progressOf(node, absence, situation) : withoutRepeats(failure.text),
       ...(failure === undefined && broken.length > 0
         ? [`That will probably fail, because ${are(broken)} not working.`]

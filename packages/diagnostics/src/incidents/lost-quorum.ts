@@ -2,7 +2,7 @@
 import type { Incident } from '@systole/api';
 import { findingText } from '../findings/format.ts';
 import { are, instruction, inWords } from './phrases.ts';
-import { isDown, namesOf } from './services.ts';
+import { isOutage, namesOf } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.offline', 'node.grace', 'resource.nowhere']);
@@ -15,14 +15,14 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
   const absent = situation.claimFindings(({ code }) => absences.has(code));
   const causes = situation.claimFindings(({ code }) => code.startsWith('peer.') || localCauses.has(code));
   situation.claimStopped(() => true);
-  const down = namesOf(situation.services.all.filter(isDown));
+  const down = namesOf(situation.services.all.filter(isOutage));
   const missing = nodes.filter(({ kind, state }) => kind === 'member' && state === 'offline').map(({ name }) => name);
   const isExcluded = nodes.some(({ keepsOut }) => keepsOut === true);
   const why = isExcluded || missing.length === 0 ? lost.cause : `it cannot reach ${inWords(missing)}`;
   const specific = causes.find(({ code }) => code !== 'peer.silent');
   // Nodes that are merely silent get long advice about setting up a network, which does not help once services exist.
-  const isOutage = down.length > 0 && specific === undefined && !isExcluded && missing.length > 0;
-  const advice = isOutage
+  const isCutOff = down.length > 0 && specific === undefined && !isExcluded && missing.length > 0;
+  const advice = isCutOff
     ? `run systole status on ${missing[0]}. Do not override quorum unless ${are(missing)} powered off.`
     : (specific ?? causes[0] ?? lost).advice;
   const impact =

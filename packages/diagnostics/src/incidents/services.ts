@@ -1,32 +1,14 @@
-/** What each resource means for its users: whether it is available, and on which other resources that depends. */
+/** The services of a status report, with the other services that each depends on. */
 import type { ResourceRow, StatusReport } from '@systole/api';
-import { isFenceDevice } from '@systole/api/resource-rows';
-import { resourceIdOf } from '@systole/cib';
+import { isKnownToRun, isUnavailable, type Service as Observed, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from '../findings/facts.ts';
-import { isKnownToRun } from '../findings/running.ts';
-import { distinct } from './phrases.ts';
+import { distinct, inWords } from './phrases.ts';
 
-export interface Service {
-  readonly name: string;
+export interface Service extends Observed<ResourceRow> {
   /** The group, clone or bundle that contains it, or its own name. */
   readonly top: string;
-  /** `lost`: it ran on a node whose state is unknown. `unwanted`: it is stopped on purpose. */
-  readonly state: 'up' | 'changing' | 'lost' | 'failed' | 'stopped' | 'unwanted';
-  readonly isFenceDevice: boolean;
+  /** Unlike `servers`, includes the nodes of unpromoted instances. */
   readonly runsOn: readonly string[];
-  readonly rows: readonly ResourceRow[];
-}
-
-/** A resource with several instances has the first of these states that any instance has. */
-const precedence: readonly Service['state'][] = ['up', 'lost', 'changing', 'failed', 'stopped', 'unwanted'];
-
-function stateOf(row: ResourceRow): Service['state'] {
-  const has = (...flags: readonly string[]): boolean => flags.some((flag) => row.flags.includes(flag));
-  if (isKnownToRun(row) || row.role === 'Migrating') return 'up';
-  if (has('unclean')) return 'lost';
-  if (row.role.endsWith('ing')) return 'changing';
-  if (row.failed || row.role !== 'Stopped') return 'failed';
-  return has('disabled', 'removed', 'awaits-ticket') ? 'unwanted' : 'stopped';
 }
 
 export class Services {
@@ -35,20 +17,16 @@ export class Services {
   readonly #byTop: ReadonlyMap<string, readonly Service[]>;
   readonly #needs: FindingFacts['needs'];
 
-  constructor({ resources, modes = [] }: StatusReport, { needs }: FindingFacts) {
-    this.all = [...Map.groupBy(resources, ({ id }) => resourceIdOf(id))].map(([name, rows]): Service => {
-      const states = new Set(rows.map(stateOf));
-      const state = precedence.find((one) => states.has(one)) ?? 'unwanted';
-      return {
-        name,
-        top: rows[0]?.within ?? name,
-        state: state === 'stopped' && modes.includes('stop-all') ? 'unwanted' : state,
-        isFenceDevice: rows.some(isFenceDevice),
-        runsOn: distinct(rows.filter(isKnownToRun).flatMap(({ nodes }) => nodes)),
-        rows,
-      };
-    });
-    this.#byName = new Map(this.all.map((service) => [service.name, service]));
+  constructor(report: StatusReport, { needs }: FindingFacts) {
+    this.all = [...servicesOf(report).values()].map((service) => ({
+      ...service,
+      top: service.rows[0]?.within ?? service.name,
+      runsOn: distinct(service.rows.filter(isKnownToRun).flatMap(({ nodes }) => nodes)),
+    }));
+    // Findings name a bundle's replicas.
+    this.#byName = new Map(
+      this.all.flatMap((service) => [service.name, ...service.rows.map(({ id }) => id)].map((name) => [name, service])),
+    );
     this.#byTop = Map.groupBy(this.all, ({ top }) => top);
     this.#needs = needs;
   }
@@ -66,8 +44,18 @@ export class Services {
 }
 
 /** Whether users of the service notice. Fence devices have no users. */
-export const isDown = ({ state, isFenceDevice }: Service): boolean =>
-  !isFenceDevice && state !== 'up' && state !== 'unwanted';
+export const isOutage = (service: Service): boolean => !service.isFenceDevice && isUnavailable(service);
+
+/** Whether it is down with every instance cleanly stopped. */
+export const isStopped = ({ state, rows }: Service): boolean =>
+  state === 'down' && rows.every(({ role, failed }) => role === 'Stopped' && !failed);
+
+/** One sentence for each distinct result of its failed probes. */
+export const probeFailuresOf = ({ name, rows }: Service): readonly string[] =>
+  [...Map.groupBy(rows[0]?.failedProbes ?? [], ({ reason }) => reason)].map(
+    ([reason, probes]) =>
+      `The probe of ${name} failed on ${inWords(probes.map(({ node }) => node).toSorted())}: ${reason}`,
+  );
 
 export const namesOf = (services: readonly Service[]): readonly string[] => services.map(({ name }) => name);
 

@@ -2,7 +2,7 @@
 import type { Incident, StatusFinding, StatusReport } from '@systole/api';
 import type { FindingFacts } from '../findings/facts.ts';
 import { distinct } from './phrases.ts';
-import { type Service, Services } from './services.ts';
+import { isStopped, type Service, Services } from './services.ts';
 
 export class Situation {
   readonly report: StatusReport;
@@ -19,7 +19,7 @@ export class Situation {
     this.now = now;
     this.services = new Services(report, facts);
     this.#findings = findings;
-    this.#stopped = this.services.all.filter(({ state }) => state === 'stopped');
+    this.#stopped = this.services.all.filter(isStopped);
   }
 
   /** Returns the matching findings that no incident has claimed yet. */

@@ -1,9 +1,9 @@
-/** Incidents for services that should be running and have not failed, but that the cluster has not started. */
+/** Incidents for services that should be running and have not failed, but that the cluster has not started or promoted. */
 import type { Incident, Remedy, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
-import { isAllInStandby, isDown, namesOf, type Service } from './services.ts';
+import { isAllInStandby, isOutage, namesOf, probeFailuresOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 interface Obstacle {
@@ -12,8 +12,34 @@ interface Obstacle {
   readonly advice?: string | undefined;
 }
 
+export const missingPrimaries = (situation: Situation): readonly Incident[] =>
+  situation
+    .claimFindings(({ code }) => code === 'resource.unpromoted')
+    .map((finding) => {
+      const { services } = situation;
+      const clone = finding.about.resource ?? '';
+      const members = services.all.filter(({ top }) => top === clone);
+      const dependents = namesOf(
+        situation.claimStopped((one) => services.prerequisitesOf(one).some(({ top }) => top === clone)),
+      );
+      return {
+        ...summaryOf([finding]),
+        key: `resource ${clone}`,
+        level: 'down',
+        title: `${clone} has no primary`,
+        reason: 'it is running but has no promoted instance',
+        details: dependents.length === 0 ? [] : [`As a result, ${are(dependents)} stopped too.`],
+        next: `To see why no instance is promoted, run: ${sh`systole explain ${clone}`}`,
+        resources: distinct([clone, ...namesOf(members), ...dependents]),
+      };
+    });
+
 export function stoppedServices(situation: Situation): readonly Incident[] {
-  const findings = situation.claimFindings(({ code }) => code === 'resource.nowhere');
+  // A stopped replica of a service that is up remains a warning of its own.
+  const findings = situation.claimFindings(
+    ({ code, about: { resource = '' } }) =>
+      code === 'resource.nowhere' && situation.services.named(resource)?.state !== 'up',
+  );
   // While the cluster is busy, a stopped service may be about to start.
   if (findings.length === 0) return [];
   const stopped = situation.claimStopped(() => true);
@@ -29,21 +55,24 @@ export function stoppedServices(situation: Situation): readonly Incident[] {
   }));
   return [...Map.groupBy(obstacles, ({ reason }) => reason).values()].map((group): Incident => {
     const all = group.map(({ service }) => service);
-    const services = all.some(isDown) ? all.filter(isDown) : all;
+    const services = all.some(isOutage) ? all.filter(isOutage) : all;
     const names = namesOf(services);
     const { reason, remedy, advice }: Obstacle = group[0] ?? {};
     // A failed check, a link that is down or a missing fence device is reported as a message.
     const hints = reason === undefined ? situation.claimFindings(isHint) : [];
-    const own = findings.filter(({ about }) => about.resource === undefined || names.includes(about.resource));
+    const own = findings.filter(
+      ({ about }) =>
+        about.resource === undefined || services.some((one) => one === situation.services.named(about.resource ?? '')),
+    );
     const [{ name, top, rows }] = services as [Service];
     const explain = sh`systole explain ${rows[0]?.parts === undefined ? name : top}`;
     return {
       ...summaryOf([...own, ...hints]),
       key: `resource ${name}`,
-      level: services.some(isDown) ? 'down' : 'warning',
+      level: services.some(isOutage) ? 'down' : 'warning',
       title: `${are(names)} not running`,
       reason: reason ?? `no node is eligible to run ${names.length === 1 ? 'it' : 'them'}`,
-      details: hints.map(({ text }) => text),
+      details: [...services.flatMap(probeFailuresOf).slice(0, 2), ...hints.map(({ text }) => text)],
       next:
         remedy === undefined
           ? instruction(advice ?? `to see why ${they(names)} cannot run, run: ${explain}`)
@@ -68,7 +97,7 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
     return { reason: `${ban.resource} is banned from ${nodes}`, remedy: removeConstraint('ban', ban.resource) };
   }
   if (finding?.cause !== undefined) return { reason: finding.cause, remedy: finding.cures[0] };
-  const { flags = [], ticket } = service.rows[0] ?? {};
+  const { flags = [], failedProbes = [], ticket } = service.rows[0] ?? {};
   if (flags.includes('unmanaged')) return { reason: `${service.name} is unmanaged`, remedy: finding?.cures[0] };
   if (flags.includes('maintenance')) return { reason: 'maintenance mode keeps the cluster from starting it' };
   if (isAllInStandby(report)) {
@@ -86,6 +115,11 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
     return {
       reason: `a prerequisite was stopped on request: ${inWords(namesOf(disabled))}`,
       remedy: start(first.name),
+    };
+  if (failedProbes.length >= report.nodes.filter(({ state, standby }) => state === 'online' && standby !== true).length)
+    return {
+      reason: `${service.name} could not be probed on any node`,
+      advice: `fix this on the nodes, then run: ${sh`systole resource refresh ${service.name}`}`,
     };
   if (ticket === undefined) return undefined;
   return { reason: `this site has lost ticket ${ticket}, or cannot use it`, advice: finding?.advice };

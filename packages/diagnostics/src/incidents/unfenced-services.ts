@@ -2,13 +2,13 @@
 import type { Incident } from '@systole/api';
 import { formatTime } from '../text/time.ts';
 import { are, instruction, inWords } from './phrases.ts';
-import { isDown, namesOf } from './services.ts';
+import { isOutage, namesOf } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 /** Services that a daemon left running when it was stopped in maintenance. */
 export function unmonitoredServices(situation: Situation): readonly Incident[] {
   return [...(situation.facts.leftRunning ?? [])].flatMap(([node, left]): readonly Incident[] => {
-    const names = namesOf(situation.claimStopped((service) => isDown(service) && left.includes(service.name)));
+    const names = namesOf(situation.claimStopped((service) => isOutage(service) && left.includes(service.name)));
     if (names.length === 0) return [];
     return [
       {
@@ -33,7 +33,7 @@ export function postponedServices(situation: Situation): readonly Incident[] {
     .filter(({ name, state }) => state === 'offline' && facts.departures.get(name)?.isLost === true)
     .map(({ name }) => name);
   if (waitsFor === undefined || lost.length === 0) return [];
-  const names = namesOf(situation.claimStopped(isDown));
+  const names = namesOf(situation.claimStopped(isOutage));
   if (names.length === 0) return [];
   return [
     {

@@ -192,7 +192,7 @@ describe('the status', () => {
     const db = (role: string, flags: readonly string[] = []) =>
       ({ id: 'db', rsc: 'db', within: 'dbs', role, nodes: ['n1'], flags, managed: true, failed: false }) as const;
     expect(output({ resources: [db('Unpromoted'), db('Unpromoted')] })).toMatch(
-      /warning: dbs is running but has no promoted instance/,
+      /error: dbs is running but has no promoted instance/,
     );
     expect(output({ resources: [db('Unpromoted'), db('Promoted')] })).toBe('');
     expect(output({ resources: [db('Unpromoted', ['target-unpromoted'])] })).toBe('');

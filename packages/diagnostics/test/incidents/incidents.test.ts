@@ -18,6 +18,14 @@ function incidents(more: Partial<StatusReport>, extra: Partial<FindingFacts> = {
   return result;
 }
 
+const error = (exitReason: string) => ({
+  reason: `error (${exitReason})`,
+  result: { exitCode: 1, status: 0, exitReason },
+});
+const timeout = {
+  reason: 'timed out',
+  result: { exitCode: 1, status: 2, exitReason: 'start did not finish within 20000 ms' },
+};
 const failure = (name: string, on: string, more: Partial<FailureRow> = {}): FailureRow => ({
   resource: name,
   node: on,
@@ -25,7 +33,7 @@ const failure = (name: string, on: string, more: Partial<FailureRow> = {}): Fail
   intervalMs: 0,
   count: 1_000_000,
   last: 990,
-  reason: 'error (port 80 is in use)',
+  ...error('port 80 is in use'),
   ...more,
 });
 const stopped = (id: string, more = {}) => resource(id, { role: 'Stopped', nodes: [], ...more });
@@ -46,7 +54,7 @@ describe('failed resources', () => {
   });
 
   test('different causes name their nodes', () => {
-    const failures = [failure('www', 'n1'), failure('www', 'n2', { reason: 'error (disk is full)' })];
+    const failures = [failure('www', 'n1'), failure('www', 'n2', error('disk is full'))];
     expect(incidents({ resources: [stopped('www')], failures })[0]?.details).toEqual([
       'n1: port 80 is in use',
       'n2: disk is full',
@@ -62,7 +70,7 @@ describe('failed resources', () => {
   });
 
   test('a failed stop does not hide why the start failed', () => {
-    const failures = [failure('db', 'n1', { operation: 'stop', reason: 'timed out', last: 995 }), failure('db', 'n1')];
+    const failures = [failure('db', 'n1', { operation: 'stop', ...timeout, last: 995 }), failure('db', 'n1')];
     const resources = [resource('db', { failed: true, flags: ['failed', 'blocked'] })];
     expect(incidents({ resources, failures })).toMatchObject([
       {
@@ -146,25 +154,69 @@ test('a finding that several nodes share is shown once', () => {
 
 test.for([
   [
-    'error',
+    '',
     ['ERROR: Ipmitool not found or not accessible', "ERROR: Please use '-h' for usage"],
     'Ipmitool not found or not accessible',
   ],
   [
-    'error',
+    '',
     ['Dec 01 15:07:20 systemd[1]: x.service: Failed with result', 'Dec 01 15:07:20 x[41]: cannot bind'],
     'cannot bind',
   ],
-  ['error (no socket)', ['connecting', 'FATAL: access denied'], 'no socket: FATAL: access denied'],
-  ['timed out', ['still waiting'], undefined],
+  ['', ['Traceback (most recent call last):', '  raise error', "KeyError: 'port'"], "KeyError: 'port'"],
+  ['', ['INFO local.conf not found', 'FATAL: old schema', 'INFO exiting'], 'FATAL: old schema'],
+  ['', ['cache not found', 'using defaults', 'cannot bind', 'startup failed'], 'cannot bind'],
+  ['', ['WARNING: cannot read the cache'], undefined],
+  ['no socket', ['connecting', 'FATAL: access denied'], 'no socket: FATAL: access denied'],
+  ['', ['still waiting'], undefined],
   [
-    'error',
+    '',
     ['x[1]: old error', 'systemd[1]: Failed to start x.', 'x[2]: new error', 'systemd[1]: Failed to start x.'],
     'new error',
   ],
 ] as const)('the first cause of "%s" with the output %j', ([reason, output, expected]) =>
-  expect(firstCause(reason, output)).toBe(expected),
+  expect(firstCause({ operation: 'start', ...error(reason) }, output)).toBe(expected),
 );
+
+describe('the cause', () => {
+  const crash = failure('www', 'n1', { operation: 'monitor', count: 1, result: { exitCode: 7, status: 0 } });
+
+  test('of a crash is neither an access log entry nor an error that the service survived', () => {
+    const log = ['ValueError: bad request', '::1 - - [01/Dec/2026] code 404, message File not found'];
+    expect(firstCause(crash, log)).toBeUndefined();
+    expect(firstCause(crash, [...log, 'MemoryError'])).toBe('MemoryError');
+  });
+
+  test('is not taken from an earlier incident', () => {
+    const failures = [failure('www', 'n2', { last: 10 }), crash];
+    expect(incidents({ resources: [resource('www')], failures })).toMatchObject([
+      { reason: 'it stopped unexpectedly on n1', details: [] },
+    ]);
+  });
+
+  test('of a stop is not a crash from which the service had recovered', () => {
+    const [outage] = incidents({ resources: [stopped('www')], failures: [crash] }, { restarted: new Set(['www']) });
+    expect(outage).toMatchObject({ level: 'down', reason: 'no node is eligible to run it' });
+  });
+
+  test('may be a failed probe', () => {
+    const failedProbes = ['n1', 'n2'].map((name) => ({ node: name, reason: 'not executable' }));
+    expect(incidents({ resources: [stopped('www', { failedProbes })] })[0]?.details).toEqual([
+      'The probe of www failed on n1 and n2: not executable',
+    ]);
+  });
+
+  test('of a timeout names the limit and how to raise it', () => {
+    const [outage] = incidents({ resources: [stopped('www')], failures: [failure('www', 'n1', timeout)] });
+    expect(outage?.details[0]).toMatch(/20000 ms.*op start timeout.*configure edit www/u);
+  });
+
+  test('of a watchdog reset is the failed stop before it', () => {
+    const departures = new Map([['n2', { at: now, text: '', failedStop: 'stop of www on n2 failed: error' }]]);
+    const nodes = [node('n1'), node('n2', { state: 'offline', unclean: true })];
+    expect(incidents({ nodes }, { departures })[0]?.details[0]).toContain('stop of www on n2 failed');
+  });
+});
 
 describe('without fencing', () => {
   const offline = { nodes: [node('n1'), node('n2', { state: 'offline' })], resources: [stopped('www')] };

@@ -13,6 +13,8 @@ export interface NodeExplanation {
   /** Absent if the node is not allowed. */
   readonly score?: Score;
   readonly sentence: string;
+  /** What rules the node out, without scores. */
+  readonly obstacle?: string;
   readonly contributions: readonly {
     readonly score: Score;
     readonly type: Source['type'];
@@ -30,6 +32,7 @@ export function explainNode(decision: Decision, place: Place, node: Node): NodeE
     isChosen: node === place.node,
     ...(isAllowed && { score: place.scores.on(node) }),
     sentence: verdictOn(decision, place, node),
+    ...obstacleOn(decision, place, node),
     contributions: (isAllowed ? place.scores.contributionsOn(node) : []).map(({ score, source }) => ({
       score,
       type: source.type,
@@ -44,6 +47,15 @@ const signedText = ({ score, source }: Contribution, node: Node): string =>
 
 const worstOn = ({ scores }: Place, node: Node): Contribution | undefined =>
   scores.contributionsOn(node).toSorted((a, b) => a.score - b.score)[0];
+
+function obstacleOn({ placement }: Decision, place: Place, node: Node): Pick<NodeExplanation, 'obstacle'> {
+  if (node === place.node) return {};
+  if (placement.nodes[node.index]?.isAvailable !== true)
+    return { obstacle: `${node.name} ${whyUnavailable(node, placement.ticketFencing.has(node))}` };
+  const worst =
+    placement.isAllowed(place.instance, node) && place.scores.on(node) < 0 ? worstOn(place, node) : undefined;
+  return worst === undefined ? {} : { obstacle: contributionText(worst.source, node) };
+}
 
 function verdictOn({ clusterState, placement }: Decision, place: Place, node: Node): string {
   const { instance, scores, node: chosen } = place;

@@ -3,7 +3,7 @@
  * `on-fail=ignore`, for example, the engine treats a failed operation as a success, and so considers a dead service
  * started.
  */
-import { isLapsed, isTicketHeld, resourceIdOf } from '@systole/cib';
+import { isCrashLooping, isLapsed, isTicketHeld, resourceIdOf } from '@systole/cib';
 import { readConstraints } from '../constraints/read-constraints.ts';
 import { ticketDependents } from '../constraints/ticket-dependents.ts';
 import { cloneOf, type ClusterState, type History, isPrimitive } from '../observe/cluster-state.ts';
@@ -27,6 +27,8 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
     const name = row.inside ?? resourceIdOf(row.id);
     if (row.flags.includes('failure-ignored') && historiesOf(state, row).some(isFailing))
       return { ...row, failed: true };
+    if (row.managed && historiesOf(state, row).some((history) => isLooping(history, state.now)))
+      return { ...row, flags: [...row.flags, 'crash-loop'] };
     if (row.role === 'Unpromoted' && isPassive(state, name, tickets?.promoted.get(name)))
       return { ...row, isPassive: true };
     const ticket = row.role === 'Stopped' ? tickets?.started.get(name) : undefined;
@@ -47,6 +49,13 @@ function historiesOf(state: ClusterState, { id, inside, nodes }: ResourceStatusR
 function isFailing({ source: { id, operations } }: History): boolean {
   const failure = operations.find((record) => record.id === `${id}_last_failure_0`);
   return failure !== undefined && operations.every(({ callId }) => callId <= failure.callId);
+}
+
+function isLooping({ source: { id, operations } }: History, now: number): boolean {
+  const [operation, failure] = [`${id}_last_0`, `${id}_last_failure_0`].map((key) =>
+    operations.find((one) => one.id === key),
+  );
+  return isCrashLooping({ operation, failure }, now);
 }
 
 /** Whether a promotable clone is meant to have no promoted instance. `ticket` is the one that promotion requires. */

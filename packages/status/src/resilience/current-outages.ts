@@ -28,10 +28,10 @@ export function withCurrentOutages(resilience: Resilience, report: StatusReport)
   const what = [...Map.groupBy(found, ([, state]) => state)].map(
     ([state, rows]) => `${listed(rows.map(([name]) => name))} ${rows.length === 1 ? 'is' : 'are'} ${state}`,
   );
-  const { summary, fix, otherWeakPoints = [] } = resilience;
-  const risks = [...(fix === undefined ? [] : [{ text: summary.replace(/^.*?, but /, ''), fix }]), ...otherWeakPoints];
+  const { risk, otherWeakPoints = [], ...rest } = resilience;
+  const risks = [...(risk === undefined ? [] : [risk]), ...otherWeakPoints];
   return {
-    ...resilience,
+    ...rest,
     state: 'degraded',
     summary: `Already degraded: ${what.join('; ')}`,
     fix: `to find the cause, run: ${sh`systole explain ${first[0]}`}`,

@@ -34,7 +34,7 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
   if (weakest === undefined) return { format, state: 'resilient', summary: survives, losses };
   const rest = { fix: weakest.fix, ...(others.length === 0 ? {} : { otherWeakPoints: others }), losses };
   return fatal.length === 0
-    ? { format, state: 'resilient', summary: `${survives}, but ${weakest.text}`, ...rest }
+    ? { format, state: 'resilient', summary: `${survives}, but ${weakest.text}`, risk: weakest, ...rest }
     : { format, state: 'degraded', summary: weakest.text.replace(/^w/, 'W'), ...rest };
 }
 

@@ -12,13 +12,16 @@ import type { Item } from '@systole/language/items';
 import { readValue } from '@systole/language/values';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { created } from '../../shell/wanted-state.ts';
 import { toXml } from './files.ts';
 
 /** Runs a configuration statement as a command. */
 export async function statement(context: Context, words: readonly string[]): Promise<void> {
   if (words.includes('--to-xml')) return toXml(context, words);
   await executeStatement(context, asStatement(words));
-  if (!isCollecting(context)) await commitSession(context, `configure ${words.join(' ')}`);
+  const [kind, id = ''] = words;
+  const wanted = kind === 'primitive' && context.options.waitMs !== undefined ? created(id) : undefined;
+  if (!isCollecting(context)) await commitSession(context, `configure ${words.join(' ')}`, false, wanted);
 }
 
 /**

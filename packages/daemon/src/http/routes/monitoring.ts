@@ -1,5 +1,5 @@
 /** Routes for monitoring and load balancers. `systole-console` checks the tokens before it forwards these requests. */
-import { simpleStatus } from '@systole/diagnostics/findings/simple-status';
+import { healthOf, simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { monitoringRoutes as paths } from '@systole/api';
 import { resourceIds } from '@systole/status/configured-resources';
 import { placeOf, readWantedRole } from '@systole/status/place';
@@ -12,8 +12,8 @@ export function monitoringRoutes(app: App, backend: Backend): void {
     return context.body(await backend.clusterMetrics());
   });
   app.get(paths.health, async (context) => {
-    const line = simpleStatus(await backend.status.current(), backend.wall());
-    return context.text(`${line}\n`, line.startsWith('CRITICAL') ? 503 : 200);
+    const [report, now] = [await backend.status.current(), backend.wall()];
+    return context.text(`${simpleStatus(report, now)}\n`, healthOf(report, now) === 'CRITICAL' ? 503 : 200);
   });
   app.get(`${paths.here}/:resource`, async (context) => {
     const role = readWantedRole(context.req.query('role'));

@@ -1,9 +1,16 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
 import type { StatusReport } from '@systole/api';
 import { printableValues } from '@systole/kernel';
-import { findingText } from './format.ts';
-import { isFailureIgnored } from './running.ts';
-import { statusFindings } from './findings.ts';
+import { findingText } from '../findings/format.ts';
+import { isFailureIgnored } from '../findings/running.ts';
+import { statusFindings } from '../findings/findings.ts';
+import { statusIncidents } from './incidents.ts';
+
+export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
+  const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
+  if (levels.has('down') || levels.has('error')) return 'CRITICAL';
+  return levels.has('warning') ? 'WARNING' : 'OK';
+}
 
 export function simpleStatus(rawReport: StatusReport, now: number): string {
   const report = printableValues(rawReport);
@@ -13,8 +20,7 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
     (resource) => resource.nodes.length > 0 && !isFailureIgnored(resource),
   ).length;
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running`;
-  const [worst] = found;
-  if (worst === undefined) return `OK: ${counts}`;
-  const word = worst.level === 'error' ? 'CRITICAL' : 'WARNING';
+  const word = healthOf(report, now);
+  if (found.length === 0) return `${word}: ${counts}`;
   return `${word}: ${found.map(findingText).join('; ')} (${counts})`;
 }
