@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { seededRandom } from '@systole/kernel';
 import { ArbiterChannel, cryptoSeal } from '@systole/messaging';
 import { encodeHeader as diskHeader, encodeMailbox, encodeSlot as diskSlot } from '@systole/stonith/disk';
+import { firstCibRecord } from '@systole/node';
 import { encodeHeader as witnessHeader, encodeSlot as witnessSlot } from '../../packages/quorum/src/witness/slot.ts';
 import { writeKeyRing } from '../../packages/daemon/src/configuration/key-file.ts';
-import { MemberNote } from '../../packages/daemon/src/host/storage/member-note.ts';
+import { openMemberNote } from '../../packages/daemon/src/host/storage/member-note-file.ts';
 import { RecordStore } from '../../packages/daemon/src/host/storage/record-store.ts';
 import { encodeRecord, encodeSlot } from '../../packages/node/src/index.ts';
 import { expect, test } from 'vitest';
@@ -66,8 +67,8 @@ test("a node's files keep their names and contents", async () => {
     await store.save('cib', 'one');
     await store.save('cib', 'two');
     const problem = (error: Error): void => expect.unreachable(error.message);
-    const note = new MemberNote(join(folder, 'systole.yaml'), { cluster: 'web', node: 'n1' }, problem);
-    await note.write();
+    const note = await openMemberNote(join(folder, 'systole.yaml'), { cluster: 'web', node: 'n1' }, problem);
+    await note.track({ ...firstCibRecord, lineage: 1 }, () => Promise.resolve());
     const names = (await readdir(folder, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
     const files = names.map(async ({ parentPath, name }) => {
       const path = join(parentPath, name);

@@ -29,16 +29,27 @@ export {
   type WitnessConnectionEffect,
   type WitnessCore,
 } from './quorum/witness-connection.ts';
-export { firstCibRecord, type Found, type KnownAtStart, knownAtStart } from './storage/known-at-start.ts';
+export { firstCibRecord, type KnownAtStart } from './storage/known-at-start.ts';
+export { readCib, writeCib } from './storage/cib-text.ts';
+export { fencingFormat, membershipFormat, refuseLater } from './storage/format.ts';
+export { MemberNote, noteAfterMs, type Noted, type NoteOwner } from './storage/member-note.ts';
+export {
+  copiesOf,
+  type Files,
+  filesOfRecord,
+  readRecord,
+  renamesOf,
+  slotsOf,
+  temporarySuffix,
+} from './storage/record-files.ts';
+export { recover, recoveryFiles } from './storage/recover.ts';
 export {
   decodeRecord,
   decodeSlot,
   encodeRecord,
   encodeSlot,
-  laterRecordFormat,
   newestRecord,
   newestSlot,
-  recordFormat,
   slotBytes,
   type SlotsRead,
 } from './storage/records.ts';

@@ -5,9 +5,8 @@ import { SystoleError } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { readKeys } from '../configuration/key-file.ts';
-import { allNames, checkVoters, restored } from '@systole/node';
+import { allNames, checkVoters, readCib, restored } from '@systole/node';
 import { quorumSettings } from './quorum-device/quorum-settings.ts';
-import { readCib } from './storage/cib-text.ts';
 import { RecordStore } from './storage/record-store.ts';
 
 /**

@@ -13,13 +13,20 @@ import type { Answer } from '@systole/crm';
 import { type Instant, unreachable } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { targetOf } from '@systole/stonith';
-import type { CibRecord, ClusterNode, NodeEffect, NodeInput, NodeRequest, ClusterQuery } from '@systole/node';
+import {
+  type CibRecord,
+  type ClusterNode,
+  type ClusterQuery,
+  fencingFormat,
+  type NodeEffect,
+  type NodeInput,
+  type NodeRequest,
+  writeCib,
+} from '@systole/node';
 import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import { freeMemory } from '@systole/linux/system/free-memory';
 import type { EventLog } from './storage/event-log.ts';
-import { writeCib } from './storage/cib-text.ts';
-import { fencingFormat } from './storage/format.ts';
-import type { MemberNote } from './storage/member-note.ts';
+import type { MemberNoteFile } from './storage/member-note-file.ts';
 import type { RecordStore } from './storage/record-store.ts';
 import type { MessagingClient } from './messaging/messaging-client.ts';
 import type { NetworkFile } from './messaging/network-changes.ts';
@@ -51,7 +58,7 @@ interface DaemonParts extends AgentHostParts {
   readonly clock: HostClock;
   readonly events: EventLog;
   readonly store: RecordStore;
-  readonly note: MemberNote;
+  readonly note: MemberNoteFile;
   readonly messaging: MessagingClient;
   /** The network settings in the configuration file. */
   readonly networkFile: NetworkFile;

@@ -7,7 +7,7 @@ import { systemClock } from '@systole/linux/system/clock';
 import { readKnownConsoles } from '../host/console/open-console-peers.ts';
 import { ClusterNames } from '../host/names/cluster-names.ts';
 import { NodeHistory } from '../host/storage/node-history.ts';
-import { MemberNote } from '../host/storage/member-note.ts';
+import { openMemberNote } from '../host/storage/member-note-file.ts';
 import { RecordStore } from '../host/storage/record-store.ts';
 import { loadSettingsRevision } from '../host/storage/settings-revision.ts';
 import { readStoredState } from '../host/storage/stored-state.ts';
@@ -24,7 +24,7 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
   const { keys, rotation } = await readKeyRing(configuration.key);
   const complain = (text: string): void => log.error({ event: 'record.damaged' }, text);
   const store = await RecordStore.open(configuration.state, complain);
-  const note = new MemberNote(
+  const note = await openMemberNote(
     path,
     { cluster: configuration.wireName, node: self, machine: machineIdentity() },
     (error) =>
@@ -33,7 +33,7 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
         'could not write the membership note next to the configuration file',
       ),
   );
-  const known = await readStoredState({ directory: configuration.state, store, note, complain });
+  const known = await readStoredState({ directory: configuration.state, store, noted: note.found, complain });
   const knownConsoles = await readKnownConsoles(store, systemClock.wall(), log);
   const hostNames = await ClusterNames.open(configuration, store, log);
   const settingsRevision = await loadSettingsRevision(store);

@@ -9,29 +9,12 @@ import type { StateRecord } from '@systole/messaging';
 import { cibFormat, type CibRecord } from '../context/contract.ts';
 import type { SavedNode } from '../context/node-start.ts';
 import { rankOf, restored } from './durable-cib.ts';
+import type { Noted } from './member-note.ts';
+import type { Found } from './record-files.ts';
 
-/** A record as found on disk. `previous` is the last older version, if only that is readable. */
-export type Found<Content> =
-  | { readonly type: 'present'; readonly content: Content }
-  | { readonly type: 'missing' }
-  | { readonly type: 'damaged'; readonly previous?: Content };
-
-export interface FoundRecords {
+export interface FoundRecords extends Noted {
   readonly cib: Found<CibRecord>;
   readonly membership: Found<StateRecord>;
-  /** Whether the note outside the state directory says that this node has been a member. */
-  readonly wasMember: boolean;
-  /**
-   * Whether the same note says that this node was set up to join a cluster that already has a configuration. It then
-   * counts as having lost that configuration, so that new nodes cannot form an empty cluster of their own.
-   */
-  readonly isJoining?: boolean;
-  /** Whether the same note says that this node was set up from a backup. */
-  readonly isRestored?: boolean;
-  /** The newest configuration epoch that this node has stored, according to the same note. */
-  readonly seen?: CibEpochs;
-  /** Whether the records come from another machine, which may have advanced since they were copied. */
-  readonly isFromElsewhere?: boolean;
 }
 
 /** Written at a node's very first start, so that a missing record later means data loss. */

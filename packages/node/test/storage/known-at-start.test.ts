@@ -1,7 +1,6 @@
 /** How a node's records are cross-checked at startup. */
 import { describe, expect, test } from 'vitest';
-import { firstCibRecord, knownAtStart } from '../../src/index.ts';
-import type { FoundRecords } from '../../src/storage/known-at-start.ts';
+import { firstCibRecord, type FoundRecords, knownAtStart } from '../../src/storage/known-at-start.ts';
 
 const quorum = { base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 }, lineage: 7 } as never;
 const membership = { type: 'present', content: { incarnation: 5, highestNumber: 8, quorum } } as const;

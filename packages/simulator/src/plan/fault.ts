@@ -51,8 +51,11 @@ export interface StorageFault {
 /** The stored records that can be corrupted or lost. */
 export type RecordName = 'cib' | 'membership';
 
-/** `gone`: both files are missing. `cut`: both are truncated. `old`: one of them contains an earlier record. */
-export type Loss = 'gone' | 'cut' | 'old';
+/**
+ * `gone`: all files are missing. `cut`: both copies are truncated. `old`: one of them contains an earlier record.
+ * `backup`: all are restored from a backup that was taken before the node joined.
+ */
+export type Loss = 'gone' | 'cut' | 'old' | 'backup';
 
 /** A disk never executes a request without responding. */
 type FenceDiskFault = StorageFault & { readonly kind: 'fails' | 'hangs' | 'slow' };

@@ -141,7 +141,11 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   slotMessage: Type.Object({ disk, node, message: oneOf(...diskMessages) }),
   slotsAnew: Type.Object({ disk }),
   diskFull: Type.Object({ node, forMs: ms }),
-  diskLoss: Type.Object({ node, record: oneOf('cib', 'membership', 'all'), loss: oneOf('gone', 'cut', 'old') }),
+  diskLoss: Type.Object({
+    node,
+    record: oneOf('cib', 'membership', 'all'),
+    loss: oneOf('gone', 'cut', 'old', 'backup'),
+  }),
   rot: Type.Object({ node, record: oneOf('cib', 'membership'), isTotal: Type.Optional(Type.Boolean()) }),
   diskHung: Type.Object({ node, forMs: ms }),
   diskReadOnly: Type.Object({ node, forMs: ms }),

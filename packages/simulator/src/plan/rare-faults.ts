@@ -187,7 +187,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
         }),
         ...forgetful.map((node): readonly [number, Fault] => {
           const record = pick(['cib', 'cib', 'membership', 'all'] as const, seed, 'forgetfulOf', index, node);
-          const loss = pick(['gone', 'cut', 'cut', 'old'] as const, seed, 'forgetfulHow', index, node);
+          const loss = pick(['gone', 'cut', 'backup', 'old'] as const, seed, 'forgetfulHow', index, node);
           return [cutAt + 100, { kind: 'diskLoss', node, record, loss }];
         }),
       ];

@@ -283,7 +283,7 @@ export class World {
   }
 
   isOnDisk(text: string): boolean {
-    return this.machines.some(({ disk }) => JSON.stringify(disk.load('cib')).includes(text));
+    return this.machines.some(({ disk }) => disk.state.hasInCib(text));
   }
 
   notedView(): number {

@@ -1,9 +1,9 @@
 /** Connects `ConsolePeers` to the daemon: its record on disk, the membership and cluster queries. */
 import type { Gathered } from '@systole/api';
+import { refuseLater } from '@systole/node';
 import type { Backend } from '../../http/request/backend.ts';
 import { memberNames } from '@systole/status/membership';
 import { unpackAnswers } from '../answers/unpack-answers.ts';
-import { refuseLater } from '../storage/format.ts';
 import type { RecordStore } from '../storage/record-store.ts';
 import type { Logger } from '@systole/linux/system/log';
 import { ConsolePeers, type KnownConsoles } from './console-peers.ts';

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StateRecord } from '@systole/messaging';
-import { membershipFormat } from '../storage/format.ts';
+import { membershipFormat } from '@systole/node';
 import type { SlotRecord } from '../storage/slot-record.ts';
 import { systemClock } from '@systole/linux/system/clock';
 import { errorText } from '@systole/linux/system/error-text';

@@ -1,7 +1,11 @@
 /** Reads a small file despite I/O errors. An unreadable sector is treated like any other corruption. */
 import { type FileHandle, open } from 'node:fs/promises';
+import type { Files } from '@systole/node';
 
 const blockBytes = 4096;
+
+export const readFiles = async (paths: readonly string[]): Promise<Files> =>
+  new Map(await Promise.all(paths.map(async (path) => [path, await readDisk(path)] as const)));
 
 /** Returns undefined if the file does not exist. Unreadable blocks are filled with a byte that no record contains. */
 export async function readDisk(path: string): Promise<Uint8Array | undefined> {

@@ -1,16 +1,18 @@
-/**
- * Durable records. Each is stored in two files, NAME and NAME.copy, and its previous version in NAME.previous. A save
- * writes temporary files, flushes them, renames them and flushes the directory, so after a power failure each file has
- * either the old or the new record. After a save, the record survives the loss of either file or its replacement by an
- * old copy. `node/src/storage/records.ts` defines the encoding.
- */
+/** Reads and writes durable records. `node/src/storage/record-files.ts` defines their files and the order of writes. */
 import { constants } from 'node:fs';
 import { access, mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystoleError } from '@systole/kernel';
-import { decodeRecord, encodeRecord, laterRecordFormat, newestRecord, recordFormat } from '@systole/node';
-import { refuseLater } from './format.ts';
-import { readDisk } from './read-disk.ts';
+import {
+  copiesOf,
+  encodeRecord,
+  filesOfRecord,
+  readRecord,
+  refuseLater,
+  renamesOf,
+  temporarySuffix,
+} from '@systole/node';
+import { readDisk, readFiles } from './read-disk.ts';
 import { flushDirectory } from '@systole/linux/system/replace-file';
 
 export type Loaded =
@@ -18,12 +20,11 @@ export type Loaded =
   /** The record was never written. */
   | { readonly type: 'missing' }
   /** The record is truncated or corrupt. `previous` is its last older version, if that is readable. */
-  | { readonly type: 'damaged'; readonly message: string; readonly previous?: string };
+  | { readonly type: 'damaged'; readonly message: string; readonly previous?: string | undefined };
 
 /** The format of the directory as a whole. Increase it when an earlier release could not interpret the contents. */
 const directoryFormat = 'systole-state/1';
 const formatFile = 'format';
-const aside = '.new';
 
 /**
  * Named records in one directory. Saves of the same name are serialized, and a waiting save is replaced by a newer one.
@@ -34,10 +35,8 @@ export class RecordStore {
   readonly #last = new Map<string, Promise<void>>();
   /** The content of the waiting save, by name. */
   readonly #waiting = new Map<string, string>();
-  /** The serial number of the newest intact record, by name. 0 if there is none, or it has no serial number. */
-  readonly #serials = new Map<string, number>();
-  /** The records that have a damaged file. */
-  readonly #harmed = new Set<string>();
+  /** What is on disk, by name. */
+  readonly #stored = new Map<string, { readonly serial: number; readonly isIntact: boolean }>();
   #prepared: Promise<void> | undefined;
 
   private constructor(directory: string, complain: (text: string) => void) {
@@ -89,35 +88,17 @@ export class RecordStore {
 
   /** @throws SystoleError if a later release wrote the record. */
   async load(name: string): Promise<Loaded> {
-    const paths = this.#paths(name);
-    const [path] = paths;
-    const files = await Promise.all(paths.map(readDisk));
-    for (const bytes of files) if (bytes !== undefined) refuseLater(laterRecordFormat(bytes), recordFormat, path);
-    const { content: newest, isDamaged } = newestRecord(files);
-    this.#serials.set(name, newest?.serial ?? 0);
-    if (isDamaged) this.#harmed.add(name);
-    if (newest !== undefined) {
-      if (isDamaged && !(await this.#wasInterrupted(name, newest.serial)))
-        this.#complain(`${path} or its copy is damaged, missing or old; using the newer one. Check the disk`);
-      return { type: 'present', content: newest.text };
-    }
-    const before = await readDisk(`${path}${previous}`);
-    const previousRecord = before === undefined ? undefined : decodeRecord(before);
-    if (!isDamaged && before === undefined) return { type: 'missing' };
-    return {
-      type: 'damaged',
-      message: `${path} and its copy are ${isDamaged ? 'damaged: their contents differ from what was written' : 'missing'}`,
-      ...(previousRecord === undefined ? {} : { previous: previousRecord.text }),
-    };
+    const { found, problem } = await this.#read(name);
+    if (found.type === 'damaged') return { ...found, message: problem ?? '' };
+    if (problem !== undefined) this.#complain(problem);
+    return found;
   }
 
-  /**
-   * Whether the daemon was killed between the two renames of a save. The copy's temporary file then still exists, and
-   * the disk is not at fault.
-   */
-  async #wasInterrupted(name: string, serial: number): Promise<boolean> {
-    const bytes = await readDisk(`${this.#paths(name)[1]}${aside}`);
-    return bytes !== undefined && (decodeRecord(bytes)?.serial ?? 0) >= serial;
+  async #read(name: string): Promise<ReturnType<typeof readRecord>> {
+    const path = join(this.#directory, name);
+    const read = readRecord(path, await readFiles(filesOfRecord(path)));
+    this.#stored.set(name, { serial: read.serial, isIntact: read.isIntact });
+    return read;
   }
 
   async #write(name: string, text: string): Promise<void> {
@@ -126,35 +107,31 @@ export class RecordStore {
       this.#prepared = undefined; // retried with the next record
       throw error;
     });
-    if (!this.#serials.has(name)) await this.load(name);
-    const serial = (this.#serials.get(name) ?? 0) + 1;
-    const paths = this.#paths(name);
-    const [path] = paths;
+    const stored = this.#stored.get(name) ?? (await this.#read(name));
+    const serial = stored.serial + 1;
+    const path = join(this.#directory, name);
+    const temporaries = copiesOf(path).map((copy) => copy + temporarySuffix);
     const bytes = encodeRecord({ text, serial });
-    const written = await Promise.allSettled(paths.map((one) => write(`${one}${aside}`, bytes)));
+    const written = await Promise.allSettled(temporaries.map((one) => write(one, bytes)));
     const failed = written.find((one) => one.status === 'rejected');
     if (failed !== undefined) {
       // A partial file would only waste space on a full disk.
-      await Promise.allSettled(paths.map((one) => unlink(`${one}${aside}`)));
+      await Promise.allSettled(temporaries.map((one) => unlink(one)));
       throw failed.reason;
     }
-    // The copy covers the moment in which the first file is renamed away. A damaged file must not replace a good
-    // previous version.
-    if (!this.#harmed.delete(name)) await rename(path, `${path}${previous}`).catch(unlessMissing);
-    for (const one of paths) await rename(`${one}${aside}`, one);
+    // If a rename fails, the next save must find out what is left.
+    this.#stored.delete(name);
+    for (const [from, to] of renamesOf(path, stored.isIntact))
+      await rename(from, to).catch(from === path ? unlessMissing : undefined);
     await flushDirectory(this.#directory);
-    this.#serials.set(name, serial);
+    this.#stored.set(name, { serial, isIntact: true });
   }
 
   /** Writes the directory's format file and removes the previous run's temporary files. */
   async #prepare(): Promise<void> {
     for (const name of await readdir(this.#directory))
-      if (name.endsWith(aside)) await unlink(join(this.#directory, name)).catch(unlessMissing);
+      if (name.endsWith(temporarySuffix)) await unlink(join(this.#directory, name)).catch(unlessMissing);
     await write(join(this.#directory, formatFile), Buffer.from(`${directoryFormat}\n`));
-  }
-
-  #paths(name: string): readonly [string, string] {
-    return [join(this.#directory, name), join(this.#directory, `${name}.copy`)];
   }
 }
 
@@ -165,8 +142,6 @@ export const stateDirectoryError = (directory: string, error: Error): SystoleErr
     `cannot store state in ${directory}: ${error.message}. Free some space there, or repair its disk`,
     { cause: error },
   );
-
-const previous = '.previous';
 
 const write = (path: string, bytes: Uint8Array): Promise<void> => writeFile(path, bytes, { mode: 0o600, flush: true });
 

@@ -2,8 +2,7 @@
  * The revision of the cluster-wide settings in the configuration file. It is kept in the state directory, so that editing or
  * replacing the file does not change it.
  */
-import type { SettingsRevision } from '@systole/node';
-import { refuseLater } from './format.ts';
+import { refuseLater, type SettingsRevision } from '@systole/node';
 import type { RecordStore } from './record-store.ts';
 
 const recordName = 'settings';

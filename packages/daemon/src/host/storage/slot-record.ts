@@ -10,7 +10,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeSlot, encodeSlot, newestSlot, slotBytes, type SlotsRead } from '@systole/node';
+import { decodeSlot, encodeSlot, newestSlot, slotBytes, slotsOf, type SlotsRead } from '@systole/node';
 import { readDisk } from './read-disk.ts';
 
 /** Delay before the second slot is updated. A membership change writes several times in quick succession. */
@@ -29,7 +29,7 @@ export class SlotRecord {
 
   /** Reads `NAME.0` and `NAME.1` without modifying them. */
   static async read(directory: string, name: string): Promise<SlotsRead> {
-    const slots = [0, 1].map(async (index) => decodeSlot((await readDisk(pathOf(directory, name, index))) ?? nothing));
+    const slots = slotsOf(join(directory, name)).map(async (path) => decodeSlot((await readDisk(path)) ?? nothing));
     return newestSlot(await Promise.all(slots));
   }
 
@@ -38,8 +38,8 @@ export class SlotRecord {
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const found = await SlotRecord.read(directory, name);
     const handles: FileHandle[] = [];
-    for (const index of [0, 1]) {
-      const handle = await open(pathOf(directory, name, index), constants.O_RDWR | constants.O_CREAT, 0o600);
+    for (const path of slotsOf(join(directory, name))) {
+      const handle = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
       const { size } = await handle.stat();
       if (size < slotBytes) {
         await writeWhole(handle, Buffer.alloc(slotBytes - size), size);
@@ -84,8 +84,6 @@ export class SlotRecord {
 }
 
 const nothing = new Uint8Array();
-
-const pathOf = (directory: string, name: string, index: number): string => join(directory, `${name}.${index}`);
 
 async function writeSlot(slot: FileHandle, bytes: Uint8Array): Promise<void> {
   await writeWhole(slot, bytes, 0);

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { joiningNote } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { readCib, writeCib } from '@systole/node';
 import { firstCibRecord, remoteNodesCibFormat } from '../../../../node/src/index.ts';
-import { readCib, writeCib } from '../../../src/host/storage/cib-text.ts';
-import { MemberNote } from '../../../src/host/storage/member-note.ts';
+import { type MemberNoteFile, openMemberNote } from '../../../src/host/storage/member-note-file.ts';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
 import { SlotRecord } from '../../../src/host/storage/slot-record.ts';
 import { beginCib, readStoredState } from '../../../src/host/storage/stored-state.ts';
@@ -16,15 +16,18 @@ let base: string;
 let directory: string;
 const complaints: string[] = [];
 const complain = (text: string): void => void complaints.push(text);
-const noteOf = (node = 'n1', machine?: string): MemberNote =>
-  new MemberNote(join(base, 'systole.yaml'), { cluster: 'web', node, machine }, fail);
+const noteOf = (node = 'n1', machine?: string) =>
+  openMemberNote(join(base, 'systole.yaml'), { cluster: 'web', node, machine }, fail);
 const fail = (error: Error): void => {
   throw error;
 };
 
 async function start(node?: string, machine?: string) {
   const store = await RecordStore.open(directory, complain);
-  return { store, known: await readStoredState({ directory, store, note: noteOf(node, machine), complain }) };
+  return {
+    store,
+    known: await readStoredState({ directory, store, noted: (await noteOf(node, machine)).found, complain }),
+  };
 }
 
 const succeed = (): Promise<void> => Promise.resolve();
@@ -33,6 +36,13 @@ const recordOf = (epoch: number) => ({
   lineage: 7,
   replica: { cib: { ...emptyCib, version: { adminEpoch: 0, epoch, updates: 0 } }, records: [] },
 });
+
+/** Writes the note as it is before the first save of a cluster's CIB has ended. */
+async function becomeMember(machine?: string): Promise<void> {
+  const note = await noteOf('n1', machine);
+  void note.track(recordOf(0), () => Promise.withResolvers<void>().promise);
+  await note.idle();
+}
 
 const quorum = { lineage: 7, base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 } };
 
@@ -43,7 +53,7 @@ async function saveAll(more: object = {}, membership: object = {}): Promise<void
   const { record } = await SlotRecord.open(directory, 'membership');
   await record.save(JSON.stringify({ incarnation: 1, highestNumber: 9, quorum, ...membership }));
   await record.close();
-  await noteOf().write();
+  await becomeMember();
 }
 
 /** The exact contents of the directory. */
@@ -91,14 +101,12 @@ describe('a state directory', () => {
   test("copied from another machine is treated as possibly stale until the cluster's CIB arrives", async () => {
     await saveAll();
     expect((await start('n1', 'a')).known.losses).toEqual([]); // an earlier release recorded no machine identity
-    await noteOf('n1', 'a').write();
+    await becomeMember('a');
     expect((await start('n1', 'a')).known.losses).toEqual([]);
     const { known } = await start('n1', 'b');
     expect(known).toMatchObject({ cib: { lineage: 7 }, membership: { hasForgotten: true } });
     expect(known.losses).toEqual([expect.stringContaining('was last used in another machine')]);
-    const note = noteOf('n1', 'b');
-    await note.read();
-    await note.write();
+    await becomeMember('b');
     expect((await start('n1', 'b')).known.losses).toEqual([]);
     expect((await start('n1')).known.losses).toEqual([]); // a machine without an identity
   });
@@ -116,25 +124,24 @@ describe('a state directory', () => {
 
   test('restored from an old copy is detected by the note', async () => {
     await saveAll();
-    const note = noteOf();
-    await note.read();
+    const note = await noteOf();
     await note.track(recordOf(5), succeed);
-    await vi.waitFor(async () => expect(await noteOf().read()).toMatchObject({ seen: { epoch: 5 } }), 5000);
+    await vi.waitFor(async () => expect((await noteOf()).found).toMatchObject({ seen: { epoch: 5 } }), 5000);
     const { known } = await start();
     expect(known).toMatchObject({ hasLostCib: true, cib: { lineage: 7 }, membership: { hasForgotten: true } });
     expect(known.losses).toEqual(['the configuration on disk is out of date: this node has seen version 0.5']);
   });
 
   describe('is not taken for an outdated one', () => {
-    let note: MemberNote;
+    let note: MemberNoteFile;
     const noted = async (): Promise<number | undefined> => {
       await vi.advanceTimersByTimeAsync(2000);
-      await note.write();
-      return (await noteOf().read()).seen?.epoch;
+      await note.idle();
+      return (await noteOf()).found.seen?.epoch;
     };
     beforeEach(async () => {
       vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-      note = noteOf();
+      note = await noteOf();
       await note.track(recordOf(5), succeed);
       await noted();
     });
@@ -151,7 +158,7 @@ describe('a state directory', () => {
     });
 
     test('at any point of a rollback', async () => {
-      await note.track(recordOf(4), async () => expect((await noteOf().read()).seen?.epoch).toBe(4));
+      await note.track(recordOf(4), async () => expect((await noteOf()).found.seen?.epoch).toBe(4));
       expect(await noted()).toBe(4);
     });
 

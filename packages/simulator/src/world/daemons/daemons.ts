@@ -2,23 +2,23 @@
  * Manages the daemons on all machines: starts them from their disks, wakes them, delivers their inputs, and executes
  * their effects in the simulated world.
  */
-import { type FileSettings, joiningNote, numberedLinks, restoredNote } from '@systole/api';
+import { type FileSettings, numberedLinks } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ScheduleOutcome } from '@systole/crm';
 import {
-  type CibRecord,
   firstCibRecord,
-  type Found,
-  knownAtStart,
+  type KnownAtStart,
+  MemberNote,
   type NodeConfiguration,
   type NodeEffect,
   type NodeInput,
   type NodeRequest,
   type NodeStart,
+  noteAfterMs,
 } from '@systole/node';
 import { type Epoch, epoch, seededRandom, type StartProcess } from '@systole/kernel';
 import type { SavedResource } from '@systole/lrm';
-import { canWait, type KeyRing, type Seal, type StateRecord } from '@systole/messaging';
+import { canWait, type KeyRing, type Seal } from '@systole/messaging';
 import { targetOf } from '@systole/stonith';
 import { operationIn } from '../services/agents.ts';
 import type { Hints } from '../services/hints.ts';
@@ -27,7 +27,6 @@ import { eventsIn, isAlertMessage } from '../services/alert-messages.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { installed } from '../../configuration/node-configuration.ts';
 import { machineName } from '../machines/machine-names.ts';
-import type { RecordName } from '../../plan/fault.ts';
 import { promotionScore } from '../services/promotion-scores.ts';
 import { between, draw } from '../../determinism/random-choices.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
@@ -95,6 +94,7 @@ const RESTART_MAX_MS = 3000;
 
 export class Daemons {
   readonly #parts: DaemonsParts;
+  readonly #notes = new Map<number, MemberNote>();
   readonly #running = new Map<number, Running>();
   /** The addresses on which each machine's last daemon has listened, by link. */
   readonly #addresses = new Map<number, ReadonlyMap<number, Address>>();
@@ -283,14 +283,30 @@ export class Daemons {
     this.#parts.events.after(afterMs, () => (calls === this.#calls ? this.begin(machine) : undefined));
   }
 
-  #load(machine: Machine, name: RecordName): Found<unknown> {
-    const found = machine.disk.load(name);
-    const isBelieved = found.type === 'present' && !machine.disk.holds(name, found.content);
-    const what =
-      found.type !== 'present' ? 'lost' : isBelieved ? 'silently altered' : 'damaged: its other copy is used';
-    if (found.isDamaged || isBelieved)
-      this.#parts.see({ type: 'damage', machine: machine.id, text: `record ${name} is ${what}`, isBelieved });
-    return found;
+  #recover({ id, name, disk }: Machine): KnownAtStart {
+    const owner = { cluster: 'simulated', node: name, machine: String(id) };
+    const note = new MemberNote((disk.read('memberNote') as string | undefined) ?? '', owner);
+    this.#notes.set(id, note);
+    const { problems, ...known } = disk.state.recover(note.found);
+    const isBelieved = !disk.state.wasSaved(known);
+    for (const text of isBelieved ? ['it was silently altered'] : [...problems, ...known.losses])
+      this.#parts.see({ type: 'damage', machine: id, text, isBelieved });
+    return known;
+  }
+
+  #saveCib(machine: Machine, { daemon }: Running, { record, token }: Extract<NodeEffect, { type: 'saveCib' }>): void {
+    const note = this.#notes.get(machine.id);
+    const writeNote = (text: string | undefined): void => {
+      if (text !== undefined && !daemon.isOver) machine.disk.replace('memberNote', text, () => undefined);
+    };
+    writeNote(note?.beforeSave(record));
+    machine.disk.save('cib', record, ({ ok }) =>
+      machine.whenAwake(() => {
+        if (ok)
+          this.#parts.events.after(noteAfterMs, () => machine.whenAwake(() => writeNote(note?.afterSave(record))));
+        daemon.give({ type: 'saved', token, isOk: ok, ...(ok ? {} : { problem: 'ENOSPC' }) });
+      }),
+    );
   }
 
   #hasRebooted(machine: Machine): boolean {
@@ -301,17 +317,8 @@ export class Daemons {
     const { seed, seal, configurationOf } = this.#parts;
     const hasRebooted = this.#hasRebooted(machine);
     this.#bootOfLastDaemon.set(machine.id, machine.boots);
-    const notedBy = machine.disk.read('memberNote');
-    const known = knownAtStart({
-      membership: this.#load(machine, 'membership') as Found<StateRecord>,
-      cib: this.#load(machine, 'cib') as Found<CibRecord>,
-      wasMember: typeof notedBy === 'number',
-      isJoining: notedBy === joiningNote,
-      isRestored: notedBy === restoredNote,
-      isFromElsewhere: typeof notedBy === 'number' && notedBy !== machine.id,
-    });
-    const { membership, cib, hasLostCib = false, isFromElsewhere = false } = known;
-    if (cib === undefined && !hasLostCib) machine.disk.replace('cib', firstCibRecord, () => undefined);
+    const { membership, cib, hasLostCib = false, isFromElsewhere = false } = this.#recover(machine);
+    if (cib === undefined && !hasLostCib) machine.disk.save('cib', firstCibRecord, () => undefined);
     return {
       configuration: withSavedKeys(
         configurationOf(machine, fileOf(machine)),
@@ -325,8 +332,8 @@ export class Daemons {
         firstExisting: (paths) => paths.find((path) => installed.has(path)),
       },
       saved: {
-        ...(membership === undefined ? {} : { membership: copied(membership) }),
-        ...(cib === undefined ? {} : { cib: copied(cib) }),
+        ...(membership === undefined ? {} : { membership }),
+        ...(cib === undefined ? {} : { cib }),
         hasLostCib,
         isFromElsewhere,
         resources: copied([...(this.#runFiles.get(machine.id)?.values() ?? [])]),
@@ -413,13 +420,7 @@ export class Daemons {
         break;
       }
       case 'saveCib':
-        if (effect.record.lineage > 0 && machine.disk.read('memberNote') !== machine.id)
-          machine.disk.replace('memberNote', machine.id, () => undefined);
-        machine.disk.replace('cib', effect.record, ({ ok }) =>
-          machine.whenAwake(() =>
-            daemon.give({ type: 'saved', token: effect.token, isOk: ok, ...(ok ? {} : { problem: 'ENOSPC' }) }),
-          ),
-        );
+        this.#saveCib(machine, running, effect);
         break;
       case 'saveKeys':
         machine.disk.replace('keys', effect.ring, ({ ok }) =>

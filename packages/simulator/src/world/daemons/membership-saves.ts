@@ -30,7 +30,7 @@ export class MembershipSaves {
   #write(): void {
     const writing = this.#newest;
     if (writing === undefined) return;
-    this.#machine.disk.replace('membership', writing.record, ({ ok }) =>
+    this.#machine.disk.save('membership', writing.record, ({ ok }) =>
       this.#machine.whenAwake(() => {
         if (!this.#isRunning()) return;
         if (!ok) return this.#events.after(RETRY_MS, () => (this.#isRunning() ? this.#write() : undefined));

@@ -1,8 +1,8 @@
 /**
  * Serializes the CIB record. With remote nodes, `entries` is stored under a different name: the first release does not
- * check the format, and this makes it refuse the record (`node/src/routing/remote-nodes-requirement.ts`).
+ * check the format, and this makes it refuse the record (`routing/remote-nodes-requirement.ts`).
  */
-import { bundlesCibFormat, cibFormat, type CibRecord } from '@systole/node';
+import { bundlesCibFormat, cibFormat, type CibRecord } from '../context/contract.ts';
 import { refuseLater } from './format.ts';
 
 export function writeCib(record: CibRecord): string {
