@@ -37,6 +37,17 @@ describe('the search finds the fault', { timeout: 1_800_000 }, () => {
     expect(search(broken, { nodes: 4, depth: 3, mishaps: 1 }).violation).toContain('a join cost quorum');
   });
 
+  const trio = rulesFor(3, 'majority');
+  test.for([
+    ['a node yields to any later generation', { laterGeneration: 'successor' }, 'a cluster that is not in service'],
+    ['old machines only ignore a restored cluster', { successor: 'laterGeneration' }, 'an old machine acts'],
+  ] as const)('if %s', ([, changed, violation]) => {
+    const replaced: Partial<Record<string, ReturnType<Rules['standingOf']>>> = changed;
+    const standingOf: Rules['standingOf'] = (...input) =>
+      replaced[trio.standingOf(...input)] ?? trio.standingOf(...input);
+    expect(search({ ...trio, standingOf }, { nodes: 3, depth: 3, mishaps: 1 }).violation).toContain(violation);
+  });
+
   test('if the device counts a learner', skipIf(tooSlow), () => {
     const broken = deciding(rooms, (input) => ({ ...rooms.policy.decide(input), learners: [] }));
     expect(search(broken, { nodes: 4, depth: 4, mishaps: 1 }).violation).toContain('an acknowledged change was lost');

@@ -1,11 +1,11 @@
 /**
  * A model of a cluster's replicated state, built from the production rules: the quorum policy, the device's note, the
- * ranking, the choice of the newest CIB, and recovery from disk. A CIB is reduced to the list of its changes.
+ * ranking, the choice of the newest CIB, generations, and recovery from disk. A CIB is reduced to the list of its changes.
  *
  * Changes of the voters are explored separately, by `packages/quorum/test/model.ts`.
  */
 import type { QuorumMemory } from '@systole/kernel';
-import type { Policy, QuorumDecision } from '@systole/quorum';
+import { memoryAfterForce, type Policy, type QuorumDecision } from '@systole/quorum';
 import { featureSet } from '../../packages/crm/src/contract/feature-set.ts';
 import { type Rank, rankIn } from '../../packages/crm/src/contract/rank.ts';
 import { losersOf, newestCibHolderOf } from '../../packages/crm/src/replication/newest-cib-and-dc.ts';
@@ -16,14 +16,22 @@ import {
   type RankingEvent,
   rankOfChange,
 } from '../../packages/crm/src/replication/ranking.ts';
-import { memoryAfterForce } from '../../packages/node/src/quorum/quorum-commands.ts';
 import { firstCibRecord, knownAtStart } from '../../packages/node/src/storage/known-at-start.ts';
 import { mayKnowNewest, type Newest, newestWith } from '../../packages/quorum/src/base/newest-on.ts';
+import {
+  type Generation,
+  generationOfView,
+  noGeneration,
+  numberAfterForce,
+  type standingOf,
+  writeGeneration,
+} from '../../packages/messaging/src/context/generation.ts';
 
 /** The rules under test. Tests replace them with broken ones. */
 export interface Rules {
   readonly policy: Policy;
   readonly rankingAfter: typeof rankingAfter;
+  readonly standingOf: typeof standingOf;
 }
 
 interface Node {
@@ -33,6 +41,9 @@ interface Node {
   ranking: Ranking;
   changes: readonly number[];
   hasLostCib: boolean;
+  generation: Generation;
+  /** The node has yielded to a restored cluster, until it restarts. */
+  hasYielded: boolean;
   savedMemory: QuorumMemory | undefined;
   savedCib: { readonly rank: Rank; readonly changes: readonly number[] } | undefined;
 }
@@ -40,6 +51,7 @@ interface Node {
 /** A view that holds quorum. */
 export interface View {
   readonly number: number;
+  readonly generation: number;
   readonly members: readonly number[];
   /** The members that have neither restarted nor moved to another view. */
   readonly present: readonly number[];
@@ -59,6 +71,8 @@ export interface State {
   changeCount: number;
   /** The acknowledged changes that must survive. */
   promised: readonly number[];
+  /** The latest generation. A restore gives up the changes of the earlier one. */
+  generation: number;
   mishaps: number;
   /** The members that an operator has forced to be the cluster. */
   forced: readonly number[];
@@ -74,6 +88,18 @@ export interface Mishap {
   readonly unsavedMemory?: readonly number[];
 }
 
+const blankNode = ({ policy }: Rules, isRestored: boolean): Node => ({
+  memory: policy.start(undefined),
+  highest: 0,
+  ranking: rankingAtStart({ lineage: 0 }),
+  changes: [],
+  hasLostCib: false,
+  generation: { number: noGeneration, isRestored },
+  hasYielded: false,
+  savedMemory: undefined,
+  savedCib: undefined,
+});
+
 /** Applies one step to a copy of a state. */
 export class Cluster {
   readonly state: State;
@@ -86,22 +112,14 @@ export class Cluster {
   }
 
   static formed(rules: Rules, ids: readonly number[]): State {
-    const nodes = ids.map(() => ({
-      memory: rules.policy.start(undefined),
-      highest: 0,
-      ranking: rankingAtStart({ lineage: 0 }),
-      changes: [],
-      hasLostCib: false,
-      savedMemory: undefined,
-      savedCib: undefined,
-    }));
     const cluster = new Cluster(rules, {
-      nodes,
+      nodes: ids.map(() => blankNode(rules, false)),
       views: [],
       note: {},
       lastGranted: 0,
       changeCount: 0,
       promised: [],
+      generation: noGeneration,
       mishaps: 0,
       forced: [],
     });
@@ -111,6 +129,10 @@ export class Cluster {
 
   form(members: readonly number[], mishap: Mishap = {}): void {
     const { state } = this;
+    if (
+      members.some((id) => this.#node(id).hasYielded || members.some((other) => this.#standing(id, other) !== 'peer'))
+    )
+      return;
     const isJoin = state.views.some(
       (view) => view.isSettled && view.members.every((id) => view.present.includes(id) && members.includes(id)),
     );
@@ -133,6 +155,7 @@ export class Cluster {
     }
     const decisions = this.#decide(members, number, isGranted);
     const { ok, exclusive } = decisions[0] as QuorumDecision;
+    const generation = ok ? this.#adoptGeneration(members) : noGeneration;
     for (const [index, id] of members.entries()) {
       Object.assign(this.#node(id), { memory: decisions[index]?.memory, highest: number });
       this.#rank(id, { type: 'view', view: number, members: members.map(String) });
@@ -144,6 +167,7 @@ export class Cluster {
     const acts = exclusive || members.length === base.voters.length;
     const view = {
       number,
+      generation,
       members,
       present: members,
       learners,
@@ -168,7 +192,7 @@ export class Cluster {
       this.#node(id).changes = [...this.#node(id).changes, change];
       this.#rank(id, { type: 'changed' });
     }
-    if (view.acts) state.promised = [...state.promised, change];
+    if (view.acts && view.generation === state.generation) state.promised = [...state.promised, change];
   }
 
   fence(view: View, survivor: number, target: number): void {
@@ -197,6 +221,8 @@ export class Cluster {
     node.ranking = rankingAtStart(rankIn(known.cib ?? firstCibRecord));
     node.changes = savedCib?.changes ?? [];
     node.hasLostCib = known.hasLostCib === true;
+    node.hasYielded = false;
+    if (quorum === undefined) node.generation = { number: noGeneration, isRestored: false };
   }
 
   lose(id: number, records: readonly ('savedCib' | 'savedMemory')[]): void {
@@ -216,12 +242,58 @@ export class Cluster {
   force(members: readonly number[]): void {
     for (const index of this.state.nodes.keys()) if (!members.includes(index + 1)) this.restart(index + 1);
     this.#keepPromises((change) => members.some((id) => this.#node(id).changes.includes(change)));
+    this.state.forced = members;
+    this.#forceQuorum(members);
+  }
+
+  /** The operator restores a backup on these nodes, forces quorum if they have none, and leaves the others running. */
+  restore(members: readonly number[]): void {
+    this.#leave(members);
+    for (const id of members) this.state.nodes[id - 1] = blankNode(this.#rules, true);
+    this.form(members);
+    if (!members.some((id) => this.#isQuorate(id))) this.#forceQuorum(members);
+  }
+
+  /** A heartbeat arrives from a node of another generation. A restored cluster's first change loads its resources. */
+  hear(id: number, sender: number): void {
+    const [node, { generation, changes }] = [this.#node(id), this.#node(sender)];
+    const isReplaced = generation.number > node.generation.number && this.#isQuorate(sender) && changes.length > 0;
+    if (this.#standing(id, sender) === 'successor') {
+      node.hasYielded = true;
+      this.#leave([id]);
+      if (!isReplaced) this.violation = 'a node yielded to a cluster that is not in service';
+    }
+    if (isReplaced && this.#isQuorate(id)) this.violation = 'an old machine acts beside the restored cluster';
+  }
+
+  #forceQuorum(members: readonly number[]): void {
     const node = this.#node(members[0] as number);
     node.memory = memoryAfterForce(node.memory, members);
-    node.highest += 1_000_000;
+    node.highest = numberAfterForce(node.highest);
     for (const id of members) this.#node(id).hasLostCib = false;
-    this.state.forced = members;
     this.form(members);
+  }
+
+  #standing(id: number, sender: number): ReturnType<typeof standingOf> {
+    const { generation, changes } = this.#node(sender);
+    const announced = writeGeneration(generation, changes.length > 0);
+    return this.#rules.standingOf(this.#node(id).generation.number, announced, () => this.#isQuorate(sender));
+  }
+
+  #isQuorate(id: number): boolean {
+    return this.state.views.some(({ present }) => present.includes(id));
+  }
+
+  #adoptGeneration(members: readonly number[]): number {
+    const { state } = this;
+    const startedAt = 1000 * (state.generation + 1);
+    const number = generationOfView(
+      members.map((id) => ({ incarnation: startedAt, ...this.#node(id).generation })),
+      members.map((node) => ({ node, memory: this.#node(node).memory })),
+    );
+    for (const id of members) this.#node(id).generation = { number, isRestored: false };
+    if (number > state.generation) [state.generation, state.promised] = [number, []];
+    return number;
   }
 
   #decide(members: readonly number[], number: number, deviceGranted: boolean): readonly QuorumDecision[] {
@@ -263,8 +335,10 @@ export class Cluster {
   #enter(view: View): void {
     const { state } = this;
     const { changes } = this.#node(view.members[0] as number);
-    if (view.acts && state.views.some(({ acts }) => acts)) this.violation = 'two partitions act';
-    if (view.acts && state.promised.some((change) => !changes.includes(change)))
+    // An old cluster cannot know of a restore until it hears the restored one.
+    const acts = (one: View): boolean => one.acts && [state.generation, noGeneration].includes(one.generation);
+    if (acts(view) && state.views.some(acts)) this.violation = 'two partitions act';
+    if (acts(view) && state.promised.some((change) => !changes.includes(change)))
       this.violation = 'an acknowledged change was lost';
     state.views = [...state.views, view];
   }

@@ -15,6 +15,8 @@ describe(
       [4, 'majority', 2, 3],
       [4, 'a device', 2, 4],
       [5, 'majority', 2, 3],
+      [3, 'a device', 3, 4],
+      [5, 'a device', 2, 3],
     ] as const)('%i nodes with %s', async ([nodes, quorum, quick, deep], { annotate }) => {
       const bounds = { nodes, depth: isFullRun ? deep : quick, mishaps: isFullRun && nodes === 2 ? 2 : 1 };
       const { states, violation } = search(rulesFor(nodes, quorum), bounds);

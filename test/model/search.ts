@@ -5,7 +5,7 @@ import { Cluster, type Mishap, type Rules, type State } from './cluster.ts';
 export interface Bounds {
   readonly nodes: number;
   readonly depth: number;
-  /** How many interrupted transfers and writes, device outages, lost records and forced quorums a history may have. */
+  /** How many interrupted transfers and writes, device outages, lost records, forced quorums and restores a history may have. */
   readonly mishaps: number;
 }
 
@@ -49,6 +49,8 @@ function* ordinarySteps(state: State, ids: readonly number[]): Generator<Step> {
   for (const id of ids) {
     yield [`${id} restarts`, (cluster) => cluster.restart(id)];
     yield [`${id} overhears`, (cluster) => cluster.overhear(id)];
+    for (const sender of ids)
+      if (areStrangers(state, [id, sender])) yield [`${id} hears ${sender}`, (cluster) => cluster.hear(id, sender)];
   }
 }
 
@@ -64,7 +66,9 @@ function* mishapSteps(state: State, ids: readonly number[]): Generator<Step> {
     if (hasDevice) mishaps.push({ isDeviceDown: true });
     for (const mishap of mishaps)
       yield [`view ${members.join('')} ${JSON.stringify(mishap)}`, (cluster) => cluster.form(members, mishap)];
-    if (state.forced.length === 0) yield [`force ${members.join('')}`, (cluster) => cluster.force(members)];
+    if (state.forced.length > 0 || areStrangers(state, members)) continue;
+    yield [`force ${members.join('')}`, (cluster) => cluster.force(members)];
+    yield [`restore ${members.join('')}`, (cluster) => cluster.restore(members)];
   }
   for (const view of state.changeCount < changesMax ? wholeViews(state) : [])
     for (const storedOn of subsets(view.members).slice(0, -1))
@@ -75,6 +79,10 @@ function* mishapSteps(state: State, ids: readonly number[]): Generator<Step> {
     yield [`${id} loses its membership record`, (cluster) => cluster.lose(id, ['savedMemory'])];
   }
 }
+
+/** Whether the nodes belong to different generations. */
+const areStrangers = ({ nodes }: State, ids: readonly number[]): boolean =>
+  new Set(ids.map((id) => nodes[id - 1]?.generation.number).filter((number) => number !== 0)).size > 1;
 
 const wholeViews = ({ views }: State): State['views'] =>
   views.filter(({ members, present }) => present.length === members.length);

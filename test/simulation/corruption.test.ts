@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
 const cases = [
-  ['cib', false, 'damaged: its other copy is used'],
-  ['cib', true, 'lost'],
-  ['membership', false, 'damaged: its other copy is used'],
-  ['membership', true, 'lost'],
+  ['cib', false, 'cib or its copy is damaged'],
+  ['cib', true, 'copy of the configuration is missing'],
+  ['membership', false, 'a copy of the membership record is damaged'],
+  ['membership', true, 'membership record is missing'],
 ] as const;
 
 test.for(cases)('a corrupted record is detected: %s, in both files: %s', ([record, isTotal, said]) => {
@@ -20,7 +20,7 @@ test.for(cases)('a corrupted record is detected: %s, in both files: %s', ([recor
   );
 
   expect(violation).toBeUndefined();
-  expect(transcript.lines(0, Infinity).some((line) => line.includes(`record ${record} is ${said}`))).toBe(true);
+  expect(transcript.lines(0, Infinity).some((line) => line.includes(said))).toBe(true);
 });
 
 /** All nodes lose power while node 2 is down. Those that boot first have lost their records. */
@@ -50,6 +50,16 @@ test.for(['gone', 'cut'] as const)('two nodes that have lost all records (%s) do
 
   expect(violation).toBeUndefined();
   expect(transcript.lines(0, Infinity).join('\n')).toContain('n1 and n2 have lost acknowledged data');
+});
+
+test('the member note reveals a CIB that was restored from a backup', () => {
+  const { violation, transcript } = run(
+    powerCut({ kind: 'diskLoss', node: 1, record: 'cib', loss: 'backup' }),
+    shipped,
+  );
+
+  expect(violation).toBeUndefined();
+  expect(transcript.lines(0, Infinity).join('\n')).toContain('the configuration on disk is out of date');
 });
 
 test('an old record that reappears in one file is ignored', () => {

@@ -3,7 +3,7 @@
  * its health check, and interprets the result. `lrm.ts` applies the result to the resource.
  */
 import { isRemoteAgent, replicaMeta, secretParameters, withoutValues } from '@systole/cib';
-import type { AgentResult, ProcessEnded } from '@systole/kernel';
+import { type AgentResult, invariant, type ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
   failureLogCommand,
@@ -92,6 +92,7 @@ export class Runner {
 
   /** Starts the operation at the head of the queue: reads its secrets, then runs the agent. */
   begin(state: ResourceState, current: Current): void {
+    invariant(state.current?.phase.type !== 'running', 'a resource runs one agent at a time');
     const exitReason = this.#context.options.refusalOf?.(current.run.operation, state.name);
     if (exitReason !== undefined) {
       this.#ended(state, current, withoutRun({ ...cancelled, exitReason }));
@@ -217,6 +218,7 @@ export class Runner {
     const context = { ...asked, timeoutMs, parameters, meta, node, nodeId };
     const command = agentCommand({ ...context, ...(featureSet === undefined ? {} : { featureSet }) }, located, places);
     const mayHaveRun = current.phase.type === 'running' ? current.phase.mayHaveRun : state.startedWith !== undefined;
+    invariant(state.current?.callId === current.callId, 'an agent runs only for the current operation');
     const processId = this.#nextProcessId(current);
     state.current = {
       ...current,

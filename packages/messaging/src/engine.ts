@@ -11,7 +11,7 @@
 import type { Instant, NodeId, QuorumMemory } from '@systole/kernel';
 import { checkConfiguration, type Configuration } from './context/configuration.ts';
 import { EngineContext, forever, never } from './context/engine-context.ts';
-import { generationOfView, impliedGeneration, noGeneration } from './context/generation.ts';
+import { generationOfView, impliedGeneration, noGeneration, numberAfterForce } from './context/generation.ts';
 import { DatagramReceiver } from './transport/datagram-receiver.ts';
 import { DuplicateNodeDetector } from './transport/duplicate-node.ts';
 import { NameHolders } from './transport/name-holders.ts';
@@ -54,12 +54,6 @@ const staleWaitMs = 3000;
 /** How long after a change of the settings the members may appear at new addresses. */
 const addressChangeMs = 30_000;
 const staleForgetMs = 5000;
-/**
- * How far view numbers jump after `quorum force`. The jump outruns any number that absent nodes can have reached, so
- * the state of the partition that the operator chose wins when they return. At one view per second, a million views
- * take eleven days.
- */
-const forcedAhead = 1_000_000;
 /**
  * Creates an engine. The first `tick` requests a save of the new incarnation; nothing is sent until that save
  * completes.
@@ -324,7 +318,7 @@ class MessagingEngine implements Engine {
   #operatorDecided(memory: QuorumMemory): void {
     const membership = this.#membership;
     const isForced = memory.base.generation > this.#quorum.memory.base.generation;
-    if (isForced) membership.learnNumber(membership.highestNumber + forcedAhead);
+    if (isForced) membership.learnNumber(numberAfterForce(membership.highestNumber));
     this.#quorum.replaceMemory(memory);
     if (isForced || membership.view.members.length > 1) membership.wantAnother();
   }

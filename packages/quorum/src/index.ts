@@ -16,7 +16,7 @@ export { initialBase, isTwoNodeMode, votersWithVotes } from './base/base.ts';
 export { decodeChange, encodeChange } from './base/change-codec.ts';
 export { desiredBase } from './base/change.ts';
 export type { Newest } from './base/newest-on.ts';
-export { force, memoryAtStart, proceed } from './base/memory.ts';
+export { memoryAfterForce, memoryAfterProceed, memoryAtStart } from './base/memory.ts';
 export {
   type DeviceOptions,
   type DeviceSettings,

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { Base, QuorumMemory } from '@systole/kernel';
 import {
   decide,
-  force,
+  memoryAfterForce,
   memoryAtStart,
-  proceed,
+  memoryAfterProceed,
   quorumOptions,
   type QuorumOptions,
   quorumPolicy,
@@ -87,18 +87,19 @@ describe('two_node', () => {
   });
 
   test('a node that was quorate continues alone', () => {
-    expect(verdict({ options, members: [2], change: proceed }).ok).toBe(true);
+    expect(verdict({ options, members: [2], change: memoryAfterProceed }).ok).toBe(true);
   });
 
   test('a returning node joins the other without waiting', () => {
-    const change = (memory: QuorumMemory, node: number): QuorumMemory => (node === 1 ? proceed(memory) : memory);
+    const change = (memory: QuorumMemory, node: number): QuorumMemory =>
+      node === 1 ? memoryAfterProceed(memory) : memory;
 
     expect(verdict({ options, members: [1, 2], change }).ok).toBe(true);
   });
 
   test('guarantees no exclusivity, because the other node may also hold quorum', () => {
     const policy = quorumPolicy(options);
-    const memory = proceed(policy.start(undefined));
+    const memory = memoryAfterProceed(policy.start(undefined));
     const view = { tag: { number: 3 }, members: [{ node: 1 }] };
 
     expect(
@@ -116,7 +117,8 @@ describe('wait_for_all', () => {
   });
 
   test('one member that is no longer waiting is enough', () => {
-    const change = (memory: QuorumMemory, node: number): QuorumMemory => (node === 2 ? proceed(memory) : memory);
+    const change = (memory: QuorumMemory, node: number): QuorumMemory =>
+      node === 2 ? memoryAfterProceed(memory) : memory;
 
     expect(verdict({ options, members: [1, 2], change }).ok).toBe(true);
   });
@@ -234,7 +236,7 @@ describe('members with amnesia', () => {
   test('count normally once an operator has forced the current members as the base', () => {
     const options = optionsOf(ones(3));
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
-      node === 2 ? force(forgets(1)(memory, node), [1, 2], options) : forgets(1)(memory, node);
+      node === 2 ? memoryAfterForce(forgets(1)(memory, node), [1, 2]) : forgets(1)(memory, node);
 
     expect(verdict({ options, members: [1, 2], change }).ok).toBe(true);
   });
@@ -280,7 +282,7 @@ describe('force', () => {
   test('makes the members the base of a new generation, which supersedes the others', () => {
     const options = optionsOf(ones(3));
     const before = memoryAtStart(options, undefined);
-    const forced = force(before, [3], options);
+    const forced = memoryAfterForce(before, [3]);
 
     expect(verdict({ options, members: [3], change: () => forced }).ok).toBe(true);
     expect(verdict({ options, members: [1, 2, 3], change: (_, node) => (node === 3 ? forced : before) }).base).toEqual(

@@ -1,18 +1,21 @@
 /**
- * The generation of the cluster. Restoring a cluster from a backup keeps its name and key but starts a new history, whose
- * view numbers and votes cannot be compared with the old ones. Every datagram therefore names its sender's generation, and
- * nodes of different generations ignore each other.
+ * Replacing a cluster. Only an explicit command starts a history that outranks all earlier ones.
  *
- * A node without history has no generation, and joins any. It takes the generation of its first quorate view. A new one
- * starts only if no member of that view has any history, so restoring one node of a running cluster changes nothing.
+ * After `quorum force`, the new history continues the old one, and the absent nodes rejoin it. Its views take numbers
+ * that those nodes cannot have reached.
  *
- * A node yields to a later generation only if that has quorum and resources (`isInService`).
+ * After a restore, the old view numbers and votes are unknown. Every datagram therefore names its sender's *generation*,
+ * and nodes of different generations never share a view. A node without history has no generation, and takes that of its
+ * first quorate view. A new one starts only if no member of that view has any history, so restoring one node of a running
+ * cluster changes nothing.
  */
 import type { QuorumReport } from '@systole/kernel';
 import type { Member } from '../view/view.ts';
-import type { Frame } from '../wire/frames.ts';
 import type { Prefix } from '../wire/packet.ts';
 import type { SavedRecord } from './contract.ts';
+
+/** At one view per second, the absent nodes would need eleven days to catch up. */
+export const numberAfterForce = (highest: number): number => highest + 1_000_000;
 
 /** The generation of a cluster that was never restored. Earlier releases always send it. */
 const firstGeneration = 1;
@@ -38,15 +41,14 @@ export const savedGeneration = (saved: SavedRecord | undefined): Generation => (
   isRestored: saved?.isRestored === true,
 });
 
-export const writeGeneration = (
-  { number, isRestored }: Generation,
-  hasResources: boolean,
-): Pick<Prefix, 'generation' | 'flags'> =>
+type Announcement = Pick<Prefix, 'generation' | 'flags'>;
+
+export const writeGeneration = ({ number, isRestored }: Generation, hasResources: boolean): Announcement =>
   number === noGeneration
     ? { generation: firstGeneration, flags: hasNoneFlag | (isRestored ? isRestoredFlag : 0) }
     : { generation: number, flags: number === firstGeneration || hasResources ? 0 : isEmptyFlag };
 
-export const readGeneration = ({ generation, flags }: Prefix): Generation => ({
+export const readGeneration = ({ generation, flags }: Announcement): Generation => ({
   number: (flags & hasNoneFlag) === 0 ? generation : noGeneration,
   isRestored: (flags & isRestoredFlag) !== 0,
 });
@@ -66,6 +68,17 @@ export function generationOfView(
   return reports.some(({ memory }) => memory.hasForgotten === true) ? noGeneration : firstGeneration;
 }
 
-/** Whether a datagram comes from a restored cluster that has quorum, and into which the operator has loaded resources. */
-export const isInService = ({ flags }: Prefix, frames: readonly Frame[]): boolean =>
-  (flags & isEmptyFlag) === 0 && frames.some((frame) => frame.type === 'heartbeat' && frame.active && frame.quorate);
+/**
+ * How a node of generation `own` treats a sender. It yields only to a later generation that has quorum, and into which
+ * the operator has loaded resources.
+ */
+export function standingOf(
+  own: number,
+  sender: Announcement,
+  isQuorate: () => boolean,
+): 'peer' | 'olderGeneration' | 'laterGeneration' | 'successor' {
+  const { number } = readGeneration(sender);
+  if (number === own || number === noGeneration || own === noGeneration) return 'peer';
+  if (number < own) return 'olderGeneration';
+  return (sender.flags & isEmptyFlag) === 0 && isQuorate() ? 'successor' : 'laterGeneration';
+}

@@ -4,7 +4,7 @@
  * rate-limited per claimed sender.
  */
 import type { NodeId } from '@systole/kernel';
-import { isInService, noGeneration, readGeneration } from '../context/generation.ts';
+import { readGeneration, standingOf } from '../context/generation.ts';
 import { decodeFrames } from '../wire/decode.ts';
 import { type EngineContext, forever } from '../context/engine-context.ts';
 import type { DuplicateNodeDetector } from './duplicate-node.ts';
@@ -167,13 +167,14 @@ export class DatagramReceiver {
 
   #isOtherGeneration(plain: Uint8Array, header: Header, from: Address): boolean {
     const prefix = readPrefix(plain);
-    const { number } = readGeneration(prefix);
-    const own = this.#context.generation.number;
-    if (number === own || number === noGeneration || own === noGeneration) return false;
-    if (number < own) this.rejected.add('olderGeneration', header, from);
-    else if (isInService(prefix, decodeFrames(plain, prefixBytes) ?? [])) this.#superseded(header.sender, number);
-    else this.rejected.add('laterGeneration', header, from);
-    return true;
+    const isQuorate = (): boolean =>
+      (decodeFrames(plain, prefixBytes) ?? []).some(
+        (frame) => frame.type === 'heartbeat' && frame.active && frame.quorate,
+      );
+    const standing = standingOf(this.#context.generation.number, prefix, isQuorate);
+    if (standing === 'successor') this.#superseded(header.sender, prefix.generation);
+    else if (standing !== 'peer') this.rejected.add(standing, header, from);
+    return standing !== 'peer';
   }
 
   /** Records the peer's protocol versions. Nodes without a common version never share a view. */

@@ -2,6 +2,7 @@
 import type { Cib } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { unreachable } from '@systole/kernel';
+import { memoryAfterForce, memoryAfterProceed } from '@systole/quorum';
 import type { NodeInput, NodeRequest } from '../context/contract.ts';
 import type { Network, NetworkInput } from '../network/network.ts';
 import { departureProblem } from '../quorum/departure.ts';
@@ -10,7 +11,6 @@ import type { FencerRouter } from './fencer-router.ts';
 import { ClusterQueries, clusterQueryTimeoutMs, type QueryStep } from './cluster-query.ts';
 import type { MessagingPort } from '../context/node-start.ts';
 import type { NodeContext } from './node-context.ts';
-import { memoryAfterForce, memoryAfterProceed } from '../quorum/quorum-commands.ts';
 import type { QuorumGracePeriod } from './quorum-grace-period.ts';
 
 interface RequestRouterParts {

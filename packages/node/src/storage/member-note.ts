@@ -11,7 +11,7 @@ import { type CibEpochs, compareEpochs, type ReplicaState } from '@systole/cib';
 import type { CibRecord } from '../context/contract.ts';
 import { restored } from './durable-cib.ts';
 
-/** Delay between saving a CIB and noting its epoch, so that a burst of changes causes one write. */
+/** The epoch is noted this long after a save, so that a burst of changes causes one write per interval. */
 export const noteAfterMs = 1000;
 
 export interface NoteOwner {
@@ -42,6 +42,9 @@ export class MemberNote {
   #text: string;
   #seen: CibEpochs | undefined;
   #saving: CibRecord | undefined;
+  #saved: CibRecord | undefined;
+  /** The lowest version whose save has begun since, and which may therefore be on disk instead. */
+  #lowest: CibEpochs | undefined;
 
   constructor(text: string, owner: NoteOwner) {
     this.found = parseNote(text, owner);
@@ -54,16 +57,21 @@ export class MemberNote {
   beforeSave(record: CibRecord): string | undefined {
     this.#saving = record;
     const { version } = (record.replica as ReplicaState).cib;
-    return this.#update(
-      record,
-      this.#seen !== undefined && compareEpochs(version, this.#seen) < 0 ? version : this.#seen,
-    );
+    this.#lowest = lower(version, this.#lowest);
+    return this.#update(record, this.#seen && lower(this.#seen, version));
   }
 
-  /** Returns the text, if any, to write once `record` is on disk. A later save may be replacing it with an older one. */
-  afterSave(record: CibRecord): string | undefined {
-    if (record !== this.#saving) return undefined;
-    return this.#update(record, (restored(record)?.state ?? (record.replica as ReplicaState)).cib.version);
+  afterSave(record: CibRecord): void {
+    if (record === this.#saving) [this.#saved, this.#lowest] = [record, undefined];
+  }
+
+  /** Returns the text, if any, that brings the note up to date with the disk. */
+  catchUp(): string | undefined {
+    const record = this.#saved;
+    if (record === undefined) return undefined;
+    this.#saved = undefined;
+    const { version } = (restored(record)?.state ?? (record.replica as ReplicaState)).cib;
+    return this.#update(record, lower(version, this.#lowest));
   }
 
   #update({ lineage }: CibRecord, seen: CibEpochs | undefined): string | undefined {
@@ -74,6 +82,8 @@ export class MemberNote {
     return text;
   }
 }
+
+const lower = (a: CibEpochs, b = a): CibEpochs => (compareEpochs(b, a) < 0 ? b : a);
 
 const headerOf = ({ cluster, node }: NoteOwner): string => `systole-member/1 ${cluster} ${node}\n`;
 

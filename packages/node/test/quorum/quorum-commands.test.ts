@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { QuorumMemory } from '@systole/kernel';
-import { memoryAfterForce, memoryAfterProceed } from '../../src/quorum/quorum-commands.ts';
+import { memoryAfterForce, memoryAfterProceed } from '@systole/quorum';
 
 const memory: QuorumMemory = {
   base: {

@@ -14,7 +14,7 @@
  * The arbiter does not grant a new view until every voter has reported or timed out. Otherwise the fastest side of a
  * split would win, not the best.
  */
-import { byNumber, type NodeId } from '@systole/kernel';
+import { byNumber, invariant, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
 import type { ArbiterReport, ArbiterVerdict } from './messages.ts';
 import {
@@ -193,12 +193,16 @@ export class ArbiterServer {
       const mustExceed = this.#numberToExceed(best);
       return { ...verdictFor(report, 'wait', wait, grantNumber), ...(mustExceed === undefined ? {} : { mustExceed }) };
     }
-    const exclusiveAfterMs = Math.max(0, (this.#grant?.othersUntil ?? now) - now);
+    invariant(
+      this.#grant !== undefined && sameView(this.#grant.view, report.view),
+      'only the recorded holder gets the vote',
+    );
+    const exclusiveAfterMs = Math.max(0, this.#grant.othersUntil - now);
     return {
       ...verdictFor(report, 'grant', 'this partition has the vote', grantNumber),
       leaseMs: GRANT_LEASE_MS,
       exclusiveAfterMs,
-      isNoted: isNotedAlone(this.#grant ?? {}, report),
+      isNoted: isNotedAlone(this.#grant, report),
     };
   }
 
@@ -233,6 +237,8 @@ export class ArbiterServer {
   }
 
   #give(best: Candidate, fresh: readonly ArbiterReport[], now: number): GrantRecord {
+    invariant(this.#mayKnowNewest(best), 'the vote goes only to nodes that have the acknowledged changes');
+    invariant(this.#numberToExceed(best) === undefined, 'the views that get the vote have increasing numbers');
     const before = this.#grant;
     const allSeenElsewhere =
       before === undefined ||

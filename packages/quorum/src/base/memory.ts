@@ -52,23 +52,25 @@ export function forgetfulOf(reports: readonly QuorumReport[], hasHistory = isOld
 /** Whether any reporter has been in a quorate view. */
 export const isOld = (reports: readonly QuorumReport[]): boolean => reports.some(({ memory }) => memory.lineage > 0);
 
-/** Ends this node's `wait_for_all` wait, at the operator's request. */
-export const proceed = (memory: QuorumMemory): QuorumMemory => ({ ...memory, waiting: false });
+/**
+ * `quorum proceed`: stops waiting for nodes that have not been seen since startup, and for nodes that have the only
+ * copy of the last acknowledged change.
+ */
+export const memoryAfterProceed = (memory: QuorumMemory): QuorumMemory => ({
+  ...memory,
+  waiting: false,
+  goesOnWithout: true,
+});
 
 /**
- * Forces quorum: `members` become the base of a new generation, without the missing nodes. Those must be fenced or
- * powered off first. When they return, the newer generation wins.
+ * `quorum force`: makes the present members the voter base, in a generation that supersedes all earlier ones. The
+ * operator has guaranteed that the other nodes are down. When they return, they discard their branch of the CIB.
  */
-export function force(memory: QuorumMemory, members: readonly NodeId[], options: QuorumOptions): QuorumMemory {
-  const voters = options.voters
-    .filter(({ node }) => members.includes(node))
-    .toSorted((a, b) => byNumber(a.node, b.node));
-  const base = {
-    generation: memory.base.generation + 1,
-    revision: 0,
-    voters,
-    deviceVotes: deviceVotesFor(voters, options),
-  };
-  const { lineage, lastQuorateMembers } = memory;
-  return { base, lineage, lastQuorateMembers, waiting: false, forced: true };
+export function memoryAfterForce(memory: QuorumMemory, members: readonly NodeId[]): QuorumMemory {
+  const { pending: _pending, ...rest } = memory;
+  const voters = members
+    .toSorted(byNumber)
+    .map((node) => ({ node, votes: memory.base.voters.find((voter) => voter.node === node)?.votes ?? 1 }));
+  const base = { generation: memory.base.generation + 1, revision: 0, voters, deviceVotes: 0 };
+  return { ...rest, base, waiting: false, forced: true };
 }

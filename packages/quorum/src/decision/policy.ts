@@ -6,8 +6,15 @@
  * the base. This package makes the decisions. It satisfies messaging's `QuorumPolicy` structurally, so neither package
  * imports the other.
  */
-import type { Base, NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
-import { bindingPending, isPendingFor, isTwoNodeMode, votersWithVotes, votesOf } from '../base/base.ts';
+import {
+  type Base,
+  invariant,
+  type NodeId,
+  type PendingBase,
+  type QuorumMemory,
+  type QuorumReport,
+} from '@systole/kernel';
+import { bindingPending, compareBase, isPendingFor, isTwoNodeMode, votersWithVotes, votesOf } from '../base/base.ts';
 import { desiredBase } from '../base/change.ts';
 import { decodeChange, encodeChange } from '../base/change-codec.ts';
 import { decide, enoughVotes, tally } from './decide.ts';
@@ -103,9 +110,16 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     base,
     pending,
   } = decide({ members, reports, hasHistory, options, deviceGranted, newestOn, anyMemberEndsWait, hidesLearners });
+  const exclusive = count.by !== 'twoNode' && pendingTally?.by !== 'twoNode';
+  invariant(!ok || !exclusive || 2 * count.got >= count.total, 'a minority never has exclusive quorum');
+  invariant(
+    !ok || pendingTally?.enough !== false,
+    'while the voters change, quorum needs both the old and the new ones',
+  );
   const isComplete = votersWithVotes(base).every((node) => members.includes(node));
   const learners = hidesLearners && !isComplete ? forgetfulOf(input.reports) : [];
   const adopted = adopt(memory, base);
+  invariant(compareBase(adopted.base, memory.base) >= 0, 'a node never returns to earlier voters');
   const { goesOnWithout: _done, ...kept } = adopted;
   const quorate = {
     ...kept,
@@ -123,7 +137,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     needed: count.needed,
     total: count.total,
     memory: ok ? quorate : adopted,
-    exclusive: count.by !== 'twoNode' && pendingTally?.by !== 'twoNode',
+    exclusive,
     ...(pending === undefined ? {} : { pending }),
     ...(learners.length === 0 ? {} : { learners }),
   };

@@ -26,7 +26,7 @@ interface RevokeNotesOptions {
 
 /** The advice for a disk that has a note but is inaccessible. */
 export const remedyFor = (disk: string): string =>
-  `restore access to ${disk}; or, if it was permanently removed or reinitialized, delete the files disk-notes* from the state directory`;
+  `restore access to ${disk}; or, if it was permanently removed or reinitialized, move the files disk-notes* out of the state directory`;
 
 /** @throws SystoleError if a note may still be on a disk, or if a message there prevents this node from starting. */
 export async function revokeNotes({ notes, node, watched, ...options }: RevokeNotesOptions): Promise<void> {

@@ -50,7 +50,7 @@ export class WatchdogNotes {
       return new WatchdogNotes(store, JSON.parse(loaded.content) as readonly WatchdogNote[]);
     const text =
       `${loaded.message}. This node no longer knows which disks have its watchdog record. Run "systole sbd status" ` +
-      'on another node, and delete the files disk-notes* once no disk that this node has stopped watching shows it as "armed"';
+      'on another node, and move the files disk-notes* elsewhere once no disk that this node has stopped watching shows it as "armed"';
     throw new SystoleError('refused', text);
   }
 

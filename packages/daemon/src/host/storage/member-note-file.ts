@@ -29,8 +29,11 @@ export async function openMemberNote(
     async track(record, save) {
       await write(note.beforeSave(record));
       await save();
-      clearTimeout(timer);
-      timer = setTimeout(() => void write(note.afterSave(record)), noteAfterMs).unref();
+      note.afterSave(record);
+      timer ??= setTimeout(() => {
+        timer = undefined;
+        void write(note.catchUp());
+      }, noteAfterMs).unref();
     },
   };
 }

@@ -222,7 +222,7 @@ describe('after a crash, the next daemon', () => {
     await machine.breakOff(disk);
     makeSlots(disk);
     const started = machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});
-    await expect(started).rejects.toThrow(/(is not the one|has been replaced) .*delete the files disk-notes/);
+    await expect(started).rejects.toThrow(/(is not the one|has been replaced) .*move the files disk-notes/);
     for (const file of ['disk-notes', 'disk-notes.copy', 'disk-notes.previous'])
       rmSync(join(machine.state, file), { force: true });
     await machine.start(how === 'watched' ? { disks: [disk], countdownS: 3 } : {});

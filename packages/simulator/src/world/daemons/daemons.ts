@@ -302,8 +302,8 @@ export class Daemons {
     writeNote(note?.beforeSave(record));
     machine.disk.save('cib', record, ({ ok }) =>
       machine.whenAwake(() => {
-        if (ok)
-          this.#parts.events.after(noteAfterMs, () => machine.whenAwake(() => writeNote(note?.afterSave(record))));
+        if (ok) note?.afterSave(record);
+        this.#parts.events.after(noteAfterMs, () => machine.whenAwake(() => writeNote(note?.catchUp())));
         daemon.give({ type: 'saved', token, isOk: ok, ...(ok ? {} : { problem: 'ENOSPC' }) });
       }),
     );
