@@ -3,7 +3,8 @@ import { digestWithout, isFenceHost } from '@systole/cib';
 import { secondsOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { type ChangeContext, definitionChange } from './changes.ts';
+import { type ChangeContext, changeOf, definitionChange, historyOn } from './changes.ts';
+import { findOperation } from '../configuration/operations.ts';
 import { defaultSecrets, isForFencer } from '../configuration/digests.ts';
 import { parametersOn } from '../configuration/parameters.ts';
 
@@ -20,6 +21,16 @@ function digestEntry(state: ClusterState, device: PrimitiveInstance, node: Node,
   return `${device.id}:${device.agent.type}:${digestWithout(parameters, new Set(omitted))}`;
 }
 
+/** Any operation of the device, including its monitor, ran with another definition. */
+const hasChanged = (context: ChangeContext, device: PrimitiveInstance, node: Node): boolean =>
+  definitionChange(context, device, node) !== undefined ||
+  (historyOn(device, node)?.observation.current ?? []).some(
+    (record) =>
+      record.intervalMs > 0 &&
+      findOperation(device.definition, { name: record.operation, intervalMs: record.intervalMs }) !== undefined &&
+      changeOf(context, device, node, record) !== undefined,
+  );
+
 export function whyUnfence(context: ChangeContext, node: Node): string | undefined {
   const { state } = context;
   const { attributes } = node;
@@ -31,7 +42,7 @@ export function whyUnfence(context: ChangeContext, node: Node): string | undefin
   if (devices.length > 0 && !devices.some(isCovered)) return undefined;
   if ((attributes.get('#node-unfenced') ?? '0') === '0') return 'it has not been unfenced since it joined';
   const changed =
-    node.running.find((one) => one.isFenceDevice && definitionChange(context, one, node) !== undefined) ??
+    node.running.find((one) => one.isFenceDevice && hasChanged(context, one, node)) ??
     devices.find(
       (device) =>
         attributes.get('#digests-all')?.includes(digestEntry(state, device, node, 'all')) === false &&

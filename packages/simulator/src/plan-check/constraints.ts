@@ -5,8 +5,8 @@
 import { allPrimitives, type Colocation, type Group, INFINITY, type Location, type Order } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import { describeAction } from './action-graph.ts';
-import { type CheckedPlan, hostsOf, isInFlight } from './copies.ts';
-import { isSet } from './recorded-cluster.ts';
+import { type CheckedPlan, endingsOf, hostsOf, isInFlight } from './copies.ts';
+import { isSet, stateOn } from './recorded-cluster.ts';
 
 export function* checkConstraints(plan: CheckedPlan, checksOrder: boolean): Iterable<string> {
   const groups = [...plan.resources.values()].filter((resource) => resource.kind === 'group');
@@ -61,15 +61,21 @@ const arrivalsOf = (plan: CheckedPlan, id: string | undefined, role?: string): r
 function finalNodes(plan: CheckedPlan, id: string): readonly (string | undefined)[] {
   const { graph } = plan;
   const staying = hostsOf(plan, id).filter(
-    ({ name }) => graph.find(id, 'stop', name).length + graph.fencingOf(name).length === 0,
+    (node) => endingsOf(plan, id, node).length + graph.fencingOf(node.name).length === 0,
   );
   return [...staying.map(({ name }) => name), ...arrivalsOf(plan, id).map(({ node }) => node)];
 }
 
-/** With `on-fail=ignore` or `block`, a resource counts as running although its monitor has found it stopped. */
+/** If its failure is ignored or blocks it, or in maintenance, a resource counts as running although it has crashed. */
 const requiredOf = (plan: CheckedPlan, id: string | undefined): readonly string[] =>
-  primitivesOf(plan, id).filter((one) =>
-    plan.services.get(one)?.primitive.operations.list.every(({ onFail }) => onFail !== 'ignore' && onFail !== 'block'),
+  primitivesOf(plan, id).filter(
+    (one) =>
+      plan.services
+        .get(one)
+        ?.primitive.operations.list.every(({ onFail }) => onFail !== 'ignore' && onFail !== 'block') === true &&
+      ![...plan.nodes.values()].some(
+        (node) => isSet(node.attributes.get('maintenance')) && stateOn(node, one) === 'crashed',
+      ),
   );
 
 const againstLocation = (

@@ -39,10 +39,14 @@ function* checkStart(plan: CheckedPlan, service: Service, start: TransitionActio
   if (plan.graph.find(resource, 'start').some(({ node }) => node !== start.node))
     yield `${resource} is started on several nodes`;
   if (isInFlight(plan, start)) return;
+  const isReplacement = [...plan.nodes.values()].some(
+    (node) => !['unknown', 'stopped'].includes(stateOn(node, resource)),
+  );
   for (const node of plan.nodes.values()) {
     if (node.name === start.node) continue;
     const state = stateOn(node, resource);
-    const isRival = mayBeActive(state) || isUnknown(plan, service, node, resource);
+    const isRival =
+      mayBeActive(state) || (isUnknown(plan, service, node, resource) && !(isReplacement && isBeyondReach(plan, node)));
     // A failure may have expired, and a probe then shows what it has left behind.
     const remedies = state === 'unknown' || state === 'failed' ? ['stop', 'monitor'] : ['stop'];
     if (isRival && !isRuledOut(plan, service, start, node, remedies))
@@ -60,15 +64,27 @@ function* checkPromotion(plan: CheckedPlan, service: Service, promotion: Transit
     top.kind === 'bundle'
       ? Number(top.container['promoted-max'] ?? top.container['masters'])
       : metaAttribute(meta, 'promoted-max');
+  const isReplacement = plan.graph.find(id, 'demote', promotion.node).length > 0;
   const rivals = [...plan.nodes.values()].filter((node) => {
     if (node.name === promotion.node) return false;
     if (plan.graph.find(id, 'promote', node.name).length > 0) return true;
     if (stateOn(node, id) === 'promoted') return !isRuledOut(plan, service, promotion, node, ['demote', 'stop']);
+    if (isReplacement && isBeyondReach(plan, node)) return false;
     return isUnknown(plan, service, node, id) && !isRuledOut(plan, service, promotion, node, ['monitor']);
   });
   if (rivals.length >= limit)
     yield `${describeAction(promotion)} can run while ${id} may be promoted on ${rivals.map(({ name }) => name).join(', ')}`;
 }
+
+/** The plan can neither probe nor fence the node. Replacing a known copy adds none, so it need not wait for such a node. */
+const isBeyondReach = (plan: CheckedPlan, node: RecordedNode): boolean =>
+  !isReachable(plan, node) && plan.graph.find(node.name, 'start').length + plan.graph.fencingOf(node.name).length === 0;
+
+/** A failure may have expired, and a probe then shows what it has left behind. */
+export const endingsOf = ({ graph }: CheckedPlan, resource: string, node: RecordedNode): readonly TransitionAction[] =>
+  (stateOn(node, resource) === 'failed' ? ['stop', 'monitor'] : ['stop']).flatMap((operation) =>
+    graph.find(resource, operation, node.name),
+  );
 
 /** Whether the resource could be running on a node that has no record of it. */
 function isUnknown(
@@ -120,6 +136,6 @@ function isRuledOut(
   // After a live migration, the stop on the source leaves the guest running.
   if (machine === undefined || graph.find(machine, 'migrate_from').length > 0) return false;
   return hostsOf(plan, machine).every(
-    (host) => isGone(host) || graph.waitsForAny(action, graph.find(machine, 'stop', host.name)),
+    (host) => isGone(host) || graph.waitsForAny(action, endingsOf(plan, machine, host)),
   );
 }

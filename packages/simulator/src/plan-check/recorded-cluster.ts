@@ -20,8 +20,8 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 
-/** A copy that has `failed` may or may not be running. */
-export type CopyState = 'unknown' | 'stopped' | 'failed' | 'starting' | 'started' | 'promoted';
+/** A copy that has `failed` may or may not be running. One that has `crashed` was active until its monitor found it stopped. */
+export type CopyState = 'unknown' | 'stopped' | 'crashed' | 'failed' | 'starting' | 'started' | 'promoted';
 
 export interface RecordedNode {
   readonly name: string;
@@ -56,7 +56,7 @@ export interface RecordedCluster {
 
 export const stateOn = (node: RecordedNode, resource: string): CopyState => node.copies.get(resource) ?? 'unknown';
 
-export const mayBeActive = (state: CopyState): boolean => state !== 'unknown' && state !== 'stopped';
+export const mayBeActive = (state: CopyState): boolean => !['unknown', 'stopped', 'crashed'].includes(state);
 
 /** Flags in the status section are booleans, words or timestamps. */
 export const isSet = (text = ''): boolean => parseBoolean(text) ?? (text === 'online' || Number(text) > 0);
@@ -149,6 +149,8 @@ function stateAfter(before: CopyState, record: OperationRecord): CopyState {
   const { operation, intervalMs, exitCode, status } = record;
   if (status === CANCELLED) return before;
   if (isPending(record)) return whilePending[operation] ?? before;
+  if (intervalMs > 0 && afterMonitor[exitCode] === 'stopped' && before !== 'unknown' && before !== 'stopped')
+    return 'crashed';
   if (operation === 'monitor') return (intervalMs === 0 ? afterProbe : afterMonitor)[exitCode] ?? 'failed';
   const after = afterSuccess[operation];
   if (after === undefined) return before;

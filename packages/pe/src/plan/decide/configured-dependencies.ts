@@ -28,7 +28,7 @@ function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAc
 function strengthOf({ kind, isSymmetric, isInverse, quorum, first, firstAction }: OrderRelation): Strength {
   // `clone-min` is a requirement of the clone, whatever the kind of the constraint.
   const hasCloneMin = quorum !== undefined && first[0]?.parent?.kind === 'clone';
-  if (kind !== 'mandatory') return hasCloneMin ? 'precondition' : 'none';
+  if (kind !== 'mandatory' && !hasCloneMin) return 'none';
   // A constraint that was written about stops does not make one resource's start a condition for the other's.
   if (isInverse && isActivation(firstAction)) return 'none';
   if (!isSymmetric || isInverse) return 'precondition';
@@ -42,24 +42,14 @@ const isInterleaved = (instance: Instance): boolean =>
     ? instance.isInterleaved
     : instance.kind === 'bundle' && instance.meta.get('interleave') === 'true';
 
-/** Working configurations give a cloned group a `clone-min` above its `promoted-max`, which promotions could never reach. */
-function quorumOf({ quorum, first: [unit], firstAction }: OrderRelation): number | undefined {
-  const clone = unit?.kind === 'group' && firstAction === 'promote' ? unit.parent : undefined;
-  return quorum !== undefined && clone?.kind === 'clone' ? Math.min(quorum, clone.promotedMax) : quorum;
-}
-
 function fromOrder(situation: Situation, order: OrderRelation): readonly Dependency[] {
-  const { first, firstAction, then, thenAction, isInverse } = order;
-  const quorum = quorumOf(order);
+  const { first, firstAction, then, thenAction, isInverse, quorum } = order;
   const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
   if (first[0] !== undefined && (quorum ?? 0) > first.length)
     return [{ ...whole, defect: { type: 'lacks', other: topOf(first[0], false), verb: firstAction } }];
-  // Existing clusters rely on the dependents of a cloned group running on below its `clone-min`.
-  if (whole.strength === 'presence' && first[0]?.kind === 'group' && first[0].parent !== undefined)
-    return [
-      { ...whole, strength: 'precondition' },
-      { ...whole, quorum: 1 },
-    ];
+  // Existing clusters rely on the dependents of a cloned group starting and running below its `clone-min`.
+  if (quorum !== undefined && first[0]?.kind === 'group' && first[0].parent !== undefined)
+    return [{ ...whole, strength: order.kind === 'mandatory' ? 'precondition' : 'none', quorum: 1 }];
   if (whole.strength === 'none' || quorum !== undefined || !(isInverse ? first : then).some(isInterleaved))
     return [whole];
   // Interleaving narrows what an instance requires to its own node. The clones are still ordered as a whole.

@@ -75,20 +75,29 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
   if (connection === undefined) return [];
   const { launcher } = connection;
   const found = [dependency([connection, 'start'], [residents, 'start'], 'presence')];
-  if (launcher !== undefined) found.push(dependency([launcher, 'start'], [residents, 'start'], 'lifetime'));
+  // A resource that migrates to the node is not disrupted by what happens there before it arrives.
+  const exposed = residents.filter(
+    ({ allowsMigration, activeNodes }) => !allowsMigration || activeNodes.includes(node),
+  );
+  if (launcher !== undefined) found.push(dependency([launcher, 'start'], [exposed, 'start'], 'lifetime'));
   if (survey.accessOf(node).type === 'connecting')
     for (const verb of ['stop', 'demote'] as const)
       found.push(dependency([connection, 'start'], [running, verb], 'precondition'));
   const proof = proofOfAbsence(survey, node, connection);
   if (proof === undefined) return found;
   const unprobed = representedBy(survey.unknowns.get(node) ?? []);
-  // A remote node that runs anything is fenced, but nothing else rules out a copy in a guest.
-  const held = unprobed.filter(({ copies }) => copies.length === 0 || launcher !== undefined);
+  // Restarting or moving what is already active adds no copy, and neither does the start of another replica.
+  const held = {
+    start: unprobed.filter(
+      ({ copies, replica }) => copies.length === 0 && (replica === undefined || connection.replica === undefined),
+    ),
+    promote: unprobed.filter(({ role }) => role !== 'Promoted'),
+  };
   const explanation = { type: 'unprobed', node } as const;
   const isHopeless = proof[0] === connection && survey.accessOf(node).type === 'unreachable';
   for (const verb of ['start', 'promote'] as const)
     found.push({
-      ...dependency(proof, [held, verb], 'precondition'),
+      ...dependency(proof, [held[verb], verb], 'precondition'),
       explanation,
       ...(isHopeless && { defect: explanation }),
     });
@@ -104,7 +113,7 @@ function proofOfAbsence(
   const { type } = survey.accessOf(node);
   const { launcher } = connection;
   if (type === 'ready' || type === 'fenced') return undefined;
-  if (launcher === undefined) return type === 'connecting' ? [connection, 'start'] : undefined;
+  if (launcher === undefined) return undefined;
   if (node.whyUnsupported !== undefined || node.status?.inCluster !== undefined) return undefined;
   // A managed machine that a probe finds running aborts the transition before anything starts.
   if (launcher.copies.length === 0) return undefined;

@@ -1,7 +1,7 @@
 /** Compares each instance's observed state with its desired state, without regard to other resources. */
 import { type Action, copiedMachineAttribute } from '@systole/cib';
 import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import { definitionChange } from '../../operations/changes.ts';
+import { definitionChange, hasOtherAgent, historyOn } from '../../operations/changes.ts';
 import type { Cause } from './cause.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
 import { runningDigests } from './renames.ts';
@@ -59,7 +59,9 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
   const defects = copies.map((copy) => defectOf(survey, instance, copy));
   const restart = (cause: Cause): Partial<Intent> => ({ need: { verb: 'start', cause } });
   if (copies.length > 1 && migration === undefined) {
-    const healthy = copies.find(({ node }, index) => node === target && typeof defects[index] !== 'object');
+    const healthy = copies.find(
+      ({ node, failure }) => node === target && failure === undefined && survey.accessOf(node).type !== 'fenced',
+    );
     const survivor = instance.multipleActive === 'stop_unexpected' ? healthy : undefined;
     return { ...restart({ type: 'duplicate' }), survivor };
   }
@@ -71,7 +73,9 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
   const source = migration?.source ?? copies[0]?.node ?? target;
   if (migration !== undefined && migration.target !== target) return restart({ type: 'interruptedMigration' });
   if (source === target) return { need: roleChange(intent), needsReload };
-  return canMigrate(survey, intent, source) ? { migratesFrom: source, needsReload } : restart({ type: 'placement' });
+  return canMigrate(survey, intent, source)
+    ? { migratesFrom: source, need: roleChange(intent), needsReload }
+    : restart({ type: 'placement' });
 }
 
 /** A resource that does not wait for fencing has already been recovered from a lost node if it runs on its target. */
@@ -92,6 +96,13 @@ function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Caus
   // The copy was started for a role that the resource no longer has.
   if (!instance.isPromotable && copy.role !== 'Started') return { type: 'definition' };
   if (unfencing.has(node) && awaitsUnfencing(instance)) return { type: 'unfencing', node };
+  const history = historyOn(instance, node);
+  if (
+    history !== undefined &&
+    hasOtherAgent(instance, history) &&
+    definitionChange(survey, instance, node) !== undefined
+  )
+    return { type: 'definition' };
   // A connection that moves is opened with its current parameters, and a missing digest is no evidence against a
   // migration.
   const isMoving = node !== survey.targetOf(instance);
@@ -110,10 +121,10 @@ function roleChange({ instance, wantsPromotion }: Intent): Intent['need'] {
   return wantsPromotion ? undefined : { verb: 'demote', cause: { type: 'unpromoted' } };
 }
 
-function canMigrate({ state, accessOf }: Survey, { instance, target, wantsPromotion }: Intent, source: Node): boolean {
+function canMigrate({ state, accessOf }: Survey, { instance, target }: Intent, source: Node): boolean {
   if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
   if (instance.leftovers.some((node) => node === target)) return false;
-  if (wantsPromotion || instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
+  if (instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
   // Another machine may answer to the name of a node whose disk was copied.
   if (!instance.isConnection && target?.attributes.has(copiedMachineAttribute) === true) return false;
   // A migration that has failed is likely to fail again, and each failure costs a restart anyway.

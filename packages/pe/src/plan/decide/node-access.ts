@@ -46,7 +46,7 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   if (ticketLoss !== undefined) return ticketLoss;
   const unclean = node.uncleanReason ?? 'its state is unknown';
   if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
-  if (node.kind === 'guest' && isEmptyGuest(situation, node)) return undefined;
+  if (node.kind === 'guest' && isEmptyGuest(node)) return undefined;
   if (node.needsRecovery || (node.isUnclean && (node.isOnline || node.connection?.isFailed === true))) return unclean;
   // A node that has never reported is fenced before its connection is given up.
   if (
@@ -77,9 +77,8 @@ export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
   requires === 'fencing' || requires === 'unfencing';
 
 /** Fencing a guest records that its resources have stopped. Without any, losing its connection or host needs no record. */
-function isEmptyGuest(situation: Situation, node: Node): boolean {
-  const { running, connection } = node;
-  if (running.length > 0 || connection === undefined) return false;
-  if (connection.isFailed) return !willConnect(situation, node);
-  return connection.copies.length === 0 && connection.launcher?.activeNodes.some(({ isOnline }) => !isOnline) === true;
+function isEmptyGuest({ running, connection }: Node): boolean {
+  if (running.length > 0 || connection?.launcher === undefined) return false;
+  const hasCrashed = connection.launcher.copies.some(({ failure }) => failure?.record !== undefined);
+  return !hasCrashed && (connection.isFailed || connection.copies.length === 0);
 }

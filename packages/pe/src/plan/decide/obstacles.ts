@@ -1,9 +1,9 @@
 /** What prevents an operation of an instance, regardless of other resources. */
 import type { Action } from '@systole/cib';
-import { cloneOf, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import { cloneOf, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import { definitionChange } from '../../operations/changes.ts';
 import type { Cause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
-import { requiresFencing } from './node-access.ts';
 
 export interface Obstacle {
   readonly instance: PrimitiveInstance;
@@ -22,7 +22,7 @@ export function findObstacles(survey: Survey, intents: Iterable<Intent>): readon
     };
     add('start', whyNotActive(survey, intent), true);
     add('start', whyNoStart(survey, intent), false);
-    add('stop', whyNoStop(survey, instance), instance.isBlocked && instance.isFailed);
+    add('stop', whyNoStop(survey, instance), isStuck(survey, instance));
     if (!instance.isPromotable) continue;
     add('demote', whyNoStop(survey, instance), false);
     if (!wantsPromotion) add('promote', { type: 'unpromoted' }, true);
@@ -36,7 +36,7 @@ const lacksQuorum = ({ state }: Survey, { requires }: PrimitiveInstance): boolea
 
 function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | undefined {
   if (target === undefined) return whyUnplaced(instance);
-  if (!survey.manages(instance)) return instance.isBlocked && instance.isFailed ? { type: 'blocked' } : undefined;
+  if (!survey.manages(instance)) return isStuck(survey, instance) ? { type: 'blocked' } : undefined;
   if (!lacksQuorum(survey, instance)) return undefined;
   const policy = survey.state.options.noQuorumPolicy;
   const mayContinue = policy === 'freeze' || (policy === 'demote' && instance.isPromotable);
@@ -45,26 +45,22 @@ function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | und
 
 function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undefined {
   if (target === undefined) return undefined;
-  if (lacksQuorum(survey, instance) && mayHaveLeft(survey, instance)) return { type: 'quorum' };
-  // A restart must wait for the fencing of a node that could be running the resource too.
-  const suspect =
-    lacksQuorum(survey, instance) && requiresFencing(instance)
-      ? survey.state.nodes.find((node) => mayHide(survey, node, instance))
-      : undefined;
-  if (suspect !== undefined) return { type: 'unprobed', node: suspect };
+  if (lacksQuorum(survey, instance) && (mayHaveLeft(survey, instance) || isRedefined(survey, instance)))
+    return { type: 'quorum' };
   const { type } = survey.accessOf(target);
   const isGone = type === 'unreachable' || (type === 'fenced' && target.kind === 'member');
   return isGone ? { type: 'unreachable', node: target } : undefined;
 }
 
-function mayHide({ accessOf, unknowns }: Survey, node: Node, instance: PrimitiveInstance): boolean {
-  if (instance.probedNodes.has(node)) return false;
-  const isDisconnectedGuest = accessOf(node).type !== 'ready' && (node.connection?.launcher?.copies.length ?? 0) > 0;
-  return (
-    node.isUnclean ||
-    (isDisconnectedGuest && unknowns.get(node)?.some(({ configId }) => configId === instance.configId) === true)
-  );
-}
+/** With other parameters, a restart could claim an address or a disk that the other partition is using. */
+const isRedefined = (survey: Survey, instance: PrimitiveInstance): boolean =>
+  instance.activeNodes.some((node) => definitionChange(survey, instance, node) === 'restart');
+
+/** The instance needs a recovery that the cluster may not perform, so nothing can rely on it. */
+const isStuck = ({ placement }: Survey, instance: PrimitiveInstance): boolean =>
+  (instance.isBlocked && instance.isFailed) ||
+  placement.frozen.has(instance) ||
+  (!instance.isManaged && instance.isFailed && instance.copies.length > 1);
 
 /** A migration to a node outside this partition may have succeeded, so a restart here could create a second copy. */
 const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boolean =>
@@ -75,10 +71,9 @@ const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boole
     ),
   );
 
-function whyNoStop({ accessOf, manages }: Survey, instance: PrimitiveInstance): Cause | undefined {
-  if (instance.isBlocked) return { type: 'blocked' };
-  // The operator has accepted a second copy, so one that cannot be reached is left behind.
-  if (instance.allowsDuplicates && instance.requires === 'nothing' && !instance.isPromotable) return undefined;
+function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefined {
+  const { accessOf, manages } = survey;
+  if (instance.isBlocked || isStuck(survey, instance)) return { type: 'blocked' };
   const node = instance.activeNodes.find((one) => accessOf(one).type === 'unreachable');
   return node === undefined || !manages(instance) ? undefined : { type: 'unreachable', node };
 }

@@ -20,8 +20,9 @@ export function nodesToUnfence(
   const targets = new Set(state.primitives.filter(awaitsUnfencing).map(targetOf));
   for (const node of state.nodes) {
     const { type } = accessOf(node);
-    if (node.kind === 'guest' || type === 'fenced' || type === 'unreachable') continue;
-    const isNeeded = targets.has(node) || unknowns.get(node)?.some(awaitsUnfencing) === true;
+    if ((type === 'fenced' && node.kind !== 'guest') || type === 'unreachable') continue;
+    const isOff = node.connection?.launcher?.copies.length === 0;
+    const isNeeded = targets.has(node) || (!isOff && unknowns.get(node)?.some(awaitsUnfencing) === true);
     const reason = isNeeded ? whyUnfence(situation, node) : undefined;
     if (reason !== undefined) found.set(node, reason);
   }

@@ -65,7 +65,9 @@ function arrivingSteps({ accessOf, manages }: Decisions, outcome: Outcome): read
   }
   const copy = instance.copies.find(({ node }) => node === target);
   const isStarting =
-    copy?.pending?.operation === 'start' && manages(instance) && accessOf(target).type !== 'unreachable';
+    instance.copies.some(({ pending }) => pending?.operation === 'start') &&
+    manages(instance) &&
+    accessOf(target).type !== 'unreachable';
   if (runs(start)) add('start', target, whyStarting(outcome), survivesOn !== undefined);
   else if (start === undefined && isStarting) add('start', target, 'its start is still in progress');
   if (runs(promote))

@@ -1,5 +1,6 @@
 /** The steps that act on whole nodes: fencing, unfencing and graceful shutdown. */
 import type { Node } from '../../observe/cluster-state.ts';
+import { definitionChange, isInService } from '../../operations/changes.ts';
 import type { Decisions, Outcomes } from '../decide/outcomes.ts';
 import { runsOn } from './lifecycle.ts';
 import type { NodeStep } from './step.ts';
@@ -26,11 +27,13 @@ const canBeVacated = (decisions: Decisions, node: Node): boolean =>
   });
 
 /** A guest is fenced by stopping its machine, so it stays off unless that is meant to be started again. */
-export function fenceOperation({ state, targetOf }: Outcomes, { task, node }: NodeStep): 'on' | 'off' | 'reboot' {
+export function fenceOperation(outcomes: Outcomes, { task, node }: NodeStep): 'on' | 'off' | 'reboot' {
   if (task === 'unfence') return 'on';
   const launcher = node.connection?.launcher;
-  if (launcher === undefined) return state.options.fencingAction;
-  const awaitsRecovery =
-    launcher.lastFailures.size > 0 && launcher.roleLimit === undefined && launcher.failCounts.size === 0;
-  return awaitsRecovery || targetOf(launcher) !== undefined ? 'reboot' : 'off';
+  if (launcher === undefined) return outcomes.state.options.fencingAction;
+  const isRestartDue = (host: Node): boolean =>
+    isInService(host) &&
+    outcomes.accessOf(host).type === 'ready' &&
+    definitionChange(outcomes, launcher, host) !== undefined;
+  return outcomes.targetOf(launcher) !== undefined || launcher.activeNodes.some(isRestartDue) ? 'reboot' : 'off';
 }
