@@ -58,7 +58,7 @@ function remoteLink(observer: Observer, node: Node, connection: Subject | undefi
   return {
     state,
     resetReason: mustReset ? 'its connection has failed' : undefined,
-    isFenceable: canBeTried && mayFence(observer, isOwn),
+    isFenceable: canBeTried && mayFence(observer, isOwn && copies.length > 0),
   };
 }
 

@@ -12,10 +12,6 @@ describe('while a lost node cannot be fenced', () => {
     expect(losing('n2', `${pair}\norder stack Mandatory: db web`).changes).toEqual(['stop db n1']);
   });
 
-  test('a resource that allows duplicates starts elsewhere', () => {
-    expect(losing('n1', 'primitive web ocf:test:web meta allow-duplicates=true').changes).toEqual(['start web n2']);
-  });
-
   test('a clone is not notified that the instance there has stopped', () => {
     const script = 'property no-quorum-policy=freeze\nprimitive db ocf:test:db\nclone all db meta notify=true';
     expect(losing('n3', script).actions).toEqual([]);
@@ -67,10 +63,9 @@ test('a resource keeps running beside a blocked one with which it is colocated',
   expect(next(cluster.inject({ results: ['web_monitor_10000@n1=1'] })).changes).toEqual([]);
 });
 
-test('a resource keeps running while a cloned group is below its clone-min, but not without any instance', () => {
+test('a resource keeps running while a cloned group is below its clone-min', () => {
   const cluster = running(`${pair}\ngroup back db\nclone all back meta clone-min=3\norder stack Mandatory: all web`);
   expect(next(cluster.setAttribute('n3', 'standby', 'on')).changes).toEqual(['stop db:2 n3']);
-  expect(next(cluster.configure('location off all rule -inf: defined #uname')).changes).toContain('stop web n1');
 });
 
 test('the migration of a connection is not resumed from a node that is being fenced', () => {

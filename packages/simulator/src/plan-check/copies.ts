@@ -64,7 +64,9 @@ function* checkPromotion(plan: CheckedPlan, service: Service, promotion: Transit
     top.kind === 'bundle'
       ? Number(top.container['promoted-max'] ?? top.container['masters'])
       : metaAttribute(meta, 'promoted-max');
-  const isReplacement = plan.graph.find(id, 'demote', promotion.node).length > 0;
+  const isReplacement =
+    [...plan.nodes.values()].some((node) => stateOn(node, id) === 'promoted') ||
+    plan.graph.find(id, 'demote').length > 0;
   const rivals = [...plan.nodes.values()].filter((node) => {
     if (node.name === promotion.node) return false;
     if (plan.graph.find(id, 'promote', node.name).length > 0) return true;
@@ -112,7 +114,8 @@ export const hostsOf = ({ nodes }: CheckedPlan, resource: string): readonly Reco
 const isReachable = (plan: CheckedPlan, node: RecordedNode): boolean =>
   node.kind === 'member'
     ? node.isUp
-    : hostsOf(plan, node.name).some((host) => host.isUp && stateOn(host, node.name) === 'started');
+    : hostsOf(plan, node.name).some((host) => host.isUp && stateOn(host, node.name) === 'started') &&
+      hostsOf(plan, node.name).every((host) => stateOn(host, node.name) !== 'failed');
 
 /** Whether `action` waits until the copy on `node` is dealt with: by one of the `remedies`, or with its whole node. */
 function isRuledOut(

@@ -14,6 +14,7 @@ const texts = {
   definition: 'its definition has changed',
   quorum: 'this partition has no quorum',
   unmanaged: 'it is not managed',
+  frozen: 'its ticket was revoked, and loss-policy is freeze',
   blocked: 'it is blocked',
 } as const;
 

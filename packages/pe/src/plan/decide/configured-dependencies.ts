@@ -65,8 +65,8 @@ function fromOrder(situation: Situation, order: OrderRelation): readonly Depende
 
 function perNode(situation: Situation, pair: Dependency, first: Instance, then: Instance): readonly Dependency[] {
   const { firstVerb, thenVerb } = pair;
-  const partners = Map.groupBy(unitsOf(first, firstVerb), (unit) => hostOf(situation, unit, firstVerb));
-  return unitsOf(then, thenVerb).flatMap((unit): readonly Dependency[] => {
+  const partners = Map.groupBy(unitsOf(first, firstVerb !== 'stop'), (unit) => hostOf(situation, unit, firstVerb));
+  return unitsOf(then, thenVerb === 'promote' || thenVerb === 'demote').flatMap((unit): readonly Dependency[] => {
     const host = hostOf(situation, unit, thenVerb);
     if (host === undefined) return [];
     const local = partners.get(host);
@@ -78,11 +78,10 @@ function perNode(situation: Situation, pair: Dependency, first: Instance, then: 
   });
 }
 
-/** The parts of a clone or bundle that perform an operation independently of each other. */
-function unitsOf(parent: Instance, verb: Action): readonly Instance[] {
+/** The parts of a clone or bundle that act independently. For a bundle, these are the services or their containers. */
+function unitsOf(parent: Instance, isService: boolean): readonly Instance[] {
   if (parent.kind !== 'bundle') return parent.children;
-  const changesRole = verb === 'promote' || verb === 'demote';
-  return parent.replicas.map(({ container, child }) => (changesRole ? (child ?? container) : container));
+  return parent.replicas.map(({ container, child }) => (isService ? (child ?? container) : container));
 }
 
 /** The node on which a unit would perform an operation. A bundled primitive counts as being on its container's node. */

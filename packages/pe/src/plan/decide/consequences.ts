@@ -126,13 +126,19 @@ class Derivation {
     this.#newlyUnmet.push([parent, verb]);
   }
 
-  #breach({ first, firstVerb, then, thenVerb, strength }: Dependency, cause: Cause): void {
+  #breach({ first, firstVerb, then, thenVerb, strength, quorum }: Dependency, cause: Cause): void {
     if (strength === 'none') return;
     // A promotion is undone when its prerequisite goes away, but not if it has been working without it.
     const goesAway = first.some(({ role, activeNodes }) =>
       firstVerb === 'promote' ? role === 'Promoted' : activeNodes.length > 0,
     );
-    const evicts = strength !== 'precondition' && (thenVerb === 'start' || (thenVerb === 'promote' && goesAway));
+    // The same holds for a resource that runs ahead of a promotion which is due, but has to wait.
+    const isPostponed =
+      firstVerb === 'promote' &&
+      quorum === undefined &&
+      first.flatMap(primitivesOf).some((one) => this.#premises.intents.get(one)?.wantsPromotion === true);
+    const evicts =
+      strength !== 'precondition' && isActivation(thenVerb) && (goesAway || (thenVerb === 'start' && !isPostponed));
     for (const instance of then.flatMap(primitivesOf))
       if (thenVerb !== 'start' || !isReplicaAddress(instance) || then.includes(instance))
         this.#prevent({ instance, verb: thenVerb, cause, evicts });
@@ -143,6 +149,8 @@ class Derivation {
     for (const other of lineage(primitive)) {
       const dependents = this.#premises.dependencies.after[verb].get(other);
       if (dependents === undefined) continue;
+      // A bundle counts as restarted only if one of its containers is.
+      if (other.kind === 'bundle' && verb === 'start' && primitive.replica?.container !== primitive) continue;
       const hosts = this.#performedOn[verb].get(other) ?? new Set();
       if (hosts.has(host)) continue;
       this.#performedOn[verb].set(other, hosts.add(host));

@@ -1,6 +1,12 @@
 /** The dependencies that follow from the structure of groups, clones and bundles, and from remote and guest nodes. */
 import type { Action } from '@systole/cib';
-import type { GroupInstance, Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import {
+  cloneOf,
+  type GroupInstance,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+} from '../../observe/cluster-state.ts';
 import { type Dependency, dependency, type Firmness } from './dependency.ts';
 import type { Survey } from './intents.ts';
 import { neighbors } from './lists.ts';
@@ -11,7 +17,7 @@ export function impliedDependencies(survey: Survey): readonly Dependency[] {
   const { state, targetOf } = survey;
   const residents = Map.groupBy(state.primitives, targetOf);
   return [
-    ...state.instances.flatMap(ofStructure),
+    ...state.instances.flatMap((instance) => ofStructure(survey, instance)),
     ...state.nodes.flatMap((node) => ofConnectedNode(survey, node, residents.get(node) ?? [])),
   ];
 }
@@ -22,7 +28,7 @@ const stacked = (lower: Instance, upper: Instance, verb: Action, order: Firmness
   dependency([upper, opposite[verb]], [lower, opposite[verb]], 'precondition', order),
 ];
 
-function ofStructure(instance: Instance): readonly Dependency[] {
+function ofStructure({ state }: Survey, instance: Instance): readonly Dependency[] {
   switch (instance.kind) {
     case 'primitive': {
       const { launcher } = instance;
@@ -34,7 +40,7 @@ function ofStructure(instance: Instance): readonly Dependency[] {
       ];
     }
     case 'group':
-      return ofGroup(instance);
+      return ofGroup(instance, state.hasQuorum || state.options.noQuorumPolicy === 'ignore');
     case 'clone':
       // The promoted role is free only when its previous holder has given it up.
       return instance.isPromotable ? [dependency([instance, 'demote'], [instance, 'promote'], 'precondition')] : [];
@@ -50,7 +56,10 @@ function ofStructure(instance: Instance): readonly Dependency[] {
   }
 }
 
-function ofGroup({ children, isOrdered, isColocated, isPromotable }: GroupInstance): readonly Dependency[] {
+function ofGroup(
+  { children, isOrdered, isColocated, isPromotable }: GroupInstance,
+  isQuorate: boolean,
+): readonly Dependency[] {
   const found: Dependency[] = [];
   for (const [lower, upper] of neighbors(children)) {
     if (!isOrdered) {
@@ -59,6 +68,12 @@ function ofGroup({ children, isOrdered, isColocated, isPromotable }: GroupInstan
     }
     found.push(...stacked(lower, upper, 'start', 'configured'));
     if (isPromotable) found.push(...stacked(lower, upper, 'promote', 'configured'));
+    // An unmanaged member keeps its predecessors running, unless another partition may start them.
+    if (isQuorate && !upper.isManaged && upper.copies.length > 0)
+      found.push({
+        ...dependency([upper, 'stop'], [lower, 'stop'], 'precondition'),
+        defect: { type: 'lacks', other: upper, verb: 'stop' },
+      });
     // A member that runs without its predecessor must stop, so that the two can start in order.
     if (lower.copies.length === 0 && upper.copies.length > 0)
       found.push({
@@ -86,12 +101,10 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
   const proof = proofOfAbsence(survey, node, connection);
   if (proof === undefined) return found;
   const unprobed = representedBy(survey.unknowns.get(node) ?? []);
-  // Restarting or moving what is already active adds no copy, and neither does the start of another replica.
+  // Replacing a copy that is active or promoted adds none.
   const held = {
-    start: unprobed.filter(
-      ({ copies, replica }) => copies.length === 0 && (replica === undefined || connection.replica === undefined),
-    ),
-    promote: unprobed.filter(({ role }) => role !== 'Promoted'),
+    start: unprobed.filter((one) => one.copies.length === 0 && (survey.state.options.isLive || isSingleton(one))),
+    promote: unprobed.filter((one) => cloneOf(one)?.role !== 'Promoted'),
   };
   const explanation = { type: 'unprobed', node } as const;
   const isHopeless = proof[0] === connection && survey.accessOf(node).type === 'unreachable';
@@ -103,6 +116,9 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
     });
   return found;
 }
+
+const isSingleton = ({ isUnique, replica, requires }: PrimitiveInstance): boolean =>
+  isUnique && replica === undefined && requires !== 'nothing';
 
 /** The operation without which the cluster cannot rule out that a disconnected node runs an unprobed resource. */
 function proofOfAbsence(

@@ -26,16 +26,19 @@ export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
   const table = state.nodes.map((node): Access => {
     const reason = whyFence(situation, node, unknowns);
     if (reason !== undefined) return hasPurpose && node.isFenceable ? { type: 'fenced', reason } : unreachable;
-    if (isConnected(node)) return ready;
-    return willConnect(situation, node) ? connecting : unreachable;
+    if (isConnected(situation, node)) return ready;
+    return willConnect(situation, node) && node.connection?.isBlocked !== true ? connecting : unreachable;
   });
   return ({ index }) => table[index] ?? unreachable;
 }
 
-function isConnected({ isOnline, isPending, connection }: Node): boolean {
+function isConnected({ placement }: Situation, { isOnline, isPending, connection }: Node): boolean {
   if (!isOnline || isPending) return false;
   if (connection === undefined) return true;
-  return connection.migration === undefined && connection.activeNodes.some((host) => host.isOnline && !host.isUnclean);
+  return (
+    connection.migration === undefined &&
+    connection.activeNodes.some((host) => host.isOnline && !host.isUnclean && !placement.ticketFencing.has(host))
+  );
 }
 
 const willConnect = ({ targetOf }: Situation, { connection }: Node): boolean =>
@@ -59,7 +62,7 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   )
     return unclean;
   // Reconnecting reveals the node's state, and is less disruptive than fencing it.
-  if (isConnected(node) || willConnect(situation, node)) return undefined;
+  if (isConnected(situation, node) || willConnect(situation, node)) return undefined;
   const { options, nodes } = situation.state;
   // Without a member that could try to connect, nothing is known to be wrong with the node itself.
   if (node.kind === 'remote' && options.isLive && !nodes.some((one) => one.kind === 'member' && isInService(one)))
@@ -76,9 +79,24 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
 export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
   requires === 'fencing' || requires === 'unfencing';
 
+/** With `requires=quorum`, a start waits only for the fencing of the nodes on which the resource's state is unknown. */
+export function awaitsFencingOf({ state, placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
+  const { requires, probedNodes, launched, replica, connectedNode } = instance;
+  if (requires !== 'quorum' || probedNodes.has(node) || !placement.isAllowed(instance, node)) return false;
+  // No machine runs in a guest, and fencing a guest on a remote node needs the connection to that node.
+  const ignoresGuests =
+    (launched.length > 0 && replica === undefined) || (state.options.isLive && connectedNode?.kind === 'remote');
+  return node.kind !== 'guest' || !ignoresGuests;
+}
+
+const hasCrashed = ({ copies }: PrimitiveInstance): boolean =>
+  copies.some(({ failure }) => failure?.record !== undefined);
+
+export const isGuestLost = (guest: Node, launcher: PrimitiveInstance): boolean =>
+  !isEmptyGuest(guest) && (hasCrashed(launcher) || launcher.activeNodes.some(({ isOnline }) => !isOnline));
+
 /** Fencing a guest records that its resources have stopped. Without any, losing its connection or host needs no record. */
 function isEmptyGuest({ running, connection }: Node): boolean {
   if (running.length > 0 || connection?.launcher === undefined) return false;
-  const hasCrashed = connection.launcher.copies.some(({ failure }) => failure?.record !== undefined);
-  return !hasCrashed && (connection.isFailed || connection.copies.length === 0);
+  return !hasCrashed(connection.launcher) && (connection.isFailed || connection.copies.length === 0);
 }

@@ -4,6 +4,7 @@ import { cloneOf, type PrimitiveInstance, primitivesOf } from '../../observe/clu
 import { definitionChange } from '../../operations/changes.ts';
 import type { Cause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
+import { awaitsFencingOf, isGuestLost } from './node-access.ts';
 
 export interface Obstacle {
   readonly instance: PrimitiveInstance;
@@ -22,13 +23,13 @@ export function findObstacles(survey: Survey, intents: Iterable<Intent>): readon
     };
     add('start', whyNotActive(survey, intent), true);
     add('start', whyNoStart(survey, intent), false);
-    add('stop', whyNoStop(survey, instance), isStuck(survey, instance));
+    add('stop', whyNoStop(survey, instance), whyStuck(survey, instance) !== undefined);
     if (!instance.isPromotable) continue;
     add('demote', whyNoStop(survey, instance), false);
     if (!wantsPromotion) add('promote', { type: 'unpromoted' }, true);
     else if (lacksQuorum(survey, instance) && instance.role !== 'Promoted') add('promote', { type: 'quorum' }, false);
   }
-  return [...found, ...unprobed(survey)];
+  return [...found, ...unprobed(survey), ...unfenceable(survey)];
 }
 
 const lacksQuorum = ({ state }: Survey, { requires }: PrimitiveInstance): boolean =>
@@ -36,7 +37,7 @@ const lacksQuorum = ({ state }: Survey, { requires }: PrimitiveInstance): boolea
 
 function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | undefined {
   if (target === undefined) return whyUnplaced(instance);
-  if (!survey.manages(instance)) return isStuck(survey, instance) ? { type: 'blocked' } : undefined;
+  if (!survey.manages(instance)) return whyStuck(survey, instance);
   if (!lacksQuorum(survey, instance)) return undefined;
   const policy = survey.state.options.noQuorumPolicy;
   const mayContinue = policy === 'freeze' || (policy === 'demote' && instance.isPromotable);
@@ -57,10 +58,12 @@ const isRedefined = (survey: Survey, instance: PrimitiveInstance): boolean =>
   instance.activeNodes.some((node) => definitionChange(survey, instance, node) === 'restart');
 
 /** The instance needs a recovery that the cluster may not perform, so nothing can rely on it. */
-const isStuck = ({ placement }: Survey, instance: PrimitiveInstance): boolean =>
-  (instance.isBlocked && instance.isFailed) ||
-  placement.frozen.has(instance) ||
-  (!instance.isManaged && instance.isFailed && instance.copies.length > 1);
+function whyStuck({ placement }: Survey, instance: PrimitiveInstance): Cause | undefined {
+  const { isFailed, isBlocked, isManaged, copies, parent } = instance;
+  if (placement.frozen.has(instance)) return { type: 'frozen' };
+  const splitsGroup = !isManaged && copies.length > 1 && parent?.kind === 'group';
+  return isFailed && (isBlocked || splitsGroup) ? { type: 'blocked' } : undefined;
+}
 
 /** A migration to a node outside this partition may have succeeded, so a restart here could create a second copy. */
 const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boolean =>
@@ -73,9 +76,10 @@ const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boole
 
 function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefined {
   const { accessOf, manages } = survey;
-  if (instance.isBlocked || isStuck(survey, instance)) return { type: 'blocked' };
+  if (instance.isBlocked) return { type: 'blocked' };
+  if (!manages(instance)) return whyStuck(survey, instance);
   const node = instance.activeNodes.find((one) => accessOf(one).type === 'unreachable');
-  return node === undefined || !manages(instance) ? undefined : { type: 'unreachable', node };
+  return node === undefined ? undefined : { type: 'unreachable', node };
 }
 
 /** A node that is still joining cannot be probed, and could be running any resource that is not known to run elsewhere. */
@@ -92,6 +96,18 @@ function unprobed({ unknowns }: Survey): readonly Obstacle[] {
           evicts: false,
         })),
     );
+}
+
+/** A guest that has crashed cannot be fenced while its machine is unmanaged, so whatever waits for that cannot start. */
+function unfenceable(survey: Survey): readonly Obstacle[] {
+  const { state, manages } = survey;
+  return state.nodes.flatMap((node) => {
+    const launcher = node.connection?.launcher;
+    if (launcher === undefined || manages(launcher) || !isGuestLost(node, launcher)) return [];
+    return state.primitives
+      .filter((instance) => instance.copies.length === 0 && awaitsFencingOf(survey, instance, node))
+      .map((instance): Obstacle => ({ instance, verb: 'start', cause: { type: 'fencing', node }, evicts: false }));
+  });
 }
 
 /** The instances whose state these probes establish. A clone's probe stands for the whole clone. */

@@ -1,6 +1,6 @@
 /** The order of fencing, unfencing and shutdown, among themselves and relative to resources. */
 import { topOf } from '../../observe/cluster-state.ts';
-import { requiresFencing } from '../decide/node-access.ts';
+import { awaitsFencingOf, requiresFencing } from '../decide/node-access.ts';
 import { awaitsUnfencing } from '../decide/unfencing.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import type { NodeStep } from '../steps/step.ts';
@@ -43,7 +43,7 @@ export const fenceInPlaceOfStop: Rule = (sequencer, steps) => {
 };
 
 /** An unclean node could be running anything. */
-export const fenceBeforeActivating: Rule = (sequencer, steps, { state, placement }) => {
+export const fenceBeforeActivating: Rule = (sequencer, steps, decisions) => {
   const fencing = stepsFor(steps, 'fence');
   if (fencing.length === 0) return;
   const allFenced = sequencer.afterAll(fencing, 'fencing_end');
@@ -51,17 +51,8 @@ export const fenceBeforeActivating: Rule = (sequencer, steps, { state, placement
     const { task, instance } = step;
     if (task !== 'start' && task !== 'promote' && task !== 'migrate_to' && task !== 'migrate_from') continue;
     if (requiresFencing(instance)) sequencer.order(allFenced, [step]);
-    else if (task === 'start' && instance.requires === 'quorum') {
-      // No machine runs in a guest, and fencing a guest on a remote node needs the connection to that node.
-      const ignoresGuests =
-        (instance.launched.length > 0 && instance.replica === undefined) ||
-        (state.options.isLive && instance.connectedNode?.kind === 'remote');
-      const suspects = fencing.filter(
-        ({ node }) =>
-          !instance.probedNodes.has(node) &&
-          placement.isAllowed(instance, node) &&
-          !(ignoresGuests && node.kind === 'guest'),
-      );
+    else if (task === 'start') {
+      const suspects = fencing.filter(({ node }) => awaitsFencingOf(decisions, instance, node));
       sequencer.order(suspects, [step], 'advisory');
     }
   }

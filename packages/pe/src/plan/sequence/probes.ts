@@ -34,7 +34,7 @@ export const powerOffBeforeActivating: Rule = (sequencer, steps, decisions) => {
     const launcher = node.connection?.launcher;
     if (launcher === undefined || !isPoweredOff(decisions, node)) continue;
     const starts = unprobed.flatMap((instance) => steps.of(cloneOf(instance) ?? instance, 'start', 'promote'));
-    sequencer.order(steps.of(launcher, launcher.copies.length > 0 ? 'stop' : 'probe'), starts);
+    sequencer.order(steps.of(launcher, 'stop', 'probe'), starts);
   }
 };
 

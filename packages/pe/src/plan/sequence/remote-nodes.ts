@@ -13,6 +13,7 @@ export function usesOldConnection(
   const { start, stop } = outcomeOf(node.connection);
   if (runs(stop) && !runs(start)) return true;
   if (notice !== undefined) return !isActivation(notice.verb);
+  if (task === 'migrate_from' && runs(stop)) return false;
   if (task === 'probe') return state.options.isLive && runs(stop);
   return task === 'cancel' || task === 'demote' || task === 'stop' || task === 'migrate_to' || task === 'migrate_from';
 }

@@ -21,7 +21,7 @@ export function nodeSteps(decisions: Decisions): readonly NodeStep[] {
 /** Unmanaged resources may be left behind, because the operator has taken responsibility for them. */
 const canBeVacated = (decisions: Decisions, node: Node): boolean =>
   node.running.every((instance) => {
-    if (instance.isBlocked) return instance.isMaintenance;
+    if (instance.isBlocked || decisions.placement.frozen.has(instance)) return instance.isMaintenance;
     const { stop } = decisions.outcomeOf(instance);
     return stop === undefined || runsOn(decisions, stop, node);
   });
