@@ -48,7 +48,7 @@ const slow = [
 const isQuick = process.argv.includes('--mode=quick');
 
 /** Tests that replace a module, which needs Vite's module runner. */
-const mocking = ['packages/daemon/test/host/messaging/udp.test.ts', 'packages/linux/test/native/seal.test.ts'];
+const mocking = ['packages/daemon/test/host/messaging/udp.test.ts'];
 
 const project = (name: string, include: readonly string[], testTimeout = 30 * seconds) => ({
   test: {

@@ -24,7 +24,7 @@ const FENCED_MAX_MS = 60_000;
 
 const configuration = (socket: string, agent: string): string => `
 primitive power stonith:fence_netns params socket=${socket} pcmk_host_list="${NODES.join(' ')}" op monitor interval=60s
-primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 nic=eth0 op monitor interval=10s timeout=20s meta resource-stickiness=100
+primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 op monitor interval=10s timeout=20s meta resource-stickiness=100
 property stonith-enabled=true stonith-action=off
 `;
 

@@ -54,7 +54,7 @@ async function measure(manager: Manager, seconds: number, count: number, program
   try {
     await boards.open();
     await manager.start(lab);
-    const address = `primitive address ${manager.addressAgent} params ip=${ADDRESS} cidr_netmask=24 nic=eth0 op monitor interval=10s timeout=20s meta resource-stickiness=100`;
+    const address = `primitive address ${manager.addressAgent} params ip=${ADDRESS} cidr_netmask=24 op monitor interval=10s timeout=20s meta resource-stickiness=100`;
     await manager.load(
       lab,
       [...NODES.map((node) => boards.device(node)), address, 'property stonith-enabled=true', ''].join('\n'),

@@ -193,7 +193,7 @@ function configuration({ wanted, hasSystemd }: Plan, { addressAgent }: Manager):
   const lines = wanted.map(([name, { unit }]) => {
     const agent =
       unit === undefined
-        ? `${addressAgent} params ip=${address} cidr_netmask=24 nic=eth0`
+        ? `${addressAgent} params ip=${address} cidr_netmask=24`
         : `${hasSystemd ? 'systemd' : 'lsb'}:${unit}`;
     return `primitive ${name} ${agent} op monitor interval=10s timeout=20s`;
   });

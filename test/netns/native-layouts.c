@@ -22,7 +22,7 @@
 #define SIZE(type, bytes) CHECK(sizeof(struct type) == bytes)
 #define FIELD(type, field, offset) CHECK(offsetof(struct type, field) == offset)
 
-/* kernel-events.ts, event-loop.ts and network-events.ts */
+/* kernel-events.ts and network-events.ts */
 #ifdef __x86_64__
 SIZE(epoll_event, 12);
 FIELD(epoll_event, data, 4);

@@ -13,6 +13,7 @@ import { isIPv6 } from 'node:net';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { arbiterKey } from '@systole/messaging';
+import { setProcessName } from '@systole/linux/system/process-name';
 import { prepareSandbox } from './host/quorum-device/arbiter-sandbox.ts';
 import { ArbiterService } from './host/quorum-device/arbiter-service.ts';
 import { VoterService } from './host/sites/voter-service.ts';
@@ -25,6 +26,7 @@ import { strongRandom } from '@systole/linux/system/random';
 import { notifySupervisor } from '@systole/linux/system/supervisor';
 
 async function main(): Promise<number> {
+  setProcessName('systole-arbiter');
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {

@@ -14,6 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { NodeIds, SystoleError } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
+import { setProcessName } from '@systole/linux/system/process-name';
 import { type DaemonConfiguration, readConfiguration } from './configuration/configuration.ts';
 import { checkSettings } from './host/check-settings.ts';
 import { makeWitness } from './host/quorum-device/make-witness.ts';
@@ -77,6 +78,7 @@ function load(path: string): DaemonConfiguration {
 }
 
 async function run(configuration: DaemonConfiguration, path: string): Promise<number> {
+  setProcessName('systoled');
   const takeover = openTakeover(configuration, path, packages, (text) =>
     log.warn({ event: 'takeover.commands' }, text),
   );

@@ -9,6 +9,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { SystoleError } from '@systole/kernel';
+import { setProcessName } from '@systole/linux/system/process-name';
 import { readKeys } from './configuration/key-file.ts';
 import { agentPlaces, startAnnouncer } from './host/agent-places.ts';
 import { readRemoteFile } from './host/remote/remote-file.ts';
@@ -20,6 +21,7 @@ import { notifySupervisor } from '@systole/linux/system/supervisor';
 const packages = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 
 async function main(): Promise<number> {
+  setProcessName('systole-remote');
   const { values } = parseArgs({
     options: { config: { type: 'string' }, check: { type: 'boolean' }, help: { type: 'boolean' } },
   });

@@ -22,7 +22,6 @@ const withEffects =
       step: (input, now) => engine.step(input, now).flatMap(change),
       wakeAt: () => engine.wakeAt(),
       isHeartbeatPrepared: (now) => engine.isHeartbeatPrepared(now),
-      preparedHeartbeats: () => engine.preparedHeartbeats(),
       status: (now) => engine.status(now),
     };
   };
@@ -36,7 +35,6 @@ const withInputs =
       step: (input, now) => engine.step(change(input), now),
       wakeAt: () => engine.wakeAt(),
       isHeartbeatPrepared: (now) => engine.isHeartbeatPrepared(now),
-      preparedHeartbeats: () => engine.preparedHeartbeats(),
       status: (now) => engine.status(now),
     };
   };

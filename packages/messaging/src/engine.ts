@@ -198,10 +198,6 @@ class MessagingEngine implements Engine {
     return now >= due && now < Math.min(prepared.until, due + preparedLateMs);
   }
 
-  preparedHeartbeats(): PreparedHeartbeats | undefined {
-    return this.#prepared;
-  }
-
   wakeAt(): Instant {
     return this.#wake as Instant;
   }

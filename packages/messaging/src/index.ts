@@ -17,7 +17,6 @@ export type {
   EngineEffect,
   EngineInput,
   EngineStatus,
-  PreparedHeartbeats,
   SavedRecord,
   StateRecord,
 } from './context/contract.ts';
@@ -51,7 +50,7 @@ export {
   withoutKeys,
 } from './recording.ts';
 export { type Address, lineageOf, type View, type ViewTag } from './view/view.ts';
-export { cryptoSeal, sessionKey } from './wire/aes-gcm-seal.ts';
+export { cryptoSeal } from './wire/aes-gcm-seal.ts';
 export { ArbiterChannel, arbiterId, arbiterMessageBytesMax, type DatagramRefusal } from './wire/arbiter-channel.ts';
 export { ByteReader, byteSource, ByteWriter } from './wire/bytes.ts';
 export type { Service } from './wire/frames.ts';

@@ -51,23 +51,6 @@ describe('three of four heartbeats are prepared', () => {
   });
 });
 
-test('they are the datagrams that the next ticks send, at the announced times', () => {
-  const cluster = quietCluster();
-  const engine = engineOf(cluster, 1);
-  cluster.runUntil(() => engine.preparedHeartbeats()?.remaining.length === 3, 1000);
-  const { remaining = [], intervalMs = 0 } = engine.preparedHeartbeats() ?? {};
-  const announced = [...remaining];
-  expect(announced).toHaveLength(3);
-
-  let dueAt: number = engine.wakeAt();
-  for (const datagrams of announced) {
-    const sentAt = dueAt + 2;
-    expect(engine.step({ type: 'tick' }, sentAt as Instant)).toEqual(datagrams);
-    dueAt = sentAt + intervalMs;
-    expect(engine.wakeAt()).toBe(dueAt);
-  }
-});
-
 test('a discarded one does not count as loss, and its nonce is not reused', () => {
   const cluster = quietCluster();
   const counters: number[] = [];

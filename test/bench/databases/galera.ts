@@ -33,7 +33,7 @@ primitive server ocf:heartbeat:galera \\
     op start timeout=120s op stop timeout=120s op promote timeout=300s op demote timeout=120s \\
     op monitor interval=20s timeout=30s op monitor interval=10s role=Promoted timeout=30s
 clone database server meta promotable=true promoted-max=3
-primitive address ocf:systole:vip params ip=10.77.0.100 cidr_netmask=24 nic=eth0 op monitor interval=10s timeout=10s
+primitive address ocf:systole:vip params ip=10.77.0.100 cidr_netmask=24 op monitor interval=10s timeout=10s
 colocation address-with-server inf: address database:Promoted
 order promote-then-address Mandatory: database:promote address:start symmetrical=false
 rsc_defaults resource-stickiness=100

@@ -9,16 +9,16 @@ import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import {
   createEngine,
+  cryptoSeal as seal,
   type Engine,
   type EngineEffect,
   type EngineInput,
-  type Service,
   majorityPolicy,
   protocolRange,
+  type Service,
   timingProfiles,
 } from '@systole/messaging';
 import { Alarm, systemClock } from '../../../packages/linux/src/system/clock.ts';
-import { quickestSeal } from '../../../packages/linux/src/native/seal.ts';
 import { becomeRealtime } from '../../../packages/linux/src/native/realtime.ts';
 import { CorosyncLink } from '../../../packages/daemon/src/host/corosync/corosync-link.ts';
 import { Link, type Outgoing } from '../../../packages/daemon/src/host/messaging/udp.ts';
@@ -209,7 +209,6 @@ class Member {
   }
 }
 
-const { seal } = await quickestSeal();
 const member = new Member();
 say({ scheduling: await becomeRealtime() });
 await member.open();

@@ -266,8 +266,6 @@ export interface EngineOptions {
 export interface PreparedHeartbeats {
   /** The datagrams of each heartbeat that has not been sent yet, in order. */
   readonly remaining: (readonly Extract<EngineEffect, { type: 'transmit' }>[])[];
-  /** The time from sending one of them until the next heartbeat is due. */
-  readonly intervalMs: number;
   /** The engine's next deadline other than a heartbeat. */
   readonly until: number;
 }
@@ -282,11 +280,6 @@ export interface Engine {
    * first.
    */
   isHeartbeatPrepared(now: Instant): boolean;
-  /**
-   * What the next ticks will send if nothing else happens, starting at `wakeAt()`. A host may send these itself when they
-   * are due. Before any other call, it must then give the engine a tick with the time of each, and discard the effects.
-   */
-  preparedHeartbeats(): PreparedHeartbeats | undefined;
   /** A JSON snapshot for `systole net status` and the metrics. Has no side effects. */
   status(now: Instant): EngineStatus;
 }

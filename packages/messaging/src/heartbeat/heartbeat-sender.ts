@@ -175,7 +175,7 @@ export class HeartbeatSender {
     if (sent === undefined || until <= this.#nextHeartbeat || !arePeersPunctual(this.#context, this.#peers))
       return undefined;
     const remaining = sealSuccessors(this.#context, this.#outbox, sent, this.#membership.view.features);
-    return { remaining, intervalMs: this.#context.timing.heartbeatMs, until };
+    return { remaining, until };
   }
 
   /** Sends the first of the prepared heartbeats, and removes it. */

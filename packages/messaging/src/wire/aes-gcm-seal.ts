@@ -15,7 +15,7 @@ import type { Seal, SessionCipher } from './seal.ts';
 const algorithm = 'aes-256-gcm';
 
 /** Derives the 32-byte key for one session of one node. */
-export function sessionKey(...[{ key }, clusterName, node, [high, low]]: Parameters<Seal['cipher']>): Uint8Array {
+function sessionKey(...[{ key }, clusterName, node, [high, low]]: Parameters<Seal['cipher']>): Uint8Array {
   const info = Buffer.alloc(28);
   info.write('systole/1/datagram', 0, 'latin1');
   info.writeUInt16BE(node, 18);

@@ -4,19 +4,18 @@
  */
 import type { Epoch, Instant } from '@systole/kernel';
 import {
-  randomDrawsText,
   type EngineEffect,
   type EngineInput,
+  EngineRecording,
   type EngineStatus,
-  type PreparedHeartbeats,
+  randomDrawsText,
   recorded,
   type RecordingStart,
   type SavedRecord,
-  EngineRecording,
   withoutKeys,
 } from '@systole/messaging';
-import type { NodePorts, MessagingSetup } from '../context/node-start.ts';
-import { type LocalMessaging, localMessaging } from './local-messaging.ts';
+import type { MessagingPort, MessagingSetup, NodePorts } from '../context/node-start.ts';
+import { localMessaging } from './local-messaging.ts';
 import { type Entry, RecorderTape } from './recorder-tape.ts';
 
 const statusEveryMs = 30_000;
@@ -36,8 +35,8 @@ const recordedTypes: ReadonlySet<EngineEffect['type']> = new Set([
 
 export const isRecorded = ({ type }: EngineEffect): boolean => recordedTypes.has(type);
 
-export class FlightRecorder implements LocalMessaging {
-  readonly #port: LocalMessaging;
+export class FlightRecorder implements MessagingPort {
+  readonly #port: MessagingPort;
   readonly #recording = new EngineRecording();
   readonly #start: RecordingStart & { readonly setup: unknown };
   readonly #tape = new RecorderTape();
@@ -94,10 +93,6 @@ export class FlightRecorder implements LocalMessaging {
 
   isHeartbeatPrepared(now: Instant): boolean {
     return this.#port.isHeartbeatPrepared(now);
-  }
-
-  preparedHeartbeats(): PreparedHeartbeats | undefined {
-    return this.#port.preparedHeartbeats();
   }
 
   status(now: Instant): EngineStatus {

@@ -3,19 +3,17 @@
  * (`daemon/src/host/messaging`).
  */
 import { type Instant, invariant } from '@systole/kernel';
-import { createEngine, type Engine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
+import { createEngine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import type { MessagingPort, MessagingSetup, NodePorts } from '../context/node-start.ts';
 import { withDelayedSubmissions } from './delayed-submissions.ts';
-
-export type LocalMessaging = MessagingPort & Pick<Engine, 'preparedHeartbeats'>;
 
 export function localMessaging(
   setup: MessagingSetup,
   ports: Pick<NodePorts, 'random' | 'seal' | 'wallClock' | 'quorumPolicy' | 'submitDelayMs'>,
   saved: SavedRecord | undefined,
   now: Instant,
-): LocalMessaging {
+): MessagingPort {
   let policy = ports.quorumPolicy ?? policyOf(setup);
   const engine = createEngine({
     configuration: setup.configuration,
@@ -39,7 +37,6 @@ export function localMessaging(
   };
   return {
     ...(ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs)),
-    preparedHeartbeats: () => engine.preparedHeartbeats(),
   };
 }
 

@@ -80,10 +80,8 @@ export class CorosyncLink {
     this.#process = child;
   }
 
-  /** Always returns false, because the write needs the event loop to complete. */
-  send(_link: number, datagrams: Outgoing): boolean {
+  send(_link: number, datagrams: Outgoing): void {
     this.#step({ type: 'send', datagrams });
-    return false;
   }
 
   #handle(event: FromCorosync): void {

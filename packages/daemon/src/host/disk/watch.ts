@@ -14,9 +14,7 @@ import {
 } from '@systole/stonith/disk';
 import type { WatchdogNotes, NotedTimes } from './watchdog-notes.ts';
 import { type FromWatchThread, monotonicMs, type ToWatchThread, type WatchThreadData } from './watch-protocol.ts';
-
-/** Heap limit for the watcher threads, which need almost none. */
-const heapMegabytesMax = 16;
+import { diskWatchHeap } from '../runtime-settings.ts';
 
 interface DiskWatchOptions extends Omit<WatchThreadData, 'disk'> {
   readonly disks: readonly string[];
@@ -66,7 +64,7 @@ export class DiskWatch {
       const worker = new Worker(new URL('./watch-thread.ts', import.meta.url), {
         name: `disk ${disk}`,
         workerData: { ...common, disk } satisfies WatchThreadData,
-        resourceLimits: { maxOldGenerationSizeMb: heapMegabytesMax },
+        resourceLimits: diskWatchHeap,
       });
       const watched: Watched = { disk, worker };
       worker.on('message', (message: FromWatchThread) => this.#handle(watched, message));

@@ -86,12 +86,11 @@ export class LinkMonitor {
 
   /**
    * Starts a check only if the network has changed or a link is down, because a check lists all interfaces of the
-   * machine. Returns whether it did.
+   * machine.
    */
-  checkIfNeeded(): boolean {
+  checkIfNeeded(): void {
     const isNeeded = this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined);
     if (isNeeded) this.check();
-    return isNeeded;
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */
@@ -101,9 +100,8 @@ export class LinkMonitor {
     return datagrams;
   }
 
-  /** Returns true if sending is complete, or false if the event loop has to finish it. */
-  send(link: number, datagrams: readonly Outgoing[]): boolean {
-    return this.#monitored.get(link)?.link?.send(datagrams) ?? true;
+  send(link: number, datagrams: readonly Outgoing[]): void {
+    this.#monitored.get(link)?.link?.send(datagrams);
   }
 
   rejoin(link: number): void {

@@ -2,7 +2,6 @@
  * The main thread's proxy for the messaging thread. Inputs are forwarded immediately, and their effects return as an
  * input of the node. The status is the last one received, at most about a second old.
  */
-import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { type Instant, SystoleError } from '@systole/kernel';
 import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging';
@@ -18,9 +17,8 @@ import type {
   ToThread,
 } from './thread-protocol.ts';
 import type { LinkSockets } from './udp.ts';
+import { messagingHeap, optimizeSooner } from '../runtime-settings.ts';
 
-/** Ten times what messaging needs, so that a leak shows before it harms the machine. */
-const heapMegabytesMax = 128;
 const never = Number.MAX_SAFE_INTEGER as Instant;
 
 interface RemoteEvents {
@@ -79,9 +77,7 @@ export class MessagingClient implements MessagingPort {
   ): Promise<MessagingClient> {
     const device = deviceFor(setup);
     const shared = makeShared();
-    // By default, V8 optimizes a function after 400 to 500 calls, which takes an idle node minutes. These flags apply to
-    // the whole process. They are set here because the kernel limits the length of the shebang line.
-    setFlagsFromString('--invocation-count-for-maglev=150 --minimum-invocations-after-ic-update=100');
+    optimizeSooner();
     const worker = new Worker(new URL('./messaging-thread.ts', import.meta.url), {
       name: 'messaging',
       workerData: {
@@ -94,7 +90,7 @@ export class MessagingClient implements MessagingPort {
         shared,
         ...(device === undefined ? {} : { device }),
       } satisfies MessagingThreadData,
-      resourceLimits: { maxOldGenerationSizeMb: heapMegabytesMax },
+      resourceLimits: messagingHeap,
     });
     let address: string | undefined;
     const started = await new Promise<Extract<FromThread, { type: 'started' }>>((resolve, reject) => {

@@ -7,14 +7,13 @@
  * still unread. Effects are executed in order. The membership record is saved in the background, because this thread
  * must never wait for a disk.
  *
- * When idle, the thread wakes only for its own heartbeats. Only every fourth one takes a turn, which also reads non-urgent
- * datagrams, checks the links and the main thread's liveness, and sends the status. In between the thread blocks in the
- * kernel, and runs the event loop only every ten seconds or when an event arrives.
+ * When idle, the thread wakes only for its own heartbeats. Every fourth one also reads non-urgent datagrams, and checks
+ * the links and the main thread's liveness.
  */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
-import { type Instant, invariant, SystoleError } from '@systole/kernel';
-import type { Departure, EngineEffect, EngineInput } from '@systole/messaging';
+import { type Instant, SystoleError } from '@systole/kernel';
+import { cryptoSeal, type Departure, type EngineEffect, type EngineInput } from '@systole/messaging';
 import { FlightRecorder } from '@systole/node';
 import { Alarm, SleepWatch, systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
@@ -29,9 +28,7 @@ import type {
   ThreadInput,
   ToThread,
 } from './thread-protocol.ts';
-import { quickestSeal } from '@systole/linux/native/seal';
 import { collectIfQuick, freeMemory } from '@systole/linux/system/free-memory';
-import { type EventLoop, eventLoop } from '@systole/linux/native/event-loop';
 import { networkEvents } from '@systole/linux/native/network-events';
 import { nativeUdp } from '@systole/linux/native/udp';
 import { becomeRealtime } from '@systole/linux/native/realtime';
@@ -40,7 +37,6 @@ import { stateDirectoryError } from '../storage/record-store.ts';
 import { SlotRecord } from '../storage/slot-record.ts';
 import { useAddresses } from '../names/known-addresses.ts';
 import { MembershipWriter } from './membership-writer.ts';
-import { onTimeMs, sendPrepared, type Transmission } from './send-prepared.ts';
 import { LinkMonitor } from './link-monitor.ts';
 import { CorosyncLink } from '../corosync/corosync-link.ts';
 import type { Datagram, LinkSockets, Outgoing } from './udp.ts';
@@ -56,8 +52,8 @@ const statusEveryMs = 1000;
 const statusWaitsMs = 250;
 /** Interval for passing the wall clock to the engine and for reopening links that have returned. */
 const slowChecksEveryMs = 1000;
-/** The longest time without the event loop, whose unreferenced timers do not wake this thread. */
-const restMaxMs = 10_000;
+/** After a later wake-up, the sockets must be read before anything is sent. */
+const onTimeMs = 2;
 /** A recording of a node loss is written after this delay, to include the aftermath, and at most once a minute. */
 const recordAfterMs = 3000;
 const recordAgainMs = 60_000;
@@ -86,10 +82,6 @@ class MessagingLoop {
   #recordingsInProgress = 0;
   readonly #alarm: Alarm;
   #wakeAt = 0;
-  /** Undefined if the event loop cannot be polled. */
-  #eventLoop: EventLoop | undefined;
-  /** Whether this turn only sent datagrams and left no callbacks or promises pending. */
-  #isIdle = false;
   #links: Carrier | undefined;
   #device: QuorumDeviceTransport | undefined;
   #deviceOptions: QuorumDeviceOptions | undefined;
@@ -134,10 +126,9 @@ class MessagingLoop {
     this.#alarm = new Alarm(() => this.#wake());
   }
 
-  begin(links: Carrier, device: QuorumDeviceOptions | undefined, loop: EventLoop | undefined): void {
+  begin(links: Carrier, device: QuorumDeviceOptions | undefined): void {
     this.#links = links;
     this.#useDevice(device);
-    this.#eventLoop = loop;
     this.schedule();
   }
 
@@ -207,65 +198,13 @@ class MessagingLoop {
   schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => {
-      this.#turn();
-      this.#setAlarm();
-    });
+    setImmediate(() => this.#turn());
   }
 
   /** Handles the timer. If it is on time, the event loop has just read the sockets, so the turn can run directly. */
   #wake(): void {
     if (this.#isScheduled || systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
     this.#turn();
-    this.#rest();
-    this.#setAlarm();
-  }
-
-  /**
-   * Runs turns without the event loop for as long as they are idle and on time. After a pause, the event loop reads the
-   * sockets first.
-   */
-  #rest(): void {
-    // The connection to a quorum device needs the event loop to keep running.
-    const loop = this.#device === undefined ? this.#eventLoop : undefined;
-    if (loop === undefined || !this.#isIdle || !loop.hasNoOtherTimer()) return;
-    const until = this.#lastTurn + restMaxMs;
-    while (this.#isIdle && !this.#isScheduled && this.#lastTurn < until && this.#waitForTurn(loop)) {
-      if (systemClock.now() - this.#wakeAt > onTimeMs) return this.schedule();
-      this.#turn();
-    }
-  }
-
-  /** Blocks until the next turn is due, and sends the prepared heartbeats meanwhile. Returns false if interrupted. */
-  #waitForTurn(loop: EventLoop): boolean {
-    const prepared = this.#engine.preparedHeartbeats();
-    if (prepared === undefined) return loop.staysIdle(this.#wakeAt - systemClock.now());
-    const { sentAt, isInterrupted } = sendPrepared(prepared, this.#engine.wakeAt(), this.#statusDeadline, {
-      now: systemClock.now,
-      staysIdle: loop.staysIdle,
-      send: this.#sendHeartbeat,
-    });
-    for (const at of sentAt) {
-      invariant(this.#engine.isHeartbeatPrepared(at), 'the engine would have sent the same heartbeat');
-      this.#stepped(tick, at);
-      this.#lastTurn = at;
-    }
-    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusDeadline);
-    return !isInterrupted;
-  }
-
-  readonly #sendHeartbeat = (datagram: Transmission): boolean => {
-    this.counters.datagramsOut += 1;
-    this.counters.bytesOut += datagram.bytes.length;
-    return this.#links?.send(datagram.link, [datagram]) === true;
-  };
-
-  get #statusDeadline(): number {
-    return this.#statusSentAt + statusEveryMs + statusWaitsMs;
-  }
-
-  #setAlarm(): void {
-    this.#alarm.set(this.#wakeAt - systemClock.now());
   }
 
   sendStatus(): void {
@@ -280,7 +219,6 @@ class MessagingLoop {
     const clocks = readClocks(); // before the check for a suspend, so that a later one invalidates the shared state
     const inbox = this.#inbox;
     this.#inbox = [];
-    this.#isIdle = inbox.length === 0;
     // Check for a suspend before reading datagrams, which do not show how long they waited in the socket.
     const wallAheadMs = this.#sleep.check();
     if (wallAheadMs > 0) this.#step({ input: { type: 'clockStepped', wallAheadMs } });
@@ -291,7 +229,7 @@ class MessagingLoop {
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) {
       this.#step({ input: tick });
     }
-    recordTurn(this.#shared, Math.min(this.#nextTurnBy() - begin, statusEveryMs + statusWaitsMs), clocks);
+    recordTurn(this.#shared, Math.min(this.#engine.wakeAt() - begin, statusEveryMs + statusWaitsMs), clocks);
     this.#execute();
     this.#device?.update(this.#engine.status(systemClock.now()));
     const end = systemClock.now();
@@ -299,15 +237,8 @@ class MessagingLoop {
     this.counters.turns += 1;
     this.counters.longestTurnMs = Math.max(this.counters.longestTurnMs, end - begin);
     if (end - this.#statusSentAt >= statusEveryMs) this.sendStatus();
-    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusDeadline);
-  }
-
-  /** When the engine must run again, after any prepared heartbeats. */
-  #nextTurnBy(): number {
-    const prepared = this.#engine.preparedHeartbeats();
-    const wakeAt = this.#engine.wakeAt();
-    if (prepared === undefined) return wakeAt;
-    return Math.min(wakeAt + prepared.remaining.length * prepared.intervalMs, prepared.until);
+    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusSentAt + statusEveryMs + statusWaitsMs);
+    this.#alarm.set(this.#wakeAt - systemClock.now());
   }
 
   /** Polls the sources that do not wake this thread. */
@@ -325,7 +256,7 @@ class MessagingLoop {
     if (now - this.#slowChecksAt < slowChecksEveryMs) return;
     this.#slowChecksAt = now;
     this.#step({ input: { type: 'wallClock', wall: systemClock.wall() } });
-    if (this.#links?.checkIfNeeded?.() === true) this.#isIdle = false;
+    this.#links?.checkIfNeeded?.();
   }
 
   #step({ input, view }: ThreadInput, now = systemClock.now()): void {
@@ -397,8 +328,7 @@ class MessagingLoop {
   #execute(): void {
     for (const effect of this.#effects) this.#do(effect);
     this.#effects = [];
-    for (const [link, datagrams] of this.#datagrams)
-      if (this.#links?.send(link, datagrams) !== true) this.#isIdle = false;
+    for (const [link, datagrams] of this.#datagrams) this.#links?.send(link, datagrams);
     this.#datagrams.clear();
     if (this.#outgoing.length === 0) return;
     const effects = this.#outgoing;
@@ -414,7 +344,6 @@ class MessagingLoop {
   }
 
   #do(effect: EngineEffect): void {
-    if (effect.type !== 'transmit') this.#isIdle = false;
     switch (effect.type) {
       case 'transmit':
         this.counters.datagramsOut += 1;
@@ -458,8 +387,7 @@ async function start(data: MessagingThreadData): Promise<void> {
   const { record } = await SlotRecord.open(directory, 'membership').catch((error: unknown) => {
     throw error instanceof SystoleError ? error : stateDirectoryError(directory, error as Error);
   });
-  const { seal, problem } = await quickestSeal();
-  const ports = { random: strongRandom, seal, wallClock: systemClock.wall };
+  const ports = { random: strongRandom, seal: cryptoSeal, wallClock: systemClock.wall };
   const engine = new FlightRecorder(setup, ports, saved, systemClock.now());
   const loop = new MessagingLoop(engine, record, shared, join(directory, 'recordings'));
   // Buffer inputs until the engine begins.
@@ -488,7 +416,6 @@ async function start(data: MessagingThreadData): Promise<void> {
     post({ type: 'failed', text: refusal });
     return;
   }
-  const ownLoop = await eventLoop();
   const messagesBefore: ToThread[] = [];
   let take = (message: ToThread): unknown => messagesBefore.push(message);
   port?.on('message', (message: ToThread | { readonly type: 'begin' }) => {
@@ -497,12 +424,12 @@ async function start(data: MessagingThreadData): Promise<void> {
       return;
     }
     give = (input) => loop.give(input);
-    loop.begin(carrier, device, ownLoop.calls);
+    loop.begin(carrier, device);
     for (const input of before.splice(0)) give(input);
     take = (later) => loop.take(later);
     for (const early of messagesBefore.splice(0)) loop.take(early);
   });
-  const reason = problem ?? (await nativeUdp()).problem ?? ownLoop.problem;
+  const reason = (await nativeUdp()).problem;
   const slower = reason === undefined ? '' : `; using a slower path for datagrams: ${reason}`;
   freeMemory(); // no heartbeat is due yet, and at normal priority this delays no other real-time thread
   const scheduling = isRealtime ? await becomeRealtime() : 'ordinary, as configured';

@@ -119,35 +119,30 @@ export class Link {
     return this.#own.socket.address().port;
   }
 
-  /**
-   * Sends datagrams in order, batching those with the same destination. Returns whether all were sent synchronously.
-   */
-  send(datagrams: readonly Outgoing[]): boolean {
-    let haveLeft = true;
+  /** Sends datagrams in order, batching those with the same destination. */
+  send(datagrams: readonly Outgoing[]): void {
     let start = 0;
     while (start < datagrams.length) {
       const { to } = datagrams[start] as Outgoing;
       let end = start + 1;
       while (end < datagrams.length && isSame((datagrams[end] as Outgoing).to, to)) end += 1;
       const run = datagrams.slice(start, end).map(({ bytes }) => bytes);
-      haveLeft = this.#sendTo(to, run) && haveLeft;
+      this.#sendTo(to, run);
       start = end;
     }
-    return haveLeft;
   }
 
-  #sendTo(to: To, datagrams: readonly Uint8Array[]): boolean {
+  #sendTo(to: To, datagrams: readonly Uint8Array[]): void {
     const { group, link } = this.options;
     const host = to === 'multicast' ? group : knownAddress(to.host, this.#family);
     const port = to === 'multicast' ? this.options.port : to.port;
     if (host === undefined) {
       // A name that has never resolved is reported by the resolver, and is not a failure of the link.
       if (to === 'multicast') this.#events.failed(link, 'ENOGROUP');
-      return false;
+      return;
     }
     const { socket, native } = this.#own;
     const sent = native?.calls.send(native.descriptor, datagrams, { host, port }) ?? 0;
-    if (sent === datagrams.length) return true;
     // Hand the rest to Node, which waits for buffer space and reports errors.
     for (const bytes of datagrams.slice(sent)) {
       socket.send(bytes, port, host, (error) => {
@@ -159,7 +154,6 @@ export class Link {
           );
       });
     }
-    return false;
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */

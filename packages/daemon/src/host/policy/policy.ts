@@ -13,7 +13,6 @@
 import type { Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
-import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { deltaOf } from './delta.ts';
 import {
@@ -25,12 +24,7 @@ import {
   type SentQuestion,
   warming,
 } from './policy-protocol.ts';
-
-/**
- * A decision creates many short-lived objects. With the small young generation of the daemon's other threads,
- * scheduling 1000 resources takes 50% longer. A larger value would push the DC past the memory that its unit reserves.
- */
-export const policyHeap = { maxYoungGenerationSizeMb: 24 } as const;
+import { allowPolicyHeap, policyHeap } from '../runtime-settings.ts';
 
 /** Far more than the largest supported cluster needs. */
 const decisionDeadlineMs = 30_000;
@@ -102,8 +96,7 @@ export class Policy {
 
   #start(): Worker {
     const { program = new URL('./policy-worker.ts', import.meta.url), setup, notStored } = this.#parts;
-    // The command-line limit would override `resourceLimits`. V8 reads it only when it creates a heap.
-    setFlagsFromString('--max-semi-space-size=0');
+    allowPolicyHeap();
     const worker = new Worker(program, { name: 'policy', resourceLimits: policyHeap, workerData: setup });
     worker.on('message', (output: PolicyOutput) => {
       if (output.type === 'answer') this.#take(output);

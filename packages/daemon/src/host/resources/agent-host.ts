@@ -20,7 +20,6 @@ import { ResourceCgroup } from '@systole/linux/processes/resource-cgroup';
 import { type ReadSecrets, withSecrets } from '@systole/linux/processes/secrets';
 import { unprivileged } from '@systole/linux/processes/unprivileged';
 import type { Logger } from '@systole/linux/system/log';
-import { EarlyAddresses } from '../announcer/early-address.ts';
 import { ResourceWatch } from './resource-watch.ts';
 import { ServiceManager } from './service-manager.ts';
 
@@ -50,7 +49,6 @@ export class AgentHost {
   readonly #counters: { processesStarted: number; savesFailed: number };
   readonly #runner: ProcessRunner;
   readonly #watch: ResourceWatch;
-  readonly #earlyAddresses = new EarlyAddresses();
   /** The runs that may outlive the daemon, until they have a process. */
   readonly #unrecorded = new Set<string>();
 
@@ -104,11 +102,6 @@ export class AgentHost {
     if (program.type === 'processEnded') {
       this.#give(program);
       return;
-    }
-    try {
-      this.#earlyAddresses.anticipate(program);
-    } catch (error) {
-      this.#parts.log.debug({ process: effect.id, err: error }, 'the address is left to its agent');
     }
     this.#counters.processesStarted += 1;
     if (mayOutliveUs) this.#unrecorded.add(effect.id);

@@ -75,7 +75,6 @@ export class SlotRecord {
     await writeSlot(first, bytes);
     this.#counter = counter;
     clearTimeout(this.#following);
-    // The timer must stay referenced, or the messaging thread would sleep through it (`native/event-loop.ts`).
     this.#following = setTimeout(() => {
       // Errors are ignored here; a failing disk is reported by the next save.
       this.#turn = this.#turn.catch(() => undefined).then(() => writeSlot(second, bytes).catch(() => undefined));
