@@ -29,7 +29,7 @@ export function linkOf(observer: Observer, node: Node): Link {
   const { state, resetReason, isFenceable } =
     node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
   const settings = connection?.definition.settings;
-  const hosts = [...copiesOf(observer, connection), ...copiesOf(observer, launcher)].map((copy) => copy.node);
+  const hosts = copiesOf(observer, connection).map((copy) => copy.node);
   const mayRunResources = node.status !== undefined && (hosts.length > 0 || observer.options.isFencingEnabled);
   const isHandsOff = mayRunResources && (settings?.isManaged === false || hosts.some((host) => host.isMaintenance));
   const isRetired = connection?.isRemoved === true || settings?.targetRole === 'Stopped';

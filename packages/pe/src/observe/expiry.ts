@@ -53,11 +53,13 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
     isOld(record) &&
     !awaitsFencing(observer, subject, record) &&
     !(observer.options.isLive && isStillDown(record, records));
-  return {
-    hasExpired,
-    isCountVoid: true,
-    clearReason: count > 0 && records.some(isOld) ? 'its failures have expired' : undefined,
-  };
+  // Clearing a lost connection also removes the record that delays its reconnection.
+  const isDue =
+    count > 0
+      ? records.some(isOld)
+      : definition.reconnectIntervalMs > 0 &&
+        records.some((record) => isFailureRecord(record) && record.intervalMs > 0 && hasExpired(record));
+  return { hasExpired, isCountVoid: true, clearReason: isDue ? 'its failures have expired' : undefined };
 }
 
 /** A service that a monitor found stopped is still down, however long ago that was, unless something has happened since. */

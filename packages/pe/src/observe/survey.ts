@@ -110,7 +110,10 @@ function observeNode(observer: Observer, node: Node, link: Link | undefined): re
   const { options, subjects, nodeByName } = observer;
   const isGuest = node.kind === 'guest';
   // Without fencing, the cluster has to assume that an unreachable node runs nothing.
-  const counts = node.isOnline || options.isFencingEnabled || (isGuest && link?.state !== 'down');
+  const hasConnection =
+    link !== undefined &&
+    subjects.named(node.name)?.histories.some(({ observation }) => isActiveRole(observation.role)) === true;
+  const counts = node.isOnline || options.isFencingEnabled || hasConnection || (isGuest && link?.state === 'detached');
   const hasLostResources = isGuest && (link?.state === 'broken' || link?.state === 'down');
   const findings: Finding[] = [];
   for (const source of node.status?.history ?? none) {

@@ -5,7 +5,11 @@ import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
+import type { Situation } from '../plan/decide/situation.ts';
+import { failCount } from '../observe/fail-counts.ts';
 import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
+
+import { runningRecords } from './monitors.ts';
 
 export interface Cleanup {
   /** `delete` makes the node forget the resource. `lrm_delete` only erases its history in the CIB. */
@@ -15,23 +19,24 @@ export interface Cleanup {
   readonly reason: string;
 }
 
-export function cleanups(context: ChangeContext): readonly Cleanup[] {
+export function cleanups(context: Situation): readonly Cleanup[] {
   const { state } = context;
   const found: Cleanup[] = [];
-  const managesResources = state.options.hasFencing || !state.options.isFencingEnabled;
+
   for (const instance of state.primitives) {
     const add = (task: Cleanup['task'], node: Node, reason: string | undefined): void => {
       if (reason !== undefined) found.push({ task, instance, node, reason });
     };
     const isGone = isUnconfigured(instance);
     // While the cluster may not act on a resource, its failures still describe what is running.
-    const mayClear = managesResources && instance.isManaged;
+    const mayClear = context.manages(instance);
     if (isGone && mayClear)
       for (const node of instance.failCounts.keys())
-        if (node.isOnline && !node.isShutdown) add('clear_failcount', node, 'it is no longer configured');
+        if (node.isOnline && node.connection?.isRemoved !== true && hasOwnFailures(instance, node))
+          add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {
       const { node } = history;
-      if (mayClear && (!isGone || !instance.failCounts.has(node)))
+      if (mayClear && !(isGone && hasOwnFailures(instance, node)))
         add('clear_failcount', node, whyClear(context, instance, history));
       add('delete', node, whyDelete(instance, history));
       if (hasExpiredLock(state, history)) add('lrm_delete', node, 'its shutdown lock has expired');
@@ -42,6 +47,10 @@ export function cleanups(context: ChangeContext): readonly Cleanup[] {
 
 /** A surplus instance of an anonymous clone shares its history with the instances that remain. */
 const isUnconfigured = ({ isRemoved, isUnique }: PrimitiveInstance): boolean => isRemoved && isUnique;
+
+/** The fail count of a virtual machine or container includes those of the resources in it, which are cleared separately. */
+const hasOwnFailures = (instance: PrimitiveInstance, node: Node): boolean =>
+  instance.failCounts.has(node) && failCount(instance, node).count > 0;
 
 function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: History): string | undefined {
   const {
@@ -56,7 +65,8 @@ function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: 
   )
     return 'it is no longer configured';
   if (hasOtherAgent(instance, history) && !instance.activeNodes.includes(node)) return clearReason;
-  if (clearReason !== undefined || !instance.failCounts.has(node) || !isInService(node)) return clearReason;
+  if (clearReason !== undefined || instance.isRemoved || !hasOwnFailures(instance, node) || !isInService(node))
+    return clearReason;
 
   const hasMonitorChanged = (record: OperationRecord): boolean => {
     const configured = findOperation(
@@ -70,7 +80,7 @@ function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: 
     current.findLast((other) => isSameOperation(other, record)) === record;
   const hasChanged =
     definitionChange(context, instance, node) !== undefined ||
-    current.some((record) => record.intervalMs > 0 && isLatest(record) && hasMonitorChanged(record));
+    runningRecords(history.observation).some((record) => isLatest(record) && hasMonitorChanged(record));
   return hasChanged ? 'its definition has changed' : undefined;
 }
 
@@ -90,7 +100,7 @@ function whyDelete(instance: PrimitiveInstance, history: History): string | unde
   // Maintenance protects what is running, not the records of a resource that is stopped.
   const isInactive =
     node.isMaintenance && node.connection?.isMaintenance !== true && !instance.activeNodes.includes(node);
-  if (instance.isFailed || !isInService(isInactive ? { ...node, isMaintenance: false } : node)) return undefined;
+  if (instance.isFailed || !(isInactive || isInService(node))) return undefined;
   if (isUnconfigured(instance)) return 'it is no longer configured';
   return hasOtherAgent(instance, history) ? 'its agent has changed' : undefined;
 }

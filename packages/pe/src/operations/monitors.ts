@@ -4,7 +4,7 @@ import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
-import { type ChangeContext, changeOf, hasOtherAgent, historyOn, isInService } from './changes.ts';
+import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
 
 export interface MonitorChange extends OperationName {
   readonly task: 'monitor' | 'cancel';
@@ -55,10 +55,11 @@ const isRunning = ({ intervalMs, status }: OperationRecord): boolean =>
 const isCancellable = (record: OperationRecord): boolean => isRunning(record) && !isFailureRecord(record);
 
 /** A node cancels a resource's recurring operations when it changes its role. Their records may remain. */
-function runningRecords({ current }: Observation): readonly OperationRecord[] {
+export function runningRecords({ current }: Observation): readonly OperationRecord[] {
   if (current.length === 0) return current;
   const roleChange = current.findLastIndex(
-    ({ operation, callId }) => (operation === 'promote' || operation === 'demote') && callId >= 0,
+    ({ operation, callId }) =>
+      (operation === 'promote' || operation === 'demote' || operation === 'stop') && callId >= 0,
   );
   return current.filter((record, index) => index > roleChange && isRunning(record));
 }
@@ -127,12 +128,12 @@ const standsForMonitor = (record: OperationRecord, { role, current, expired }: O
     !expired.includes(record) &&
     !current.some((other) => other !== record && isSameOperation(other, record)));
 
-function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
+function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
   for (const history of instance.histories)
     for (const record of runningRecords(history.observation)) {
       const { node, observation } = history;
-      if (node.isShutdown || !standsForMonitor(record, observation)) continue;
+      if ((node.isShutdown && node.kind === 'member') || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');
@@ -140,7 +141,8 @@ function obsoleteMonitors({ state }: ChangeContext, instance: PrimitiveInstance)
         state.options.cancelsRemoved &&
         isInService(node) &&
         !instance.isRemoved &&
-        !hasOtherAgent(instance, history) &&
+        // A final stop ends the monitor anyway.
+        (targetOf(instance) !== undefined || !instance.activeNodes.includes(node)) &&
         findOperation(instance.definition, { name, intervalMs }) === undefined
       )
         cancel('the operation is no longer configured');

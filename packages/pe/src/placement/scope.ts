@@ -54,9 +54,10 @@ export function isAllowed(state: ClusterState, constraints: Constraints, instanc
 export function advertisedNodes(state: ClusterState, constraints: Constraints, clone: Instance): readonly Node[] {
   const locations = locationsFor(constraints, clone);
   return state.nodes.filter((node) => {
+    if (node.connection?.isRemoved === true) return false;
     if (node.connection?.replica !== undefined) return isAllowed(state, constraints, clone, node);
     if (locations.some((location) => locationScore(location, node) !== undefined)) return true;
-    return state.options.isSymmetric && !isExcluded(locations, node);
+    return state.options.isSymmetric && !(node.isOnline && !node.isUnclean && isExcluded(locations, node));
   });
 }
 

@@ -11,6 +11,7 @@ import { isActivation, verbs } from './decide/verbs.ts';
 import { usesOldConnection } from './sequence/remote-nodes.ts';
 import type { Steps } from './steps/list-steps.ts';
 import { fenceOperation } from './steps/node-steps.ts';
+import { fencedCopyVariables, isAnnounced } from './steps/notifications.ts';
 import type { NodeStep, ResourceStep, Step } from './steps/step.ts';
 
 const empty = {};
@@ -46,7 +47,9 @@ function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
   }
   const action = { ...fenceAction(decisions.state, node, fenceOperation(decisions, step)), reason };
   if (task === 'unfence') return action;
-  const guests = node.running.flatMap(({ launched }) => launched.flatMap(({ connectedNode }) => connectedNode ?? []));
+  const guests = (node.status?.history ?? [])
+    .flatMap(({ id }) => decisions.state.nodeByName.get(id) ?? [])
+    .filter(({ kind, connection }) => kind === 'guest' && connection?.activeNodes.includes(node));
   return {
     ...action,
     downed: [node, ...guests].map(({ id }) => id),
@@ -120,12 +123,25 @@ function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep):
   if (relay !== undefined) action.via = relay.name;
   if (instance.priority > 0) action.priority = instance.priority;
   if (lock?.node === node && (task === 'stop' || !node.isShutdown)) action.shutdownLock = lock.since;
-  if (task === 'stop' && connectedNode !== undefined && migratesFrom === undefined) action.downed = [connectedNode.id];
+  if (
+    task === 'stop' &&
+    connectedNode !== undefined &&
+    migratesFrom === undefined &&
+    instance.activeNodes.includes(node)
+  )
+    action.downed = [connectedNode.id];
   if (task === 'migrate_to' || task === 'migrate_from')
     return { ...action, ...defined({ source: migratesFrom?.name, target: target?.name }) };
   const variables = steps.notificationVariables.get(cloneOf(instance));
-  if (notice !== undefined) return notification(action, notice, variables);
-  if (variables !== undefined && verbs.some((verb) => verb === task)) action.meta = { ...action.meta, ...variables };
+  if (notice !== undefined)
+    return notification(
+      action,
+      notice,
+      notice.onlyAbout === undefined ? variables : fencedCopyVariables(decisions, notice.onlyAbout),
+    );
+  if (variables !== undefined && isAnnounced(decisions, step)) action.meta = { ...action.meta, ...variables };
+  else if (task === 'start' && instance.meta.has('notify'))
+    Object.assign(action.meta, fencedCopyVariables(decisions, instance));
   return action;
 }
 
@@ -156,7 +172,8 @@ function notification(
 function relayOf(decisions: Decisions, step: ResourceStep): Node | undefined {
   const { connection } = step.node;
   if (connection === undefined) return undefined;
-  const [before, after] = [connection.activeNodes[0], decisions.targetOf(connection)];
+  const before = connection.activeNodes.find(({ isOnline }) => isOnline);
+  const after = decisions.manages(connection) ? decisions.targetOf(connection) : undefined;
   return usesOldConnection(decisions, step) ? (before ?? after) : (after ?? before);
 }
 

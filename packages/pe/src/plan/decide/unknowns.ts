@@ -34,7 +34,7 @@ function representatives({ targetOf }: Situation, parent: Instance, node: Node):
   const having = (test: (one: PrimitiveInstance) => boolean): Instance | undefined =>
     parent.children.find((child) => primitivesOf(child).some(test));
   return [
-    having(({ histories }) => histories.some((one) => one.node === node)) ??
+    having(({ histories }) => histories.some((one) => one.node === node && one.observation.isKnown)) ??
       having((one) => targetOf(one) === node) ??
       first,
   ];

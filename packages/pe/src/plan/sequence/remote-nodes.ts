@@ -14,7 +14,7 @@ export function usesOldConnection(
   if (runs(stop) && !runs(start)) return true;
   if (notice !== undefined) return !isActivation(notice.verb);
   if (task === 'migrate_from' && runs(stop)) return false;
-  if (task === 'probe') return state.options.isLive && runs(stop);
+  if (task === 'probe') return state.options.isLive && runs(stop) && node.connection.pending?.operation !== 'start';
   return task === 'cancel' || task === 'demote' || task === 'stop' || task === 'migrate_to' || task === 'migrate_from';
 }
 

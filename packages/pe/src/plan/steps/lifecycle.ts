@@ -1,16 +1,12 @@
-/** The steps that change an instance's role or location, and the monitors that follow from them. */
-import type { InstanceRole, Node } from '../../observe/cluster-state.ts';
-import { type MonitorChange, monitorChanges } from '../../operations/monitors.ts';
+/** The steps that change an instance's role or location. */
+import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+
 import { describeCause } from '../decide/cause.ts';
 import { type Decisions, type Outcome, type Outcomes, runs, type Verdict } from '../decide/outcomes.ts';
 import type { ResourceStep, Task } from './step.ts';
 
 export function lifecycleSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
-  return [
-    ...leavingSteps(decisions, outcome),
-    ...arrivingSteps(decisions, outcome),
-    ...monitorSteps(decisions, outcome),
-  ];
+  return [...leavingSteps(decisions, outcome), ...arrivingSteps(decisions, outcome)];
 }
 
 /** A copy on an unreachable node cannot be stopped, but that is no reason to leave the other copies running. */
@@ -86,60 +82,12 @@ function whyStarting({ instance: { activeNodes }, target }: Outcome): string {
   return activeNodes.some((node) => node === target) ? 'it restarts there' : `it moves there from ${source.name}`;
 }
 
-/** The role that the instance has on its target when the transition has finished. */
-function finalRole({ instance, target, start, promote, demote }: Outcome): InstanceRole {
-  if (target === undefined || start?.obstacle !== undefined) return 'Stopped';
-  if (!instance.isPromotable) return instance.role === 'Promoted' && !runs(demote) ? 'Promoted' : 'Started';
-  return runs(promote) || (instance.role === 'Promoted' && !runs(demote)) ? 'Promoted' : 'Unpromoted';
-}
-
-function monitorSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
-  const { outcomeOf } = decisions;
-  const { instance, target, start, promote, demote } = outcome;
-  if (decisions.placement.frozen.has(instance)) return [];
-  const role = finalRole(outcome);
-  // The monitors are left as they are until the instance can take its role.
-  const node = role === 'Stopped' || (promote?.obstacle !== undefined && !runs(demote)) ? undefined : target;
-  // Monitors on a remote node end with its connection.
-  const reconnects = node?.connection !== undefined && runs(outcomeOf(node.connection).start);
-  const isRenewed =
-    runs(start) || runs(promote) || runs(demote) || outcome.reloads || outcome.migratesFrom !== undefined || reconnects;
-  const changes =
-    node === undefined && runs(outcome.stop)
-      ? monitorsOfStopping(decisions, outcome)
-      : monitorChanges(decisions, instance, { node, role, isRenewed });
-  // A restart ends the monitors of the previous role by itself.
-  const restarts = runs(start) && runs(outcome.stop) && outcome.survivesOn === undefined;
-  return changes
-    .filter(
-      ({ task, callId }) =>
-        task !== 'cancel' || callId !== undefined || !restarts || !instance.activeNodes.some((one) => one === target),
-    )
-    .filter(
-      (change) =>
-        isReachable(decisions, change.node) || (change.task === 'monitor' && change.node === node && runs(start)),
-    )
-    .map((recurring) => ({
-      task: recurring.task,
-      instance,
-      node: recurring.node,
-      reason: recurring.reason,
-      recurring,
-    }));
-}
-
-/** An instance that keeps its place but has to stop also gives up the monitors of the role that it has lost. */
-function monitorsOfStopping(decisions: Decisions, { instance, target, demote }: Outcome): readonly MonitorChange[] {
-  const losesContainer =
-    runs(demote) &&
-    !instance.isFailed &&
-    !instance.isDisabled &&
-    instance.replica !== undefined &&
-    decisions.targetOf(instance.replica.container) === undefined;
-  const node = losesContainer ? instance.activeNodes[0] : instance.isPromotable ? target : undefined;
-  const role = losesContainer ? 'Stopped' : decisions.roleOf(instance);
-  const changes = monitorChanges(decisions, instance, { node, role, isRenewed: false });
-  return changes.filter((change) => change.task === 'cancel' || change.node !== node);
+/** The instance stops for lack of quorum, or would if it were managed. */
+export function losesQuorum({ outcomeOf, manages, state }: Decisions, instance: PrimitiveInstance): boolean {
+  if (manages(instance)) return outcomeOf(instance).start?.obstacle?.type === 'quorum';
+  const policy = state.options.noQuorumPolicy;
+  if (state.hasQuorum || policy === 'ignore' || instance.requires === 'nothing') return false;
+  return policy === 'freeze' ? instance.isFailed : policy !== 'demote' || !instance.isPromotable;
 }
 
 /** Whether what runs on the node now can be reached in this transition. */

@@ -2,10 +2,12 @@
 import { type CloneInstance, cloneOf, type Instance, type Node } from '../../observe/cluster-state.ts';
 import { cleanups } from '../../operations/cleanups.ts';
 import { append } from '../decide/lists.ts';
-import { type Decisions, runs } from '../decide/outcomes.ts';
+import { type Decisions, type Outcome, runs } from '../decide/outcomes.ts';
+
 import { isReachable, lifecycleSteps } from './lifecycle.ts';
+import { monitorSteps } from './monitors.ts';
 import { nodeSteps } from './node-steps.ts';
-import { notificationSteps, notificationVariables } from './notifications.ts';
+import { isAnnounced, notificationSteps, notificationVariables } from './notifications.ts';
 import { probeSteps } from './probes.ts';
 import type { NodeStep, ResourceStep, Task } from './step.ts';
 
@@ -20,16 +22,17 @@ export interface Steps {
 
 export function listSteps(decisions: Decisions): Steps {
   const probes = probeSteps(decisions);
-  const lifecycle = decisions.state.primitives.flatMap((one) => lifecycleSteps(decisions, decisions.outcomeOf(one)));
+  const lifecycle = decisions.state.primitives.flatMap((one) => {
+    const outcome = decisions.outcomeOf(one);
+    return [...lifecycleSteps(decisions, outcome), ...monitorSteps(decisions, outcome)];
+  });
   const ofResources = [...probes, ...cleanupSteps(decisions, probes), ...lifecycle];
   const variables = new Map<CloneInstance, Readonly<Record<string, string>>>();
   for (const [clone, all] of Map.groupBy(lifecycle, ({ instance }) => cloneOf(instance))) {
     if (clone?.notifies !== true) continue;
-    // A start that is still in progress was announced by the transition that began it.
-    const operations = all.filter(
-      ({ task, instance }) =>
-        task !== 'start' || instance.pending?.operation !== 'start' || runs(decisions.outcomeOf(instance).start),
-    );
+    const operations = all.filter((step) => isAnnounced(decisions, step));
+    if (operations.length === 0) continue;
+
     for (const step of notificationSteps(decisions, clone, operations)) ofResources.push(step);
     variables.set(clone, notificationVariables(decisions, clone, operations));
   }
@@ -42,16 +45,19 @@ function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): re
   const due = cleanups(decisions);
   if (due.length === 0) return [];
   const probesOf = Map.groupBy(probes, ({ instance }) => instance);
-  return due
-
-    .filter(({ task, instance, node }) => {
-      if (task !== 'lrm_delete' && !isReachable(decisions, node)) return false;
-      if (task === 'clear_failcount') return true;
-      if (task === 'delete' && !decisions.manages(instance)) return false;
-      const isProbed = probesOf.get(instance)?.some((probe) => probe.node === node) === true;
-      return !isProbed && !(instance.activeNodes.includes(node) && !runs(decisions.outcomeOf(instance).stop));
-    });
+  return due.filter(({ task, instance, node }) => {
+    if (task !== 'lrm_delete' && !isReachable(decisions, node)) return false;
+    if (task === 'clear_failcount') return true;
+    // The history of a node that is being disconnected can wait until it returns.
+    if (task === 'delete' && node.connection !== undefined && stopsPermanently(decisions.outcomeOf(node.connection)))
+      return false;
+    if (task === 'delete' && !decisions.manages(instance)) return false;
+    const isProbed = probesOf.get(instance)?.some((probe) => probe.node === node) === true;
+    return !isProbed && !(instance.activeNodes.includes(node) && !runs(decisions.outcomeOf(instance).stop));
+  });
 }
+
+const stopsPermanently = ({ stop, start }: Outcome): boolean => runs(stop) && !runs(start);
 
 const none: readonly ResourceStep[] = [];
 

@@ -1,12 +1,12 @@
 /** Decides which instances of a clone are notified of which operations, and what the notifications contain. */
-import type { Action } from '@systole/cib';
+import { type Action, metaAttribute } from '@systole/cib';
 import { by, byCodeUnit } from '@systole/kernel';
 import { type CloneInstance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import { advertisedNodes } from '../../placement/scope.ts';
 import { participles } from '../decide/cause.ts';
-import type { Decisions } from '../decide/outcomes.ts';
+import { type Decisions, runs } from '../decide/outcomes.ts';
 import { verbs } from '../decide/verbs.ts';
-import { isReachable } from './lifecycle.ts';
+import { isReachable, runsOn } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 
 interface Participant {
@@ -17,6 +17,12 @@ interface Participant {
 const copiesOf = (clone: CloneInstance): readonly Participant[] =>
   primitivesOf(clone).flatMap((instance) => instance.activeNodes.map((node) => ({ instance, node })));
 
+/** Whether a clone is notified of the step. A start that is still in progress was announced by the transition that began it. */
+export function isAnnounced({ outcomeOf }: Decisions, { task, instance }: ResourceStep): boolean {
+  if (task === 'start') return instance.pending?.operation !== 'start' || runs(outcomeOf(instance).start);
+  return task === 'stop' || (instance.isPromotable && (task === 'promote' || task === 'demote'));
+}
+
 /** `operations` are the steps of the clone's instances. Whoever is running at the time is notified. */
 export function notificationSteps(
   decisions: Decisions,
@@ -25,14 +31,11 @@ export function notificationSteps(
 ): readonly ResourceStep[] {
   const steps: ResourceStep[] = [];
   let running = copiesOf(clone).filter(({ node }) => isReachable(decisions, node));
-  const notify = (timing: 'pre' | 'post', verb: Action): void => {
+  const fenced = operations.find(({ task, isImplied }) => task === 'stop' && isImplied)?.instance;
+  const notify = (timing: 'pre' | 'post', verb: Action, recipients = running, onlyAbout?: PrimitiveInstance): void => {
     const reason = `an instance of ${clone.id} ${timing === 'pre' ? 'will be' : 'has been'} ${participles[verb]}`;
-    const notice = {
-      timing,
-      verb,
-      isByFencing: verb === 'stop' && operations.some(({ task, isImplied }) => task === verb && isImplied),
-    };
-    for (const { instance, node } of running)
+    const notice = { timing, verb, isByFencing: verb === 'stop' && fenced !== undefined, onlyAbout };
+    for (const { instance, node } of recipients)
       if (decisions.manages(instance)) steps.push({ task: 'notify', instance, node, reason, notice });
   };
   for (const verb of verbs) {
@@ -42,11 +45,30 @@ export function notificationSteps(
     const others = running.filter((one) => nodesOf.get(one.instance)?.some(({ node }) => node === one.node) !== true);
     if (verb === 'start') running = others;
     notify('pre', verb);
+    // An instance that only restarts must still learn that its peer has been fenced.
+    if (verb === 'stop' && fenced !== undefined)
+      notify(
+        'post',
+        verb,
+        running.filter(({ instance, node }) => nodesOf.has(instance) && decisions.targetOf(instance) === node),
+        fenced,
+      );
     if (verb === 'stop') running = others;
     if (verb === 'start') running = [...others, ...performed];
     notify('post', verb);
   }
   return steps;
+}
+
+/** Names only the instance's copy on a fenced node. Outside a clone, `notify=true` passes this to the start that replaces it. */
+export function fencedCopyVariables(
+  { accessOf }: Decisions,
+  { id, meta, activeNodes }: PrimitiveInstance,
+): Readonly<Record<string, string>> {
+  const fenced = activeNodes.find((node) => accessOf(node).type === 'fenced');
+  return fenced !== undefined && metaAttribute(meta, 'notify')
+    ? { notify_stop_resource: id, notify_stop_uname: fenced.name }
+    : {};
 }
 
 /** Agents expect a single space for an empty list. */
@@ -70,6 +92,14 @@ export function notificationVariables(
     slave: unpromoted,
   };
   for (const verb of verbs) lists[verb] = operations.filter(({ task }) => task === verb);
+  // The stops on a lost machine are listed even while they wait for its fencing.
+  const stranded = active.filter(
+    ({ instance, node }) =>
+      node.kind !== 'guest' &&
+      decisions.outcomeOf(instance).stop?.obstacle !== undefined &&
+      !runsOn(decisions, decisions.outcomeOf(instance).stop, node),
+  );
+  lists['stop'] = [...(lists['stop'] ?? []), ...stranded];
   const inactive = primitivesOf(clone).filter(({ copies }) => copies.length === 0);
   const variables: Record<string, string> = {
     notify_inactive_resource: listText(inactive.map(({ id }) => id).toSorted(byCodeUnit)),

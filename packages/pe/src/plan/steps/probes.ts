@@ -2,7 +2,7 @@
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { append } from '../decide/lists.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
-import { isReachable } from './lifecycle.ts';
+import { isReachable, losesQuorum } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 
 export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
@@ -10,6 +10,7 @@ export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
   const shadowed = shadowedByOldName(decisions);
   for (const [node, instances] of decisions.unknowns) {
     if (!isReachable(decisions, node) || isPoweredOff(decisions, node)) continue;
+    if (node.connection !== undefined && losesQuorum(decisions, node.connection)) continue;
     for (const instance of instances)
       if (hasAddress(decisions, instance) && shadowed.get(instance)?.includes(node) !== true)
         steps.push({ task: 'probe', instance, node, reason: 'its state on that node is unknown' });

@@ -26,7 +26,13 @@ export interface ResourceStep {
   /** For `monitor` and `cancel`. */
   readonly recurring?: MonitorChange;
   /** For `notify`. */
-  readonly notice?: { readonly timing: 'pre' | 'post'; readonly verb: Action; readonly isByFencing: boolean };
+  readonly notice?: {
+    readonly timing: 'pre' | 'post';
+    readonly verb: Action;
+    readonly isByFencing: boolean;
+    /** The notification reports nothing but the fencing of this instance. */
+    readonly onlyAbout: PrimitiveInstance | undefined;
+  };
 }
 
 export interface NodeStep {
