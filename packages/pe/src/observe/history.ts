@@ -66,7 +66,7 @@ export function observeHistory(
   const role = events.reduce(nextRole, 'Unknown');
   return {
     role,
-    isKnown: isActiveRole(role) || isKnownStopped(events, observer.options.isLive),
+    isKnown: isActiveRole(role) || events.some(({ type }) => type === 'succeeded' || type === 'failed'),
     failure: failures.length === 0 ? undefined : outstanding(subject, events),
     failures: failures.length === 0 ? none : failures.filter(({ record }) => !expiry.hasExpired(record)),
     warnings: recordsOf(isWarning),
@@ -78,17 +78,6 @@ export function observeHistory(
 }
 
 const findsStopped = (record: OperationRecord): boolean => isProbe(record) && verdictOf(record) === exit.notRunning;
-
-/**
- * An operation whose failure has expired may have started the resource, whatever was known before it. Only the
- * simulation of a Pacemaker CIB relies on the earlier result, as Pacemaker does.
- */
-function isKnownStopped(events: readonly Event[], isLive: boolean): boolean {
-  const last = events.findLast(
-    ({ type, record }) => type !== 'pending' && (type !== 'expired' || (isLive && record.intervalMs === 0)),
-  );
-  return last !== undefined && last.type !== 'expired';
-}
 
 const activates = ({ operation }: OperationRecord): boolean => operation === 'start' || operation === 'promote';
 

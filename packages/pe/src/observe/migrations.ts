@@ -6,7 +6,7 @@ import type { OperationRecord } from '@systole/cib';
 import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
 import { unknown } from './history.ts';
 import type { Observer } from './observer.ts';
-import { chronological, hasSucceeded, isPending, isProbe, isSimulated, transitionsBetween } from './records.ts';
+import { chronological, exit, hasSucceeded, isPending, isProbe, isSimulated, transitionsBetween } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 type Correction = 'unchanged' | 'active' | 'failed' | 'leftover' | 'departing';
@@ -86,7 +86,10 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
       departure,
       arrival,
       isSourceSettled: since.length > 0,
-      isTargetSettled: newer.some(settles),
+      // A probe that finds the resource there does not complete its migration.
+      isTargetSettled: newer.some(
+        (one) => settles(one) && !(since.length === 0 && isProbe(one) && one.exitCode === exit.ok),
+      ),
       // A removed resource is never probed.
       isTargetKnown: known?.observation.isKnown === true || arrival !== undefined || subject.isRemoved,
     };

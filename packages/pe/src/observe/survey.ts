@@ -43,7 +43,10 @@ function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
   if (requiring('standby') !== undefined) node.isStandby = node.isStandbyByFailure = true;
 
   const fault = requiring('fence')?.reason ?? link?.resetReason;
-  const stranded = node.isOnline || node.isMaintenance ? undefined : findings.find(isManagedCopy)?.subject.name;
+  // Without fencing, all that can be done about a remote node is to reconnect it.
+  const isTrusted =
+    node.isOnline || node.isMaintenance || (node.kind === 'remote' && !observer.options.isFencingEnabled);
+  const stranded = isTrusted ? undefined : findings.find(isManagedCopy)?.subject.name;
   const doubt = stranded && `it is unreachable, and ${stranded} may still be running there`;
   if (link === undefined) node.uncleanReason ??= fault ?? doubt;
   else settleConnectedNode(observer, node, link, { fault, doubt, isCutOff: findings.some(wasNotDelivered) });

@@ -53,6 +53,8 @@ export function definitionChange(
   if (node.isStandby && instance.replica?.child === instance) return undefined;
   if (hasOtherAgent(instance, history)) return 'restart';
   const { isLive } = context.state.options;
+  // The result of a demotion that is in progress will carry the digest to compare.
+  if (isLive && history.observation.pending.some(({ operation }) => operation === 'demote')) return undefined;
   const records = history.observation.current.filter(
     ({ intervalMs, operation, callId }) => intervalMs === 0 && configuring.has(operation) && (callId >= 0 || !isLive),
   );

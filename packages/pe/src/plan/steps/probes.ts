@@ -1,5 +1,5 @@
 /** The probes that can run in this transition. */
-import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
+import type { Node, Observation, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { append } from '../decide/lists.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
 import { isReachable, losesQuorum } from './lifecycle.ts';
@@ -15,8 +15,32 @@ export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
       if (hasAddress(decisions, instance) && shadowed.get(instance)?.includes(node) !== true)
         steps.push({ task: 'probe', instance, node, reason: 'its state on that node is unknown' });
   }
+  const { primitives } = decisions.state;
+  if (!primitives.some((one) => runs(decisions.outcomeOf(one).start))) return steps;
+  for (const instance of primitives)
+    for (const node of doubtfulNodes(decisions, instance))
+      steps.push({ task: 'probe', instance, node, reason: 'an earlier failure may have left it running there' });
   return steps;
 }
+
+/**
+ * A failure that has expired may have left a copy behind, although an older result says that there is none. That
+ * matters when the resource starts elsewhere, or when anything starts and the resource is a guest's machine.
+ */
+function doubtfulNodes(decisions: Decisions, instance: PrimitiveInstance): readonly Node[] {
+  const { start, target } = decisions.outcomeOf(instance);
+  const isMachine = instance.launched.length > 0 && instance.replica === undefined;
+  if (!isMachine && !(instance.isUnique && runs(start))) return [];
+  return instance.histories
+    .filter(
+      ({ node, observation }) =>
+        endsInExpiredFailure(observation) && (isMachine || node !== target) && isReachable(decisions, node),
+    )
+    .map(({ node }) => node);
+}
+
+const endsInExpiredFailure = ({ role, expired, current }: Observation): boolean =>
+  role === 'Stopped' && expired.some((record) => record.intervalMs === 0 && record === current.at(-1));
 
 /**
  * Whether a guest is off at some point of the transition, which shows as well as a probe that nothing runs in it. A
