@@ -3,7 +3,7 @@
  * one decision to the next. They only have to be distinct for active copies, and equal within a cloned group.
  */
 import { type History, isActiveRole, type Node } from './cluster-state.ts';
-
+import { withMigrations } from './migrations.ts';
 import { inStatusOrder } from './nodes.ts';
 import type { Observer } from './observer.ts';
 import { isProbe } from './records.ts';
@@ -15,9 +15,13 @@ import { isProbe } from './records.ts';
 export function numberingOrder(observer: Observer): readonly Node[] {
   const listed = inStatusOrder(observer);
   const ordered = new Set<Node>();
-  const connects = (history: History): boolean => occupies(history) && ordered.has(history.node);
-  for (const node of [...listed, ...listed])
-    if (node.kind === 'member' || observer.subjects.named(node.name)?.histories.some(connects)) ordered.add(node);
+  const connects = ({ node, observation }: History): boolean =>
+    isActiveRole(observation.role) && observation.isArriving !== true && ordered.has(node);
+  for (const node of [...listed, ...listed]) {
+    const connection = observer.subjects.named(node.name);
+    if (node.kind === 'member' || (connection !== undefined && withMigrations(observer, connection).some(connects)))
+      ordered.add(node);
+  }
   return [...new Set([...ordered, ...listed])];
 }
 

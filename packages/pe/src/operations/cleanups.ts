@@ -58,12 +58,13 @@ function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: 
     source,
     observation: { current, clearReason },
   } = history;
+  // The address of a replica's connection depends on placement, so the observation stage could not compare it.
   if (
-    isUnconfigured(instance) &&
+    (isUnconfigured(instance) || instance.replica?.remote === instance) &&
     node.isOnline &&
     source.operations.some((record) => isOutdatedFailure(context, instance, node, record))
   )
-    return 'it is no longer configured';
+    return instance.isRemoved ? 'it is no longer configured' : 'its parameters have changed since it failed';
   if (hasOtherAgent(instance, history) && !instance.activeNodes.includes(node)) return clearReason;
   if (clearReason !== undefined || instance.isRemoved || !hasOwnFailures(instance, node) || !isInService(node))
     return clearReason;

@@ -102,7 +102,7 @@ function changeOn(
   if (!covers(operation, role))
     return record !== undefined &&
       isCancellable(record) &&
-      (operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
+      (!instance.isPromotable || operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
       ? { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' }
       : undefined;
   const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });
@@ -130,17 +130,17 @@ const standsForMonitor = (record: OperationRecord, { role, current, expired }: O
 
 function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
+  if (instance.isRemoved) return found;
   for (const history of instance.histories)
     for (const record of runningRecords(history.observation)) {
       const { node, observation } = history;
-      if ((node.isShutdown && node.kind === 'member') || !standsForMonitor(record, observation)) continue;
+      if (!standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');
       else if (
         state.options.cancelsRemoved &&
         isInService(node) &&
-        !instance.isRemoved &&
         // A final stop ends the monitor anyway.
         (targetOf(instance) !== undefined || !instance.activeNodes.includes(node)) &&
         findOperation(instance.definition, { name, intervalMs }) === undefined

@@ -55,6 +55,8 @@ export function advertisedNodes(state: ClusterState, constraints: Constraints, c
   const locations = locationsFor(constraints, clone);
   return state.nodes.filter((node) => {
     if (node.connection?.isRemoved === true) return false;
+    // The list ignores scores, so a ban names a node as any location does.
+    if (clone.bans.some((ban) => (ban.node ?? node) === node)) return true;
     if (node.connection?.replica !== undefined) return isAllowed(state, constraints, clone, node);
     if (locations.some((location) => locationScore(location, node) !== undefined)) return true;
     return state.options.isSymmetric && !(node.isOnline && !node.isUnclean && isExcluded(locations, node));

@@ -145,6 +145,13 @@ function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep):
   return action;
 }
 
+/** A healthy connection that is meant to move is not expected to take its node down. */
+const isHandedOver = (
+  { allowsMigration, isFailed, activeNodes }: PrimitiveInstance,
+  target: Node | undefined,
+): boolean =>
+  allowsMigration && !isFailed && target !== undefined && activeNodes.length > 0 && !activeNodes.includes(target);
+
 function notification(
   action: TransitionAction,
   { timing, verb, isByFencing }: NonNullable<ResourceStep['notice']>,

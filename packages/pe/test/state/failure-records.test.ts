@@ -12,9 +12,11 @@ test('a monitor that has failed from its first run is not started again in every
   expect(next(cluster).actions).toEqual([]);
 });
 
-test('an expired failed start invalidates the probe that preceded it', () => {
+test('an expired failed start is probed before a start elsewhere, despite an earlier probe', () => {
   const cluster = running(`${web} meta failure-timeout=1min`).editRecords('n2', 'web', () => ({ id: 'web_monitor_0' }));
   cluster.inject({ results: ['web_start_0@n2=1'] }).now += 3_600_000;
+  expect(next(cluster).actions).not.toContain('monitor web n2');
+  cluster.configure('location away web inf: n3');
   expect(next(cluster).actions).toContain('monitor web n2');
 });
 
