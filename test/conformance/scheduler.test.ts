@@ -43,11 +43,6 @@ const knownDifferences: Readonly<Record<string, string>> = {
   'order-expired-failure': 'T',
   'year-2038': 'T',
   'bug-cl-5247': 'T',
-  // The guests that go down with a fenced host are listed in another order.
-  'guest-node-host-dies': 'inputs',
-  // With exclusive discovery, `notify_available_uname` omits a lost node on which the clone may not run.
-  'remote-recover-all': 'inputs',
-  'remote-recover-unknown': 'inputs',
 };
 
 interface Case {

@@ -134,7 +134,8 @@ function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: Primitiv
   for (const history of instance.histories)
     for (const record of runningRecords(history.observation)) {
       const { node, observation } = history;
-      if (!standsForMonitor(record, observation)) continue;
+      // A member that shuts down ends its monitors itself.
+      if ((node.isShutdown && node.kind === 'member') || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');

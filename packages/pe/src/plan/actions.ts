@@ -123,12 +123,7 @@ function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep):
   if (relay !== undefined) action.via = relay.name;
   if (instance.priority > 0) action.priority = instance.priority;
   if (lock?.node === node && (task === 'stop' || !node.isShutdown)) action.shutdownLock = lock.since;
-  if (
-    task === 'stop' &&
-    connectedNode !== undefined &&
-    migratesFrom === undefined &&
-    instance.activeNodes.includes(node)
-  )
+  if (task === 'stop' && connectedNode !== undefined && migratesFrom === undefined && !isHandedOver(instance, target))
     action.downed = [connectedNode.id];
   if (task === 'migrate_to' || task === 'migrate_from')
     return { ...action, ...defined({ source: migratesFrom?.name, target: target?.name }) };
