@@ -94,6 +94,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'simulate',
     'explain report',
     '.',
+    'healing',
     'plan',
     'plan/sequence',
     'plan/steps',

@@ -87,7 +87,7 @@ export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from 
 export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
 export { type Cib, type CibHeader, withQuorum } from './model/cib.ts';
-export { failCountName, lastFailureName } from './model/failure-attributes.ts';
+export { failCountName, healingNotes, lastFailureName, quickFailuresMax } from './model/failure-attributes.ts';
 export { resourceIdOf } from './model/instance-name.ts';
 export type {
   AclPermission,
@@ -170,6 +170,7 @@ export {
   hasGraceSetting,
   withDefaultGrace,
 } from './options/fencing-grace.ts';
+export { hasSelfHealingDefault, withDefaultSelfHealing } from './options/self-healing.ts';
 export { unfencedWaitMs } from './configuration/unfenced-wait.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
 export { type OptionProblem, optionProblems } from './options/problems.ts';

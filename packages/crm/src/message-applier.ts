@@ -184,7 +184,8 @@ export class MessageApplier {
     if (applied.ok) this.#forget(applied.value);
     if (messageId !== undefined) this.#deps.requests.delivered(messageId, { isTransitional });
     this.#deps.remotes.cibChanged(before, after);
-    for (const event of alertEvents(messages, before, after)) this.#context.emit({ type: 'alert', event });
+    for (const event of alertEvents(messages, before, after, this.#deps.agreement.commonFeatureSet))
+      this.#context.emit({ type: 'alert', event });
     for (const one of messages) this.#follow(one, after !== before);
     if (message.type === 'relayed' && from === this.#deps.options.self && message.number !== undefined)
       this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });

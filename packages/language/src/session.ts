@@ -14,6 +14,7 @@ import { changedItems, selectItems } from './select.ts';
 import { didYouMean } from './suggest.ts';
 import { placeOf, readText, type Statement } from './words.ts';
 import { ignoredText, overridesIn, withAgentState } from './agent-state.ts';
+import { keepSelfHealing } from './self-healing-default.ts';
 
 export interface SessionHost {
   /** Reads a file, or standard input for `-`. @throws LanguageProblem if it cannot be read. */
@@ -174,7 +175,9 @@ export class Session {
     const items = isXml
       ? itemsOfXml(text, name, (note) => this.#draft.remark(note))
       : itemsOfText(text, name, this.#draft.nodeNames);
+    const before = this.#draft.items;
     this.#draft.load(items, method);
+    keepSelfHealing(this.#draft, before, items);
     return items;
   }
 

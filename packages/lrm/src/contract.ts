@@ -337,6 +337,8 @@ export type LrmEffect =
   | AskDevice
   | AskConnection
   | WatchResource
+  /** A monitor has failed and is being repeated. This is only logged. */
+  | { readonly type: 'confirmingFailure'; readonly resource: string; readonly text: string }
   | Ready
   | Rejected;
 
@@ -399,6 +401,8 @@ export interface LrmOptions {
    * been queued for long.
    */
   readonly refusalOf?: (operation: string, resource: string) => string | undefined;
+  /** Whether the resource has `self-healing` in the current configuration. Absent on a remote node. */
+  readonly isSelfHealing?: (resource: string) => boolean;
   /** The wall clock, for the history. */
   readonly wallClock: () => Epoch;
 }

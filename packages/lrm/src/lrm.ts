@@ -15,7 +15,14 @@
  * The semantics follow Pacemaker's executor and controller.
  */
 import type { ResourceHistory } from '@systole/cib';
-import { byCodeUnit, type QueueUsage, type Instant, type Subsystem, unreachable } from '@systole/kernel';
+import {
+  byCodeUnit,
+  describeOutcome,
+  type QueueUsage,
+  type Instant,
+  type Subsystem,
+  unreachable,
+} from '@systole/kernel';
 import { executionStatus, exitCode, isSameAgent, locateAgent, unitName } from '@systole/ra';
 import { LrmContext } from './lrm-context.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore } from './contract.ts';
@@ -32,6 +39,7 @@ import {
   newResource,
   type Queued,
   readTimer,
+  type Recurring,
   recurringKey,
   type ResourceState,
 } from './resource.ts';
@@ -57,6 +65,7 @@ import {
   takeOver,
 } from './started-with.ts';
 import { Cancellation } from './cancellation.ts';
+import { isAmbiguous, isSelfHealing } from './confirmation.ts';
 
 /** Maximum number of queued operations per resource. Further ones are refused; a healthy DC requests only a few. */
 const queueLengthMax = 100;
@@ -393,6 +402,13 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     state.current = undefined;
     if (isProbe(current.request)) this.#probes -= 1;
     const outcome = { ...ended, result: asEvidence(state, current, ended.result) };
+    // The next attempt is timed from this one, even if the agent could not be run.
+    if (
+      outcome.startedAt === undefined &&
+      isAmbiguous(outcome.result) &&
+      isSelfHealing(this.#context.options, current.request)
+    )
+      outcome.startedAt = this.#context.options.wallClock();
     const isChange = mayHaveChanged(state, current);
     const description = this.#descriptions.of(current.run.agent);
     if (current.makesRoom === true) this.#madeRoom(state, current, outcome);
@@ -446,6 +462,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const key = recurringKey(request.operation, request.intervalMs);
     const recurring = state.recurring.get(key);
     if (ended.result.status === executionStatus.cancelled || recurring === undefined) return;
+    if (this.#checksAgain(state, current, recurring, ended)) return;
     const outcome = { ...ended, result: this.#hints.judge(state, current, ended.result) };
     const { status, exitCode: code } = outcome.result;
     const { last } = recurring;
@@ -460,6 +477,25 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       report(this.#context, { state, current, outcome, description, changedAt });
     }
     this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs: request.intervalMs });
+  }
+
+  /** Repeats a monitor instead of reporting its result, if that is a new failure that needs confirmation. */
+  #checksAgain(
+    state: ResourceState,
+    { request, hint }: Current,
+    recurring: Recurring,
+    { result }: RunOutcome,
+  ): boolean {
+    const { last, isConfirming = false } = recurring;
+    const isReported = last?.status === result.status && last.exitCode === result.exitCode;
+    if (isConfirming || isReported || !isAmbiguous(result) || !isSelfHealing(this.#context.options, request))
+      return false;
+    state.recurring.set(recurringKey(request.operation, request.intervalMs), { ...recurring, isConfirming: true });
+    state.hint ??= hint;
+    const text = `${request.operation} of ${state.name} failed: ${describeOutcome(result)}; checking again`;
+    this.#context.emit({ type: 'confirmingFailure', resource: state.name, text });
+    this.#runAgain(state, request);
+    return true;
   }
 
   #timerExpired(id: string): void {

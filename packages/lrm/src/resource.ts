@@ -68,6 +68,8 @@ export interface Recurring {
   readonly last?: { readonly status: number; readonly exitCode: number; readonly changedAt: Epoch };
   /** The operation was requested again, so its next result is reported even if unchanged. */
   readonly mustReport: boolean;
+  /** The previous run failed ambiguously, and was not reported. The next result decides. */
+  readonly isConfirming?: true;
 }
 
 export interface ResourceState {

@@ -9,6 +9,7 @@
  * Messaging runs first. After a pause of the whole node, quorum is updated before any other input is handled, so that
  * nothing acts on stale state.
  */
+import { selfHealingGroup } from '@systole/pe';
 import type { AlertsOptions } from '@systole/alerts/context';
 import { type Cib, emptyCib } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
@@ -150,6 +151,7 @@ export class ClusterNode {
       incarnation: this.#engine.status(now).incarnation,
       expectedNodes: configuration.nodes,
       initialGraceMs: configuration.initialGraceMs,
+      initialSelfHealing: configuration.initialSelfHealing,
       random,
       wallClock,
       timeZone,
@@ -174,6 +176,7 @@ export class ClusterNode {
       probesAtOnce,
       firstExisting,
       refusalOf: (operation, resource) => this.#crm.refusalOf(operation, resource),
+      isSelfHealing: (resource) => selfHealingGroup(this.cib.configuration, resource) !== undefined,
       wallClock,
     });
     this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting, boot: saved.boot });

@@ -5,9 +5,9 @@ import type { Options } from './configuration/options.ts';
 import { readConstraints } from './constraints/read-constraints.ts';
 import type { Constraints } from './constraints/relations.ts';
 import type { Transition, TransitionSettings } from './graph/transition.ts';
+import { planWithHealing } from './healing/heal.ts';
 import type { ClusterState, Message, Recheck } from './observe/cluster-state.ts';
 import { readClusterState } from './observe/read-cluster-state.ts';
-import { place } from './placement/place.ts';
 import type { Placement } from './placement/placement.ts';
 import { type Plan, planTransition } from './plan/plan.ts';
 import { situationOf } from './plan/decide/situation.ts';
@@ -36,16 +36,17 @@ export interface Decision {
 export function schedule(cib: Cib, options: ScheduleOptions): Decision {
   const state = readClusterState(cib, options.now, options);
   const constraints = readConstraints(state);
-  const placement = place(state, constraints);
-  const plan = planTransition(
-    situationOf({ state, constraints, placement, mayBeMasked: options.mayBeMasked === true }),
+  const mayBeMasked = options.mayBeMasked === true;
+  const { plan, recheck: retry } = planWithHealing(state, constraints, (placement, forgotten = []) =>
+    planTransition(situationOf({ state, constraints, placement, forgotten, mayBeMasked })),
   );
-  const recheck = earliestRecheck(state, constraints);
+  const other = earliestRecheck(state, constraints);
+  const recheck = (retry?.at ?? Infinity) < (other?.at ?? Infinity) ? retry : other;
   return {
     transition: { settings: settingsOf(state.options, recheck), ...plan.graph },
     clusterState: state,
     constraints,
-    placement,
+    placement: plan.placement,
     plan,
     messages: [state, constraints, plan].flatMap(({ messages }) => messages),
     recheck,

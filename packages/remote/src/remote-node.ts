@@ -400,6 +400,9 @@ export class RemoteNode {
       }
       case 'operationPending':
         break;
+      case 'confirmingFailure':
+        this.#report('info', 'resource.suspect', effect.text);
+        break;
       case 'rejected':
         this.#report('error', 'input.rejected', effect.reason);
         break;

@@ -1,7 +1,7 @@
 /**
- * Prevents a configuration error from getting one node after another fenced.
+ * Prevents a configuration error or a faulty resource from getting one node after another fenced.
  *
- * Fencing fixes a failed stop only if the node is at fault. If the configuration is at fault, the next node fails in
+ * Fencing fixes a failed stop only if the node is at fault. Otherwise the next node fails in
  * the same way. Fencing erases a node's history, so the members record such failures in an attribute
  * (`fencing-failures.ts` in `crm`). The policy engine then uses this module to decide whether to block the resource
  * instead of fencing.
@@ -116,7 +116,21 @@ export function whyNotFenced(failures: readonly FencingFailure[], resource: stri
   if (own.cause === 'rejected') return causes.rejected;
   const other = failures.find((one) => areRelated(own, one));
   const cause = own.cause ?? other?.cause;
-  if (other === undefined || cause === undefined) return undefined;
+  if (other === undefined || cause === undefined) return whyFutile(ofDefinition, own);
   const when = other.node === node ? 'before its last restart' : 'too';
   return `${other.operation} of ${other.resource} failed on ${other.node} ${when}, and ${causes[cause]}`;
+}
+
+/** Two nodes may break by coincidence, but a third failure points to the resource. */
+const fencingsMax = 2;
+
+/** A successful stop erases the failed ones. Nothing erases other failures, so they count for a shorter time. */
+function whyFutile(ofDefinition: readonly FencingFailure[], own: FencingFailure): string | undefined {
+  const earlier = ofDefinition
+    .slice(0, ofDefinition.indexOf(own))
+    .filter(({ node, incarnation }) => node !== own.node || incarnation !== own.incarnation)
+    .filter(({ operation, at }) => Math.abs(own.at - at) <= (operation === 'stop' ? daySeconds : hourSeconds));
+  const fenced = new Map(earlier.map(({ node, incarnation }) => [`${node} ${incarnation}`, node]));
+  if (fenced.size < fencingsMax) return undefined;
+  return `fencing has not helped: it failed ${fenced.size} times before, on ${[...new Set(fenced.values())].join(' and ')}`;
 }

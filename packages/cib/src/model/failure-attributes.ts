@@ -5,3 +5,17 @@ export const failCountName = (resource: string, operation: string, intervalMs: n
 
 export const lastFailureName = (resource: string, operation: string, intervalMs: number): string =>
   `last-failure-${resource}#${operation}_${intervalMs}`;
+
+/** A self-healing resource without a `migration-threshold` leaves a node after this many failures. */
+export const quickFailuresMax = 3;
+
+/**
+ * The notes that self-healing keeps about a resource on a node. They are stored as the `last-failure` of these
+ * pseudo-operations, so every release removes them in a cleanup, and none counts them as failures.
+ */
+export const healingNotes = {
+  /** How many more starts have failed since the fail count reached INFINITY. */
+  retries: 'retries',
+  /** When the resource last failed, if its failures have been forgotten but it must not fail back. */
+  moved: 'moved',
+} as const;

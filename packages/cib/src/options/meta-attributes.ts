@@ -79,10 +79,17 @@ export const resourceMeta = {
     defaultHelp: '0; 1 for clone instances',
     help: 'Score added to the node on which the resource is running',
   },
+  'self-healing': {
+    type: boolean,
+    default: 'false',
+    defaultHelp: 'false; cluster init sets it in rsc_defaults',
+    help: 'Confirm ambiguous monitor failures, move after three failures, retry with backoff, and forget old failures',
+  },
   'migration-threshold': {
     type: score(0),
     default: 'INFINITY',
     ifInvalid: 'INFINITY',
+    defaultHelp: 'INFINITY; 3 with self-healing',
     help: 'Number of failures after which the resource is banned from a node; 0 disables this',
   },
   'failure-timeout': { type: duration, default: '0', help: 'Time after which failures expire; 0 means never' },

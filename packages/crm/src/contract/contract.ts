@@ -339,6 +339,8 @@ export interface CrmOptions {
   readonly expectedNodes: readonly string[];
   /** The `fencing-grace` value to set when the first nodes of a new cluster are added. */
   readonly initialGraceMs?: number | undefined;
+  /** Whether a cluster that forms for the first time enables `self-healing`. */
+  readonly initialSelfHealing?: boolean | undefined;
   readonly random: Random;
   readonly wallClock: () => Epoch;
   /** The time zone for dates in rules. Defaults to UTC. */

@@ -100,3 +100,6 @@ export const ranksTerms = 12;
 
 /** Members answer the cluster query that runs their standby checks. */
 export const checksStandbys = 11;
+
+/** Members count the retries of a failed start, and raise no alerts for retries (`status/retries.ts`). */
+export const knowsRetries = 12;

@@ -1,5 +1,5 @@
 /** Turns the actions of a transition into commands for members and requests to the fencer, unless that is unsafe now. */
-import { watchdogTimeoutMs } from '@systole/cib';
+import { watchdogTimeoutMs, healingNotes, lastFailureName } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -46,7 +46,9 @@ export class ActionDispatcher {
       const node = action.node ?? '';
       const failuresOf = historyName(action);
       const attributes = failureAttributes(this.#context.cib(), node, { resource: failuresOf });
-      const values = Object.fromEntries(attributes.map((name) => [name, null]));
+      const values = Object.fromEntries<string | null>(attributes.map((name) => [name, null]));
+      const movedAt = action.meta['moved_at'];
+      if (movedAt !== undefined) values[lastFailureName(failuresOf, healingNotes.moved, 0)] = movedAt;
       this.#context.post({ type: 'attributes', node, values, operationId, failuresOf });
       return sent;
     }

@@ -13,6 +13,7 @@ import {
   diff,
   fencingGraceMs,
   withDefaultGrace,
+  withDefaultSelfHealing,
 } from '@systole/cib';
 import { elapsed, type Instant } from '@systole/kernel';
 import type { CrmOptions } from '../contract/contract.ts';
@@ -56,14 +57,16 @@ const clear: PlanningBarrier = { type: 'clear' };
 const announced: PlanningBarrier = { type: 'announced' };
 
 export class PlanningReadiness {
-  readonly #options: Pick<CrmOptions, 'self' | 'wallClock' | 'initialGraceMs'>;
+  readonly #options: Pick<CrmOptions, 'self' | 'wallClock' | 'initialGraceMs' | 'initialSelfHealing'>;
   #expected: readonly string[];
   /** The view in which unknown nodes are being added to the configuration. */
   #registeringIn: number | undefined;
   /** When this node could first plan, with quorum or because quorum is ignored. */
   #firstActingAt: Instant | undefined;
 
-  constructor(options: Pick<CrmOptions, 'self' | 'expectedNodes' | 'wallClock' | 'initialGraceMs'>) {
+  constructor(
+    options: Pick<CrmOptions, 'self' | 'expectedNodes' | 'wallClock' | 'initialGraceMs' | 'initialSelfHealing'>,
+  ) {
     this.#options = options;
     this.#expected = options.expectedNodes;
   }
@@ -145,9 +148,12 @@ export class PlanningReadiness {
    * operator.
    */
   #initialSettings(cib: Cib): Change['edits'] {
-    const { initialGraceMs } = this.#options;
-    if (initialGraceMs === undefined || cib.configuration.nodes.length > 0) return [];
-    return diff(cib, { ...cib, configuration: withDefaultGrace(cib.configuration, initialGraceMs) }).edits;
+    const { initialGraceMs, initialSelfHealing } = this.#options;
+    if (cib.configuration.nodes.length > 0) return [];
+    let { configuration } = cib;
+    if (initialGraceMs !== undefined) configuration = withDefaultGrace(configuration, initialGraceMs);
+    if (initialSelfHealing === true) configuration = withDefaultSelfHealing(configuration);
+    return diff(cib, { ...cib, configuration }).edits;
   }
 }
 

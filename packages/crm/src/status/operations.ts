@@ -10,6 +10,7 @@ import {
   type AgentName,
   type Cib,
   failCountName,
+  healingNotes,
   lastFailureName,
   type OperationRecord,
   type OperationResult,
@@ -17,7 +18,7 @@ import {
   resourceIdOf,
 } from '@systole/cib';
 import { formatScore, INFINITY, operationDigest, parseScore } from '@systole/cib';
-import { featureSet, keepsMigrationsOpen } from '../contract/feature-set.ts';
+import { featureSet, keepsMigrationsOpen, knowsRetries } from '../contract/feature-set.ts';
 import { replicatedOption } from '../contract/replicated-options.ts';
 import type { TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
@@ -201,12 +202,14 @@ function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, feature
   const counts =
     isFatal || isMigration || intervalMs > 0 || ['start', 'promote', 'demote', 'asyncmon'].includes(operation);
   if (!counts) return cib;
-  const before =
-    parseScore(transientAttributes(nodeState(cib, node)).get(failCountName(resource, operation, intervalMs)) ?? '0') ??
-    0;
+  const valueOf = (name: string): number => parseScore(transientAttributes(nodeState(cib, node)).get(name) ?? '0') ?? 0;
+  const before = valueOf(failCountName(resource, operation, intervalMs));
+  const retries = lastFailureName(resource, healingNotes.retries, 0);
+  const isRetry = features >= knowsRetries && operation === 'start' && before >= INFINITY;
   const count = isFatal ? INFINITY : Math.min(INFINITY, before + 1);
   return withAttributes(cib, node, {
     [failCountName(resource, operation, intervalMs)]: formatScore(count),
+    ...(isRetry && { [retries]: String(valueOf(retries) + 1) }),
     ...(record.lastChange === undefined
       ? {}
       : { [lastFailureName(resource, operation, intervalMs)]: String(record.lastChange) }),

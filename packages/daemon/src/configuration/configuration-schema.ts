@@ -289,6 +289,11 @@ export const configurationSchema = Type.Object(
       duration,
       'Copied to the cluster property `fencing-grace` when the cluster first forms, and not used afterwards.',
     ),
+    initial_self_healing: optional(
+      Type.Boolean(),
+      'Sets the resource default `self-healing` when the cluster first forms, and is not used afterwards.',
+      '`false`',
+    ),
     state: optional(
       text,
       'Directory for the CIB and other state that must survive a power failure.',

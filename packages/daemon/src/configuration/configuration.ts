@@ -67,6 +67,8 @@ export interface DaemonConfiguration {
   readonly node: string;
   readonly nodes: readonly string[];
   readonly initialGraceMs?: number;
+  /** Whether a cluster that forms for the first time enables `self-healing`. */
+  readonly initialSelfHealing?: boolean | undefined;
   readonly state: string;
   readonly run: string;
   readonly key: string;
@@ -124,6 +126,7 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
     node,
     nodes,
     ...(initialGraceMs === undefined ? {} : { initialGraceMs }),
+    ...(written.initial_self_healing === true && { initialSelfHealing: true }),
     state: absolute(written.state ?? '/var/lib/systole'),
     run,
     key: absolute(written.key ?? '/etc/systole/key'),

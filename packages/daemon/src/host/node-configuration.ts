@@ -40,6 +40,7 @@ export function nodeConfigurationOf(
     self: configuration.node,
     nodes: configuration.nodes,
     ...(configuration.initialGraceMs === undefined ? {} : { initialGraceMs: configuration.initialGraceMs }),
+    ...(configuration.initialSelfHealing === true && { initialSelfHealing: true }),
     messaging: {
       clusterName: configuration.wireName,
       keys,

@@ -28,6 +28,8 @@ export interface NodeConfiguration {
   readonly nodes: readonly string[];
   /** `fencing-grace` for a cluster that forms for the first time. */
   readonly initialGraceMs?: number;
+  /** Whether a cluster that forms for the first time enables `self-healing`. */
+  readonly initialSelfHealing?: boolean | undefined;
   readonly messaging: Omit<Configuration, 'self' | 'nodes'>;
   /** The key rotation that was in progress when this node stopped, as recorded in the key file. */
   readonly rotation?: Rotation;

@@ -50,6 +50,9 @@ export function routeLrmEffect(
     case 'ready':
       enqueue({ for: 'crm', input: { ...effect, type: 'lrmReady' } });
       break;
+    case 'confirmingFailure':
+      report('lrm', 'info', 'resource.suspect', effect.text, { resource: effect.resource });
+      break;
     case 'rejected':
       report('lrm', 'error', 'input.rejected', effect.reason, {});
       break;

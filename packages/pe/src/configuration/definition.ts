@@ -19,6 +19,7 @@ export interface Settings {
   readonly migrationThreshold: number;
   /** 0 means that failures never expire. */
   readonly failureTimeoutMs: number;
+  readonly isSelfHealing: boolean;
   /** Each level includes the previous ones. Already lowered if fencing is disabled. */
   readonly requires: 'nothing' | 'quorum' | 'fencing' | 'unfencing';
   readonly multipleActive: 'stop_start' | 'stop_only' | 'stop_unexpected' | 'block';

@@ -30,6 +30,8 @@ export function readSettings(meta: Meta, traits: Traits, options: Options): Sett
     stickiness: get('resource-stickiness'),
     migrationThreshold: get('migration-threshold'),
     failureTimeoutMs: get('failure-timeout'),
+    // A connection has its own rules for reconnecting, which fencing depends on.
+    isSelfHealing: get('self-healing') && traits.isConnection !== true,
     requires: requirement(get('requires'), traits, options),
     multipleActive: get('multiple-active') ?? (isHarmlessTwice ? 'stop_unexpected' : 'stop_start'),
     allowsMigration: get('allow-migrate') ?? traits.migratesByDefault === true,

@@ -17,6 +17,8 @@ export function contributionText(source: Source, node?: Node): string {
       return source.count >= INFINITY
         ? `it failed ${there} and its fail count is INFINITY: fix the cause, then clean up the resource`
         : `its fail count ${there} is ${source.count}, and migration-threshold is ${source.threshold}`;
+    case 'selfHealing':
+      return `it failed ${there}, and self-healing returns it only if no other node can run it, or after a cleanup`;
     case 'ticket':
       return `ticket ${source.ticket} is not granted (constraint ${source.constraint})`;
     case 'utilization':

@@ -199,6 +199,24 @@ export interface Ban {
   readonly reason: string;
 }
 
+/** The failures of a self-healing resource on a node, if they need no operator. Times are in seconds since the Unix epoch. */
+export interface Setback {
+  readonly node: Node;
+  readonly count: number;
+  readonly failedAt: number;
+  /** Restarting in place has not helped, or cannot help. */
+  readonly isExhausted: boolean;
+  /** The node is exhausted, and no retry is running on it. */
+  readonly excludesNode: boolean;
+  /** Only the note that prevents a failback is left. */
+  readonly isForgotten: boolean;
+  /** There is a fail count or a failure record that the DC can clear. */
+  readonly isClearable: boolean;
+  readonly retryAt: number;
+  /** Infinite while the resource is not running. */
+  readonly forgetAt: number;
+}
+
 interface CommonInstance extends Settings {
   readonly index: number;
   /** `web`, or `web:0` in a clone. */
@@ -261,6 +279,8 @@ export interface PrimitiveInstance extends CommonInstance {
   readonly lock: { readonly node: Node; readonly since: number } | undefined;
   /** The fail count that `migration-threshold` applies to, for the nodes where it is not 0. */
   readonly failCounts: ReadonlyMap<Node, number>;
+  /** On these nodes, self-healing decides instead of `failCounts` and `bans`. Anonymous instances share them. */
+  readonly setbacks: ReadonlyMap<Node, Setback>;
   /** The latest failure on each node that is neither expired nor ignored, even if it has been recovered from. */
   readonly lastFailures: ReadonlyMap<Node, OperationRecord>;
   /** Where the instance is blocked because fencing the node would only spread a configuration error. */

@@ -21,11 +21,12 @@ import type { Observer } from './observer.ts';
 import { describesState, findsNothingInstalled, isProbe } from './records.ts';
 import { lockOf } from './shutdown-locks.ts';
 import type { Subject } from './subjects.ts';
+import { setbacksOf } from './setbacks.ts';
 
 const nowhere: ReadonlyMap<Node, never> = new Map<Node, never>();
 
 /** What all instances of a subject have in common. */
-export interface Knowledge extends Pick<PrimitiveInstance, 'probedNodes' | 'failCounts' | 'histories'> {
+export interface Knowledge extends Pick<PrimitiveInstance, 'probedNodes' | 'failCounts' | 'setbacks' | 'histories'> {
   readonly subject: Subject;
   readonly hasFailedToMigrate: boolean;
 }
@@ -52,13 +53,15 @@ export function knowledgeOf(
     (failCounts ??= new Map()).set(node, count);
     hasFailedToMigrate ||= counts.some((one) => one.count > 0 && one.operation.startsWith('migrate_'));
   }
-  return { subject, histories, probedNodes, failCounts: failCounts ?? nowhere, hasFailedToMigrate };
+  const heals = subject.definition.settings.isSelfHealing && !subject.isRemoved;
+  const setbacks = heals ? setbacksOf(subject, observer.nodes, histories, failCounts ?? nowhere) : nowhere;
+  return { subject, histories, probedNodes, failCounts: failCounts ?? nowhere, setbacks, hasFailedToMigrate };
 }
 
 /** Links to other instances are left empty. */
 export function primitiveState(
   observer: Observer,
-  { subject, probedNodes, failCounts, hasFailedToMigrate }: Knowledge,
+  { subject, probedNodes, failCounts, setbacks, hasFailedToMigrate }: Knowledge,
   histories: readonly History[],
   number: number | undefined,
 ): Draft<PrimitiveInstance> {
@@ -97,6 +100,7 @@ export function primitiveState(
     stickiness: settings.stickiness,
     migrationThreshold: settings.migrationThreshold,
     failureTimeoutMs: settings.failureTimeoutMs,
+    isSelfHealing: settings.isSelfHealing,
     requires: settings.requires,
     multipleActive: settings.multipleActive,
     allowsDuplicates: settings.allowsDuplicates,
@@ -116,6 +120,7 @@ export function primitiveState(
     histories,
     probedNodes,
     failCounts,
+    setbacks,
     migration: departing && target && { source: departing.node, target },
     leftovers: histories.some(isLeftover) ? histories.filter(isLeftover).map(({ node }) => node) : none,
     pending: pendingOf(histories),
@@ -128,7 +133,8 @@ export function primitiveState(
     lastFailures: nowhere,
     withheldFencing: none,
   };
-  if (histories.some(isTroubled)) Object.assign(instance, failureState(subject, histories.filter(isTroubled)));
+  if (histories.some(isTroubled))
+    Object.assign(instance, failureState(subject, histories.filter(isTroubled), setbacks));
   return instance;
 }
 
@@ -163,7 +169,11 @@ function pendingOf(histories: readonly History[]): PrimitiveInstance['pending'] 
   return undefined;
 }
 
-function failureState(subject: Subject, histories: readonly History[]): Partial<PrimitiveInstance> {
+function failureState(
+  subject: Subject,
+  histories: readonly History[],
+  setbacks: Knowledge['setbacks'],
+): Partial<PrimitiveInstance> {
   const open = histories.flatMap(({ node, observation: { failure, role } }) =>
     failure ? { ...failure, node, role } : [],
   );
@@ -179,7 +189,8 @@ function failureState(subject: Subject, histories: readonly History[]): Partial<
   const absences = histories
     .filter(({ observation }) => observation.warnings.some(findsNothingInstalled))
     .map(({ node }): Ban => ({ node, reason: 'a probe found that it cannot run here' }));
-  const bans = [...all.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
+  const lasting = all.filter(({ node }) => !setbacks.has(node));
+  const bans = [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
   return {
     isFailed: open.some(({ isHealthy, role, response }) => !isHealthy && (isActiveRole(role) || !isLasting(response))),
     isBlocked: blocking.length > 0,

@@ -136,6 +136,7 @@ function addResourceMeta({ options }: ClusterState, instance: PrimitiveInstance,
   const { agent, launcher, replica } = instance;
   const guest = instance.meta.get('remote-node');
   if (guest !== undefined) meta['remote_node'] = guest;
+  if (instance.isSelfHealing) meta['self_healing'] = 'true';
   if (launcher !== undefined) meta['container'] = launcher.id;
   if (agent.provider === 'systole' && agent.type === 'notify')
     meta['allow_duplicates'] = String(instance.allowsDuplicates);

@@ -17,6 +17,8 @@ export interface Cleanup {
   readonly instance: PrimitiveInstance;
   readonly node: Node;
   readonly reason: string;
+  /** Leaves a note with this time, which prevents a failback. */
+  readonly movedAt?: number;
 }
 
 export function cleanups(context: Situation): readonly Cleanup[] {

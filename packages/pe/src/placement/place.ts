@@ -13,11 +13,17 @@ import { isAllowed, mayProbe } from './scope.ts';
 import { placementSequence, type Unit } from './sequence.ts';
 import { ticketLoss } from './ticket-loss.ts';
 
-export function place(state: ClusterState, constraints: Constraints): Placement {
+export function place(
+  state: ClusterState,
+  constraints: Constraints,
+  setbacks: Context['setbacks'],
+  isHealing = setbacks.size > 0,
+): Placement {
   const loss = ticketLoss(constraints);
   const board = new Board(state, loss);
   const links = new Links(state, constraints.colocations);
-  const context: Context = { state, constraints, board, links, ownScores: preferences({ state, constraints, board }) };
+  const inputs = { state, constraints, board, setbacks };
+  const context: Context = { ...inputs, links, isHealing, ownScores: preferences(inputs) };
   for (const { unit, isReady } of placementSequence(context)) {
     if (isReady) placeUnit(context, unit);
     else if (unit.kind === 'primitive') board.waiting.set(unit, { followed: 0, scores: context.ownScores(unit) });

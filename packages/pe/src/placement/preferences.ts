@@ -8,6 +8,7 @@ import {
   type Node,
   type PrimitiveInstance,
   primitivesOf,
+  type Setback,
   topOf,
 } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
@@ -28,11 +29,12 @@ interface Inputs {
   readonly state: ClusterState;
   readonly constraints: Constraints;
   readonly board: Board;
+  readonly setbacks: ReadonlySet<Setback>;
 }
 
 type Rule<Subject> = (scores: ScoreSheet, instance: Subject, inputs: Inputs) => ScoreSheet;
 
-const rulesForAll: readonly Rule<Instance>[] = [locations, health, tickets, failureBans, failCounts];
+const rulesForAll: readonly Rule<Instance>[] = [locations, health, tickets, failureBans, failCounts, selfHealing];
 const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [stickiness, promotability, nodeKinds, shutdownLock];
 
 /** Returns a function that computes each resource's scores once. */
@@ -110,9 +112,18 @@ function failCounts(given: ScoreSheet, instance: Instance): ScoreSheet {
     const threshold = subject.migrationThreshold;
     if (threshold === 0 || (subject.hasIgnoredFailure && subject.isUnique)) continue;
     for (const [node, count] of subject.failCounts)
-      if (count >= threshold) scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
+      if (count >= threshold && count !== subject.setbacks.get(node)?.count)
+        scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
   }
   return scores;
+}
+
+function selfHealing(given: ScoreSheet, instance: Instance, { setbacks }: Inputs): ScoreSheet {
+  if (setbacks.size === 0) return given;
+  return sharingFailures(instance)
+    .flatMap((subject) => [...subject.setbacks.values()])
+    .filter((setback) => setback.excludesNode && setbacks.has(setback))
+    .reduce((scores, { node }) => scores.plusOn(node, { type: 'selfHealing' }, -INFINITY), given);
 }
 
 function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: Inputs): ScoreSheet {

@@ -100,7 +100,9 @@ export function chooseNode(context: Context, instance: PrimitiveInstance, { scor
   const tied = board.available.filter((node) => scores.on(node) === top);
   if (tied.length <= 1) return tied[0];
   // Without any positive score, spreading the load matters more than staying. Unique instances exist to be spread.
-  const prefersToStay = top > 0 && !(instance.isUnique && cloneOf(instance) !== undefined);
+  const prefersToStay =
+    (top > 0 || (context.isHealing && instance.isSelfHealing)) &&
+    !(instance.isUnique && cloneOf(instance) !== undefined);
   const favourites = [
     instance.isConnection ? instance.migration?.target : undefined,
     roomiest,

@@ -34,6 +34,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const ranked = descending(
     candidates.filter((one) => !isPinned(one) && scoreOf(one) >= 0),
     (one) => [
+      Number(isIncumbent(one) || !keptFailing(context, one)),
       scoreOf(one),
       rank(one.instance.role),
       Number(one.instance.activeNodes.includes(one.node)),
@@ -51,6 +52,12 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   }
   for (const { instance } of chosen) for (const primitive of primitivesOf(instance)) board.promote(primitive);
 }
+
+/** An instance that self-healing has brought back is promoted only if no other can be. */
+const keptFailing = ({ setbacks }: Context, { instance, node }: Candidate): boolean =>
+  primitivesOf(instance)
+    .flatMap((member) => member.setbacks.get(node) ?? [])
+    .some((setback) => setbacks.has(setback) || (setback.excludesNode && !setback.isForgotten));
 
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);

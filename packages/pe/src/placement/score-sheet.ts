@@ -27,7 +27,7 @@ export type Source =
       readonly direction: 'dependent' | 'primary';
     }
   | { readonly type: 'node' | 'stickiness' | 'health' | 'promotion' }
-  | { readonly type: 'notAllowed' | 'exclusiveDiscovery' | 'remote' | 'lock' | 'targetRole' | 'limit' };
+  | { readonly type: 'notAllowed' | 'exclusiveDiscovery' | 'remote' | 'lock' | 'targetRole' | 'limit' | 'selfHealing' };
 
 export interface Contribution {
   readonly score: Score;

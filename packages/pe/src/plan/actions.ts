@@ -60,7 +60,7 @@ function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
 const exitCodes = { running: 0, notRunning: 7, promoted: 8 };
 
 /** The action with the fields that are particular to its task. */
-function plainAction(decisions: Decisions, { task, instance, node, recurring }: ResourceStep): DraftAction {
+function plainAction(decisions: Decisions, { task, instance, node, recurring, movedAt }: ResourceStep): DraftAction {
   const action = agentAction(
     decisions,
     instance,
@@ -88,6 +88,7 @@ function plainAction(decisions: Decisions, { task, instance, node, recurring }: 
       // Without a pending record, a new DC would not know that the resource may be on the target.
       return instance.isConnection ? action : { ...action, meta: { ...action.meta, record_pending: 'true' } };
     case 'clear_failcount':
+      if (movedAt !== undefined) action.meta['moved_at'] = String(movedAt);
       return { ...action, kind: 'cluster', meta: { ...action.meta, op_no_wait: 'true' } };
     case 'lrm_delete':
       return { ...action, kind: 'cluster', mode: 'cib', meta: { ...action.meta, on_fail: 'ignore' } };

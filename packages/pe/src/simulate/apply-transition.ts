@@ -68,7 +68,7 @@ function applyAction(
   if (operation === 'cancel')
     draft.forgetRecord(node, resource, `${resource}_${action.meta['operation']}_${action.intervalMs}`);
   else if (operation === 'delete' || operation === 'lrm_delete') draft.forgetResource(node, resource);
-  else if (operation === 'clear_failcount') draft.clearFailures(node, resource);
+  else if (operation === 'clear_failcount') draft.clearFailures(node, resource, action.meta['moved_at']);
   else draft.record(node, { ...successOf(action, settings), resource, ...defined({ exitCode }) });
 }
 

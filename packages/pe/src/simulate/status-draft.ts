@@ -5,6 +5,8 @@ import {
   type Cib,
   failCountName,
   formatScore,
+  healingNotes,
+  INFINITY,
   lastFailureName,
   type NodeState,
   type OperationRecord,
@@ -125,14 +127,16 @@ export class StatusDraft {
     this.#entry(node).histories.delete(resource);
   }
 
-  clearFailures(node: NodeName, resource: string): void {
+  clearFailures(node: NodeName, resource: string, movedAt?: string): void {
     const entry = this.#entry(node);
     const isOther = ({ name = '' }: { readonly name?: string }): boolean =>
       /^(?:fail-count|last-failure)-([^#]+)/.exec(name)?.[1] !== resource;
-    const transientAttributes = entry.state.transientAttributes.map((set) => ({
+    const cleared = entry.state.transientAttributes.map((set) => ({
       ...set,
       pairs: set.pairs.filter(isOther),
     }));
+    const name = lastFailureName(resource, healingNotes.moved, 0);
+    const transientAttributes = movedAt === undefined ? cleared : withAssignment(cleared, { name, value: movedAt });
     entry.state = { ...entry.state, transientAttributes };
     // The record of a failure is needed until the resource has been recovered.
     const records = entry.histories.get(resource)?.operations ?? [];
@@ -145,8 +149,13 @@ export class StatusDraft {
     const entry = this.#entry(node);
     const name = failCountName(resource, operation, intervalMs);
     const sets = entry.state.transientAttributes;
-    const count = parseScore(sets.flatMap(({ pairs }) => pairs).find((pair) => pair.name === name)?.value ?? '0') ?? 0;
-    const counted = withAssignment(sets, { name, value: formatScore(addScores(count, penalty)) });
+    const valueOf = (wanted: string): number =>
+      parseScore(sets.flatMap(({ pairs }) => pairs).find((pair) => pair.name === wanted)?.value ?? '0') ?? 0;
+    const retries = lastFailureName(resource, healingNotes.retries, 0);
+    const counted =
+      operation === 'start' && valueOf(name) >= INFINITY
+        ? withAssignment(sets, { name: retries, value: String(valueOf(retries) + 1) })
+        : withAssignment(sets, { name, value: formatScore(addScores(valueOf(name), penalty)) });
     const transientAttributes = withAssignment(counted, {
       name: lastFailureName(resource, operation, intervalMs),
       value: String(this.#time),

@@ -133,6 +133,7 @@ function obstacleFix(
   const edit = `change or delete the constraint ${constraint}: ${sh`systole configure edit ${constraint}`}`;
   switch (type) {
     case 'failures':
+    case 'selfHealing':
       return `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${resource}`}`;
     case 'utilization':
       return 'add capacity or a node, or lower the utilization of the resources';

@@ -58,6 +58,8 @@ export interface Token {
   readonly isOverCorosync?: boolean;
   /** The `fencing-grace` that the cluster starts with. Every node needs it, because any of them may be the first DC. */
   readonly graceMs?: number;
+  /** Whether the cluster starts with `self-healing`, for the same reason. */
+  readonly isSelfHealing?: boolean;
   /** All links, and the quorum and timing settings. Earlier releases ignore this field. */
   readonly shared?: SharedSettings;
   /** Whether the cluster has already had quorum. A joining node then waits for a node that has the configuration. */
@@ -89,6 +91,7 @@ export function readToken(text: string): Token {
       ...(isTwoNode === true ? { isTwoNode } : {}),
       ...(isOverCorosync === true ? { isOverCorosync } : {}),
       ...(typeof graceMs === 'number' ? { graceMs } : {}),
+      ...(token.isSelfHealing === true ? { isSelfHealing: true } : {}),
       ...(token.shared === undefined ? {} : { shared: token.shared }),
       ...(token.isEstablished === true ? { isEstablished: true } : {}),
     };
@@ -119,6 +122,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     ...(values['two-node'] === true ? { isTwoNode: true } : {}),
     ...(values.corosync === true ? { isOverCorosync: true } : {}),
     ...(grace === undefined ? {} : { graceMs: grace.ms }),
+    isSelfHealing: true,
   };
   if (token.isTwoNode === true && token.nodes?.length !== 2)
     throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
@@ -267,12 +271,16 @@ async function setUp(
     token.graceMs === undefined
       ? ''
       : `# Copied to the cluster property fencing-grace when the cluster first forms, and not used afterwards.\ninitial_fencing_grace: ${formatDuration(token.graceMs)}\n`;
+  const healing =
+    token.isSelfHealing === true
+      ? '# Sets the resource default self-healing when the cluster first forms, and is not used afterwards.\ninitial_self_healing: true\n'
+      : '';
   let text = `# Systole node configuration. docs/reference/configuration.md explains every field.
 cluster: ${scalar(token.cluster)}
 ${token.wireName === undefined ? '' : `wire_name: ${scalar(token.wireName)}\n`}node: ${scalar(node)}
 ${nodes.length === 0 ? '' : `nodes: ${list(nodes)}\n`}key: ${scalar(resolve(directory, 'key'))}
 ${network}
-${grace}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
+${grace}${healing}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : ''}`;
   if (token.shared !== undefined) {
     const document = parseDocument(text);
     const { links } = token.shared;
@@ -370,6 +378,7 @@ export async function token(context: Context, args: readonly string[]): Promise<
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
     ...(grace.ok ? { graceMs: grace.value } : {}),
+    ...(settings.initial_self_healing === true ? { isSelfHealing: true } : {}),
     ...(isEstablished(file) ? { isEstablished: true } : {}),
     shared: sharedSettingsOf(settings, settings.node ?? shortHostName(), (one) => addressOfInterface(one.interface)),
   });
@@ -404,6 +413,7 @@ interface NodeFile extends FileSettings {
   readonly key?: string;
   readonly node?: string;
   readonly initial_fencing_grace?: string | number;
+  readonly initial_self_healing?: boolean;
   readonly links?: readonly {
     readonly address?: string;
     readonly interface?: string;

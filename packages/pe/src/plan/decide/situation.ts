@@ -2,11 +2,14 @@
 import type { Constraints } from '../../constraints/relations.ts';
 import type { ClusterState, InstanceRole, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import type { Placement } from '../../placement/placement.ts';
+import type { Cleanup } from '../../operations/cleanups.ts';
 
 export interface Situation {
   readonly state: ClusterState;
   readonly constraints: Constraints;
   readonly placement: Placement;
+  /** The failures that self-healing clears. */
+  readonly forgotten: readonly Cleanup[];
   /** Secrets in the input may have been masked, so they must not count as changed. */
   readonly mayBeMasked: boolean;
   /** Where the instance should run; undefined if it should be stopped. */

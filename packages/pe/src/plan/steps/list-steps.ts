@@ -42,7 +42,7 @@ export function listSteps(decisions: Decisions): Steps {
 
 /** Deleting a history would erase the result of a probe in the same transition. */
 function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): readonly ResourceStep[] {
-  const due = cleanups(decisions);
+  const due = [...cleanups(decisions), ...decisions.forgotten];
   if (due.length === 0) return [];
   const probesOf = Map.groupBy(probes, ({ instance }) => instance);
   return due.filter(({ task, instance, node }) => {

@@ -25,6 +25,8 @@ export interface ResourceStep {
   readonly isImplied?: boolean;
   /** For `monitor` and `cancel`. */
   readonly recurring?: MonitorChange;
+  /** For `clear_failcount`. */
+  readonly movedAt?: number;
   /** For `notify`. */
   readonly notice?: {
     readonly timing: 'pre' | 'post';

@@ -1,0 +1,252 @@
+/**
+ * Self-healing for the whole cluster. There is one rule: a resource returns to a node on which it kept failing only if
+ * something would not run otherwise. That retries a service that is down, and prevents the failback of one that is up.
+ *
+ * Whether a node is needed, and what its use would disturb, depends on every kind of constraint. This file therefore
+ * interprets none of them. It plans with and without the exclusion, and compares the results.
+ */
+import { INFINITY, isAddressAgent, temporaryConstraint } from '@systole/cib';
+import type { Constraints } from '../constraints/relations.ts';
+import {
+  type ClusterState,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+  type Recheck,
+  type Setback,
+  topOf,
+} from '../observe/cluster-state.ts';
+import type { Cleanup } from '../operations/cleanups.ts';
+import { place } from '../placement/place.ts';
+import type { Placement } from '../placement/placement.ts';
+import type { Plan } from '../plan/plan.ts';
+import { activatedBy, disturbedBy, gainOf } from './compare-plans.ts';
+import { activeSince, stableSeconds } from '../observe/setbacks.ts';
+
+/** Limits the trial placements of one run, in resources times nodes, so that retries cannot delay a failover much. */
+const trialWorkMax = 20_000;
+/** How soon a retry is reconsidered if it had to wait for other work. */
+const postponementSeconds = 2;
+
+type Planner = (placement: Placement, forgotten?: readonly Cleanup[]) => Plan;
+
+/** The setbacks of one top-level resource on one node. They are waived together, because a group moves as a whole. */
+interface Option {
+  readonly node: Node;
+  readonly setbacks: readonly Setback[];
+  readonly failedAt: number;
+  readonly retryAt: number;
+}
+
+interface Trial extends Option {
+  readonly plan: Plan;
+  readonly gain: 'service' | 'instance';
+  readonly disturbed: readonly PrimitiveInstance[];
+}
+
+/** Without setbacks, this is a single placement and its plan. */
+export function planWithHealing(
+  state: ClusterState,
+  constraints: Constraints,
+  planner: Planner,
+): { readonly plan: Plan; readonly recheck: Recheck | undefined } {
+  const roots = new Set(state.primitives.filter(({ setbacks }) => setbacks.size > 0).map((one) => topOf(one, true)));
+  if (roots.size === 0) return { plan: planner(place(state, constraints, new Set())), recheck: undefined };
+  const healer = new Healer(state, constraints, planner, [...roots]);
+  if (healer.retry()) healer.forget();
+  return healer;
+}
+
+const setbacksIn = (root: Instance): readonly Setback[] => [
+  ...new Set(primitivesOf(root).flatMap(({ setbacks }) => [...setbacks.values()])),
+];
+
+/** The node that failed longest ago comes first, so that all nodes get their turn. */
+function optionsOf(setbacks: readonly Setback[]): readonly Option[] {
+  return [...Map.groupBy(setbacks, ({ node }) => node)]
+    .map(([node, own]) => ({
+      node,
+      setbacks: own,
+      failedAt: Math.max(...own.map(({ failedAt }) => failedAt)),
+      retryAt: Math.max(...own.map(({ retryAt }) => retryAt)),
+    }))
+    .sort((a, b) => a.failedAt - b.failedAt || a.node.index - b.node.index);
+}
+
+/** Whether `resource move` asks for the node, for this resource or for one that must run with it. */
+function isRequested({ locations, colocations }: Constraints, root: Instance, node: Node): boolean {
+  const moved = new Set(
+    locations
+      .filter(({ constraintId }) => temporaryConstraint(constraintId) !== undefined)
+      .filter(({ scores }) => scores.some((one) => one.node === node && one.score > 0))
+      .map(({ resource }) => topOf(resource, true)),
+  );
+  for (const one of moved) {
+    for (const { dependent, primary, score } of colocations) {
+      const pair = [topOf(dependent, true), topOf(primary, true)];
+      if (score >= INFINITY && pair.includes(one)) for (const each of pair) moved.add(each);
+    }
+  }
+  return moved.has(root);
+}
+
+class Healer {
+  plan: Plan;
+  recheck: Recheck | undefined;
+  readonly #state: ClusterState;
+  readonly #constraints: Constraints;
+  readonly #planner: Planner;
+  readonly #roots: readonly Instance[];
+  /** The setbacks that `plan` obeys. */
+  #obeyed: ReadonlySet<Setback>;
+  /** The setbacks that keep something from running. They explain that to the operator, so they are not forgotten. */
+  readonly #obstacles = new Set<Setback>();
+  #work = 0;
+
+  constructor(state: ClusterState, constraints: Constraints, planner: Planner, roots: readonly Instance[]) {
+    this.#state = state;
+    this.#constraints = constraints;
+    this.#planner = planner;
+    this.#roots = roots;
+    this.#obeyed = new Set(
+      roots.flatMap((root) =>
+        setbacksIn(root).filter(
+          (one) => one.isExhausted && !(one.isForgotten && isRequested(constraints, root, one.node)),
+        ),
+      ),
+    );
+    this.plan = planner(place(state, constraints, this.#obeyed));
+  }
+
+  /** Waives the setbacks that are due for a retry. Returns false if some have to wait for the next run. */
+  retry(): boolean {
+    for (let before: Plan | undefined; before !== this.plan;) {
+      before = this.plan;
+      // A different resource goes first in each run, in case the limit is reached.
+      const first = Math.floor(this.#state.now / postponementSeconds) % this.#roots.length;
+      for (const root of [...this.#roots.slice(first), ...this.#roots.slice(0, first)]) {
+        if (this.#work > trialWorkMax)
+          return this.#isDue(this.#state.now + postponementSeconds, 'more retries are due');
+        this.#retry(root);
+      }
+    }
+    return true;
+  }
+
+  #retry(root: Instance): void {
+    const { placement } = this.plan;
+    const isMissing = (one: PrimitiveInstance): boolean =>
+      one.isManaged && one.targetRole !== 'Stopped' && placement.places[one.index]?.node === undefined;
+    const isIncomplete = primitivesOf(root).some(isMissing);
+    // For the sake of another resource, a healthy one returns only to a node whose failures are old.
+    const options = optionsOf(setbacksIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))
+      .filter(({ node }) => placement.nodes[node.index]?.isAvailable === true)
+      .filter((option) => isIncomplete || (this.#isOld(option) && this.#state.primitives.some(isMissing)));
+    const reason = `${root.id} is due for another attempt`;
+    if (options.filter(({ retryAt }) => this.#isDue(retryAt, reason)).length === 0) return;
+    const trials = options.flatMap((option) => this.#try(option) ?? []);
+    for (const { setbacks } of trials) for (const setback of setbacks) this.#obstacles.add(setback);
+    const chosen = trials.find((trial) => {
+      const allowedAt =
+        trial.gain === 'service' ? this.#whenRestored(root, trial, trials) : this.#whenAdded(root, trial);
+      return this.#isDue(Math.max(trial.retryAt, allowedAt), reason);
+    });
+    if (chosen === undefined) return;
+    this.#obeyed = this.#without(chosen.setbacks);
+    this.plan = chosen.plan;
+  }
+
+  #try(option: Option): Trial | undefined {
+    this.#work += this.#state.primitives.length * this.#state.nodes.length;
+    const placement = place(this.#state, this.#constraints, this.#without(option.setbacks), true);
+    const gain = gainOf(this.plan.placement, placement);
+    if (gain === undefined) return undefined;
+    const plan = this.#planner(placement);
+    return { ...option, plan, gain, disturbed: disturbedBy(this.plan, plan) };
+  }
+
+  /**
+   * When a service that is down may be retried. Its floating addresses follow it freely. The rest of its group moves at
+   * most once per stable period, and so do other services, but only if every node requires that.
+   */
+  #whenRestored(root: Instance, trial: Trial, all: readonly Trial[]): number {
+    if (this.#isOld(trial)) return 0;
+    const victimsOf = ({ disturbed }: Trial): readonly PrimitiveInstance[] =>
+      disturbed.filter(({ agent }) => !isAddressAgent(agent));
+    const affectsOthers = (one: Trial): boolean => victimsOf(one).some((victim) => topOf(victim, true) !== root);
+    if (affectsOthers(trial) && !all.every(affectsOthers)) return Infinity;
+    const starts = victimsOf(trial).map(({ histories }) => Math.min(this.#state.now, ...histories.map(activeSince)));
+    return Math.max(0, ...starts.map((since) => since + stableSeconds));
+  }
+
+  /** When a working clone may get a failed instance back. That is worth no interruption, and must not undo a failover. */
+  #whenAdded(root: Instance, { plan, disturbed, failedAt }: Trial): number {
+    if (disturbed.length > 0) return Infinity;
+    if (activatedBy(plan, this.plan).size > 0) return this.#state.now + postponementSeconds;
+    const members = primitivesOf(root);
+    if (!members.some(({ meta }) => meta.has('migration-threshold'))) return 0;
+    return members.some(({ meta }) => meta.has('failure-timeout')) ? Infinity : failedAt + stableSeconds;
+  }
+
+  /** Clears old failures. A note replaces them for as long as clearing them would cause a failback. */
+  forget(): void {
+    const owners = new Map<Setback, PrimitiveInstance>();
+    for (const root of this.#roots) {
+      for (const instance of primitivesOf(root).filter(({ isManaged }) => isManaged)) {
+        for (const setback of instance.setbacks.values())
+          if (!owners.has(setback) && this.#mayForget(root, setback)) owners.set(setback, instance);
+      }
+    }
+    if (owners.size === 0) return;
+    const attracting = this.#causesOfFailback([...owners.keys()].filter((setback) => this.#obeyed.has(setback)));
+    const cleanups = [...owners].flatMap(([setback, instance]): readonly Cleanup[] => {
+      const { node, failedAt, isClearable } = setback;
+      const cleanup = {
+        task: 'clear_failcount',
+        instance,
+        node,
+        reason: 'it has been stable since it failed',
+      } as const;
+      if (!attracting.includes(setback)) return [cleanup];
+      return isClearable ? [{ ...cleanup, movedAt: failedAt }] : [];
+    });
+    if (cleanups.length > 0) this.plan = this.#planner(this.plan.placement, cleanups);
+  }
+
+  #mayForget(root: Instance, setback: Setback): boolean {
+    const { node, isForgotten, isClearable, excludesNode, forgetAt } = setback;
+    if (!node.isOnline || this.#obstacles.has(setback)) return false;
+    if (isForgotten) return true;
+    // A move overrides the note, so an earlier move would bring the resource back.
+    if (excludesNode && isRequested(this.#constraints, root, node)) return false;
+    return isClearable && this.#isDue(forgetAt, `the failures of ${root.id} are forgotten`);
+  }
+
+  /** Those of the setbacks without which a running resource would move. */
+  #causesOfFailback(setbacks: readonly Setback[]): readonly Setback[] {
+    if (setbacks.length === 0) return [];
+    const plan = this.#planner(place(this.#state, this.#constraints, this.#without(setbacks)));
+    if (disturbedBy(this.plan, plan).length === 0) return [];
+    const targets = activatedBy(this.plan, plan);
+    const causes = setbacks.filter(({ node }) => targets.has(node));
+    if (causes.length === 0) return setbacks;
+    // With its favourite node excluded, the resource may still prefer another one to its current node.
+    return [...causes, ...this.#causesOfFailback(setbacks.filter(({ node }) => !targets.has(node)))];
+  }
+
+  #without(waived: readonly Setback[]): ReadonlySet<Setback> {
+    return new Set([...this.#obeyed].filter((setback) => !waived.includes(setback)));
+  }
+
+  #isOld({ setbacks }: Option): boolean {
+    return setbacks.every(({ forgetAt }) => forgetAt <= this.#state.now);
+  }
+
+  /** If the time is still to come, a recheck is scheduled for it. */
+  #isDue(at: number, reason: string): boolean {
+    if (at <= this.#state.now) return true;
+    if (at < (this.recheck?.at ?? Infinity)) this.recheck = { at, reason };
+    return false;
+  }
+}
