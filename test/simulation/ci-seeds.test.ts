@@ -45,8 +45,11 @@ describe('the CI seeds', () => {
     expect(read('.ci/run')).toMatch(/^npm run sim -- --careless --seeds \d+$/mu);
   });
 
-  // Rolling reboots exclude the other variations too, and `reboots.test.ts` runs them.
-  test.for(variations.filter(({ flag }) => flag !== 'careless' && flag !== 'reboots'))('draw --$flag', ({ limit }) => {
-    expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(10);
-  });
+  // Rolling reboots and self-healing exclude the other variations too, and have their own test files.
+  test.for(variations.filter(({ flag }) => !['careless', 'reboots', 'self-healing'].includes(flag)))(
+    'draw --$flag',
+    ({ limit }) => {
+      expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(10);
+    },
+  );
 });

@@ -1,13 +1,13 @@
 /** Keeps the `self-healing` resource default, which `cluster init` sets, when a file that omits it is loaded. */
 import type { Draft } from './draft.ts';
-import type { Item, ItemOf } from './items.ts';
+import type { Item, ItemOf, OptionsKind } from './items.ts';
 
 const name = 'self-healing';
 
-const isPlainDefaults = (item: Item): item is ItemOf<'resourceDefaults'> =>
+const isPlainDefaults = (item: Item): item is ItemOf<OptionsKind> =>
   item.kind === 'resourceDefaults' && item.value.rule === undefined && item.value.idRef === undefined;
 
-const settingIn = (items: readonly Item[]): ItemOf<'resourceDefaults'> | undefined =>
+const settingIn = (items: readonly Item[]): ItemOf<OptionsKind> | undefined =>
   items.filter(isPlainDefaults).find(({ value }) => value.pairs.some((pair) => pair.name === name));
 
 /** `before` are the items that the draft had before `file` was loaded into it. */

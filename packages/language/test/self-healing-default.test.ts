@@ -9,7 +9,7 @@ const app = 'primitive app ocf:heartbeat:Dummy\n';
 const files = [app, `${app}rsc_defaults resource-stickiness=1`, `${app}rsc_defaults own: resource-stickiness=1`];
 
 function loaded(base: Configuration, text: string, method: 'update' | 'replace' | 'push'): Session['draft'] {
-  const session = new Session(base);
+  const session = new Session(base, { readFile: () => text });
   session.load(text, 'file', method);
   return session.draft;
 }

@@ -43,8 +43,18 @@ const where = (cluster: Scenario): string =>
     .flatMap(({ activeNodes }) => activeNodes.map(({ name }) => name))
     .toSorted()
     .join(' ');
-const crash = (cluster: Scenario, node = where(cluster)): Scenario =>
-  cluster.inject({ results: [`app_monitor_10000@${node}=7`] });
+
+/** An injected result has no digest, which would look like a changed definition. */
+function crash(cluster: Scenario, node = where(cluster)): Scenario {
+  const history = instances(cluster)
+    .flatMap(({ histories }) => histories)
+    .find((one) => one.node.name === node);
+  const digest = history?.source.operations.find(({ id }) => id === 'app_monitor_10000')?.digest ?? '';
+  return cluster
+    .inject({ results: [`app_monitor_10000@${node}=7`] })
+    .editRecords(node, 'app', (record) => ({ digest: record.digest ?? digest }));
+}
+
 const starts = (log: readonly string[]): readonly string[] =>
   log.filter((line) => line.startsWith('start app')).map((line) => line.slice(-2));
 const others = (log: readonly string[]): readonly string[] => log.filter((line) => !line.includes(' app '));
@@ -97,9 +107,10 @@ describe('retrying', () => {
     (fault) => {
       const cluster = crash(healing(app));
       run(cluster, 300, fault);
+      while (next(cluster).actions.length > 0) run(cluster, 1, fault);
       const { clusterState, recheck } = cluster.decide();
-      expect(instances(cluster).map((one) => nextAttempt(clusterState, one))).toEqual([recheck?.at]);
-      expect(starts(run(cluster, 180, fault))).toHaveLength(9);
+      expect(instances(cluster).map((one) => nextAttempt(clusterState, one))).toEqual([recheck?.at ?? NaN]);
+      expect(starts(run(cluster, 190, fault))).toHaveLength(9);
     },
   );
 

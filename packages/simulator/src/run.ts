@@ -10,6 +10,7 @@ import type { WorldEvent } from './reporting/world-event.ts';
 import { safetyLaws } from './laws/all.ts';
 import type { Violation } from './laws/law.ts';
 import { Settlement } from './laws/l1-convergence.ts';
+import { HEALING_MS } from './laws/l7-self-healing.ts';
 import { runLossDrill } from './loss-drill.ts';
 import type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
 import { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
@@ -173,6 +174,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
 
   endure();
+  if (plan.settings.selfHealing === true) advance(HEALING_MS);
   settle(share(plan.seed, 'rest') < LONG_STABLE_SHARE && plan.settings.careless !== true ? LONG_STABLE_MS : STABLE_MS);
   const placement = [...world.machines, ...world.remotes].flatMap(({ id, name }) =>
     world.services.running(id).map(({ instance, state }) => `${name} ${instance} ${state}`),

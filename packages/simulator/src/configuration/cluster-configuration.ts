@@ -52,12 +52,13 @@ const primitive = (
 function resource(
   { id, kind, members, stickiness, migrationThreshold, migrates, allowsDuplicates, guest, replicas }: ResourceSettings,
   priority: number,
+  isSelfHealing = false,
 ): Resource {
   const meta = {
     ...(priority === 0 ? {} : { priority: String(priority) }),
     'resource-stickiness': String(stickiness),
     ...(migrationThreshold === 0 ? {} : { 'migration-threshold': String(migrationThreshold) }),
-    'failure-timeout': '20s',
+    ...(isSelfHealing ? { 'self-healing': 'true' } : { 'failure-timeout': '20s' }),
   };
   const common = { id, meta: attributeSets(`${id}-meta`, meta), parameters: [] };
   if (replicas !== undefined) {
@@ -190,7 +191,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     'stonith-enabled': String(fencing),
     'no-quorum-policy': noQuorumPolicy,
     'stonith-timeout': disks.length > 0 ? '15s' : '10s',
-    'cluster-recheck-interval': '15s',
+    'cluster-recheck-interval': settings.selfHealing === true ? '15min' : '15s',
     ...(fenceDelay === 'priority' ? { 'priority-fencing-delay': '5' } : {}),
     ...(settings.graceMs === undefined ? {} : { 'fencing-grace': `${settings.graceMs}ms` }),
     ...(remotes === 0 ? {} : { 'systole-remote-nodes': 'true' }),
@@ -204,7 +205,10 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     resources: [
       ...remoteNames.map(remoteNode),
       ...resources.map((one, index) =>
-        withTimeout(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0), one.timeoutMs),
+        withTimeout(
+          resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing),
+          one.timeoutMs,
+        ),
       ),
       ...(disks.length > 0 ? byMessages : fencing && !watchdog ? devices : []),
     ],

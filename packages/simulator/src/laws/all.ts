@@ -43,6 +43,7 @@ import { cibsAreIdentical } from './s6-identical-cibs.ts';
 import { dampensAttributes, recoversDespiteAttributes } from './s60-attributes.ts';
 import { fencedMeansOff, fencingNeedsQuorum } from './s7-fencing.ts';
 import { followsNoQuorumPolicy } from './s9-policy.ts';
+import { selfHealingLaws } from './l7-self-healing.ts';
 
 /**
  * Whether any two quorate views share a member. With `two_node` both halves can hold quorum, and fencing decides which
@@ -98,6 +99,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   dampensAttributes(),
   recoversDespiteAttributes(),
   ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),
+  ...(settings.selfHealing === true ? selfHealingLaws() : []),
   ...(settings.careless === true ? [commandsAreHarmless()] : []),
   ...(settings.fencing ? [oneMachinePerName()] : []),
   ...(settings.alerts === true ? [alertsSentOnce()] : []),

@@ -6,9 +6,9 @@ import type { OperatorCommand } from './operator-command.ts';
 export interface AgentFault {
   /**
    * `lies`: a monitor reports a healthy service as failed. `unkillable`: the agent hangs in uninterruptible sleep until
-   * the fault ends. `misconfigured`: a stop exits with "not configured".
+   * the fault ends. `misconfigured`: a stop exits with "not configured". `dies`: the service exits before each monitor.
    */
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long' | 'misconfigured';
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long' | 'misconfigured' | 'dies';
   /** How long a `long` operation takes. */
   readonly ms?: number;
   readonly resource: string;

@@ -154,7 +154,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   agent: Type.Object({
     fault: Type.Object(
       {
-        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'misconfigured', 'long'),
+        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'misconfigured', 'long', 'dies'),
         ms: Type.Optional(ms),
         resource: id,
         operation: Type.Optional(id),
@@ -238,6 +238,7 @@ const settingsShape = Type.Object({
       closed,
     ),
   ),
+  selfHealing: Type.Optional(Type.Boolean()),
   duplicatesByDefault: Type.Optional(Type.Boolean()),
   lossDrill: Type.Optional(Type.Boolean()),
   spellingSeed: Type.Optional(Type.Integer()),

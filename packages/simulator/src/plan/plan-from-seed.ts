@@ -34,6 +34,7 @@ import {
 import type { OperatorCommand } from './operator-command.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
+import { failingApplicationsPlan } from './failing-applications.ts';
 
 export interface PlanLimits {
   /** Maximum length of the fault phase, in milliseconds. */
@@ -85,6 +86,8 @@ export interface PlanLimits {
   readonly changesQuorum?: boolean;
   /** Every plan is a rolling reboot. All other limits are ignored. */
   readonly hasReboots?: boolean;
+  /** Every plan has self-healing applications that fail. All other limits are ignored. */
+  readonly isSelfHealing?: boolean;
   /** Every cluster of a fixed size goes through one of the `situations.ts` before its other faults. */
   readonly hasSituation?: boolean;
   /** Every run tests a prediction of the resilience analysis. */
@@ -105,6 +108,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   }
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
   if (limits.hasReboots === true) return rebootPlan(seed);
+  if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
   const isResized = limits.isResized === true;
   const situation = limits.hasSituation === true && !isResized ? situationFor(seed, limits) : undefined;

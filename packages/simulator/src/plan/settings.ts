@@ -72,6 +72,8 @@ export interface ClusterSettings {
   readonly resources: readonly ResourceSettings[];
   /** `rsc_defaults allow-duplicates=true`, which fence devices inherit too. All `resources` must allow duplicates. */
   readonly duplicatesByDefault?: boolean;
+  /** Resources have `self-healing` instead of a `failure-timeout`. */
+  readonly selfHealing?: boolean;
   /** After convergence, a node whose loss is predicted to be survived loses power (law L4). */
   readonly lossDrill?: boolean;
   /** Cluster options are written in several sets, under former names and in mixed letter case, as this seed decides. */

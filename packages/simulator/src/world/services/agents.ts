@@ -186,6 +186,7 @@ export class Agents {
       case 'status':
         return {
           end: () => {
+            if (fault?.kind === 'dies' && here() !== undefined) set('stopped', 'crashed');
             const service = here();
             if (service === undefined) return result(exitCode.notRunning);
             if (fails || fault?.kind === 'lies' || service.isFailed)

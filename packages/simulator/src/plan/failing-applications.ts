@@ -1,0 +1,75 @@
+/**
+ * Plans in which self-healing services crash or cannot start, on one node or on all, while nodes and DCs come and go.
+ * Failures do not expire, and no operator cleans them up.
+ */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import type { AgentFault, Fault } from './fault.ts';
+import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
+import { type ClusterSettings, startupMs } from './settings.ts';
+
+const FAULTS_MS = 50_000;
+
+function applicationFault(seed: number, nodes: number, index: number, at: number): readonly PlanEntry[] {
+  const target = {
+    resource: pick(['web0', 'web1', 'group2-a', 'group2-b', 'clone3-p', 'db4-p'], seed, 'failingResource', index),
+    ...(share(seed, 'failingLocally', index) < 0.4 && { machine: between(1, nodes, seed, 'failingNode', index) }),
+  };
+  const crash: AgentFault = { ...target, kind: 'dies', operation: 'monitor' };
+  const variants: readonly (readonly AgentFault[])[] = [
+    [crash],
+    [{ ...crash, kind: 'lies' }],
+    [crash, { ...target, kind: 'fails', operation: 'start' }],
+    [crash, { ...target, kind: 'hangs', operation: 'start' }],
+    [crash, { ...target, kind: 'fails', operation: 'promote' }],
+  ];
+  const forMs = between(3000, FAULTS_MS, seed, 'failingMs', index);
+  return pick(variants, seed, 'failingHow', index).map((fault) => ({ at, fault: { kind: 'agent', fault, forMs } }));
+}
+
+function nodeFault(seed: number, nodes: number, index: number): Fault {
+  const node = between(1, nodes, seed, 'failingVictim', index);
+  const forMs = pick([300, 3000, 15_000], seed, 'failingVictimMs', index);
+  const kind = pick(['power', 'crash', 'leave', 'partition'] as const, seed, 'failingVictimHow', index);
+  return kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs };
+}
+
+export function failingApplicationsPlan(seed: number): FaultPlan {
+  const nodes = between(3, 4, seed, 'failingNodes');
+  const tuned = (id: string) => ({
+    id,
+    members: [],
+    stickiness: pick([0, 100], seed, 'failingStickiness', id),
+    migrationThreshold: pick([0, 0, 1, 3], seed, 'failingThreshold', id),
+    ...(share(seed, 'failingPrefers', id) < 0.5 && { prefers: between(1, nodes, seed, 'failingHome', id) }),
+  });
+  const settings: ClusterSettings = {
+    nodes,
+    quorum: 'majority',
+    links: 1,
+    multicast: false,
+    fencing: true,
+    noQuorumPolicy: 'stop',
+    selfHealing: true,
+    alerts: true,
+    resources: [
+      { ...tuned('web0'), kind: 'primitive' },
+      { ...tuned('web1'), kind: 'primitive', with: 'web0' },
+      { ...tuned('group2'), kind: 'group', members: ['group2-a', 'group2-b'] },
+      { ...tuned('clone3'), kind: 'clone' },
+      { ...tuned('db4'), kind: 'promotable' },
+    ],
+    loadMs: 5000,
+    isSealed: false,
+  };
+  const timeOf = (name: string, index: number): number =>
+    startupMs(settings) + between(0, FAULTS_MS * 0.7, seed, name, index);
+  const applications = Array.from({ length: between(1, 4, seed, 'failingCount') }, (_, index) =>
+    applicationFault(seed, nodes, index, timeOf('failingAt', index)),
+  );
+  const machines = Array.from({ length: between(0, 2, seed, 'failingVictims') }, (_, index) => ({
+    at: timeOf('failingVictimAt', index),
+    fault: nodeFault(seed, nodes, index),
+  }));
+  const faultsMs = startupMs(settings) + FAULTS_MS;
+  return withEntries({ seed, settings, faultsMs, entries: [] }, [...applications.flat(), ...machines]);
+}

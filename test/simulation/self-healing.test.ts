@@ -1,0 +1,63 @@
+/** Applications crash or cannot start, and no operator helps. */
+import type { Cib } from '@systole/cib';
+import { failingApplicationsPlan, type Fault, run, shipped, type Subject } from '@systole/simulator';
+import { expect, test } from 'vitest';
+import { plan } from './plan.ts';
+
+test.for([1, 2])('failing applications keep every law in seed %i', (seed) => {
+  const { violation, transcript } = run(failingApplicationsPlan(seed), shipped);
+  expect(violation, transcript.lines((violation?.at ?? Infinity) - 8000).join('\n')).toBeUndefined();
+});
+
+const dies = (where: { readonly machine?: number } = {}): Fault => ({
+  kind: 'agent',
+  fault: { kind: 'dies', resource: 'web0', operation: 'monitor', ...where },
+  forMs: 200_000,
+});
+const fails = (operation: string): Fault => ({
+  kind: 'agent',
+  fault: { kind: 'fails', resource: 'web0', operation },
+  forMs: 200_000,
+});
+const settings = { selfHealing: true, loadMs: 5000 };
+
+/** A policy engine that does not see the attributes with this name. */
+const blindTo = (name: string): Subject => ({
+  ...shipped,
+  schedule: (cib, at) => shipped.schedule(JSON.parse(JSON.stringify(cib).replaceAll(name, 'other')) as Cib, at),
+});
+
+test('L7 catches an engine that does not retry', () => {
+  const outage = plan(
+    [
+      [2, dies()],
+      [2, fails('start')],
+    ],
+    settings,
+  );
+  expect(run(outage, blindTo('self-healing')).violation?.law).toBe('L7');
+});
+
+test('S71 catches an engine that fails back', () => {
+  expect(run(plan([[2, dies({ machine: 2 })]], settings), blindTo('#moved')).violation?.law).toBe('S71');
+});
+
+test('a crashing service whose stop fails gets two nodes fenced, even without self-healing', () => {
+  const { violation, transcript } = run(
+    {
+      ...plan(
+        [
+          [2, dies()],
+          [2, fails('stop')],
+        ],
+        { loadMs: 5000 },
+      ),
+      faultsMs: 70_000,
+    },
+    shipped,
+  );
+  expect(violation).toBeUndefined();
+  const lines = transcript.lines(0, Number.MAX_SAFE_INTEGER);
+  expect(lines.filter((line) => line.includes('(reboot): the stop'))).toHaveLength(2);
+  expect(lines.join('\n')).toContain('fencing has not helped');
+});
