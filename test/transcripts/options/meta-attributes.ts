@@ -70,6 +70,11 @@ export const resourceMetaEffects: Effects = {
       .where('web')
       .includes('n3'),
   ),
+  'self-healing': effect('true', true, false, (setting) =>
+    afterFailure(afterFailure(afterFailure(cluster(web(meta(setting))))))
+      .where('web')
+      .includes('n3'),
+  ),
   'failure-timeout': effect('2s', false, true, (setting) =>
     afterFailure(cluster(web(meta(`migration-threshold=1 ${setting}`))), 6000)
       .where('web')
