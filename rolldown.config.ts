@@ -85,6 +85,7 @@ const copied = [
   'packages/ra/agents',
   'packages/ra/drivers',
   'packages/ra/helpers',
+  'packages/ra/templates',
   'packages/stonith/agents',
   'packages/daemon/container',
   'packages/linux/package.json',

@@ -331,6 +331,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('ra info ocf:systole:vip', /gratuitous ARP/),
   fails('ra info nosuch', 3),
   asks('ra providers vip', /systole/),
+  of('ra new /run/mydaemon'),
   of('ra test ocf:systole:dummy'),
   of('ra validate ocf:systole:vip ip=10.0.0.9'),
   of('ra validate ocf:systole:vip ip=', { status: 1 }),

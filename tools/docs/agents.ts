@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { parseDescription } from '@systole/ra';
-import { root } from '../../test/support/repository.ts';
+import { parseDescription, renderAgent } from '@systole/ra';
+import { read, root } from '../../test/support/repository.ts';
 import { blocks, code, plain, type Sections, sentence, table } from './markdown.ts';
 
 export function agentSections(): Sections {
@@ -18,6 +18,12 @@ export function agentSections(): Sections {
     .toSorted()
     .map((name) => describe(`stonith:${name}`, `packages/stonith/agents/${name}`, ['-o', 'metadata']));
   return { agents: blocks(...resourceAgents, ...fenceAgents) };
+}
+
+/** The manual's sample agent is the one that `systole ra new` writes. */
+export function templateSections(): Sections {
+  const agent = { name: 'mydaemon', template: 'shell', isPromotable: false } as const;
+  return { template: `\`\`\`sh\n${renderAgent(agent, (file) => read(`packages/ra/templates/${file}`))}\`\`\`` };
 }
 
 function describe(agent: string, path: string, args: readonly string[]): string {

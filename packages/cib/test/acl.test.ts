@@ -298,6 +298,7 @@ describe('standby checks', () => {
     expect(change(cib, (one) => withWeb(one, metaOf(started, ['priority', '1'])))).toBeUndefined();
     expect(change(cib, withCheck)?.refused).toEqual(['set standby-check of web without the permission to define it']);
     expect(change(cib, (one) => withWeb(one, metaOf(started, ['standby-files', '/root'])))).toBeDefined();
+    expect(change(cib, (one) => withWeb(one, metaOf(started, ['health-check', 'id'])))).toBeDefined();
     expect(change(withCheck(cib), (one) => withWeb(one, metaOf(['standby-check', 'id'])))).toBeUndefined();
   });
 

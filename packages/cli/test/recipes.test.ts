@@ -22,7 +22,11 @@ const samples: Readonly<Record<string, string>> = {
 /** Values for all parameters, or only for the required ones. */
 const words = (recipe: Recipe, isFull: boolean): readonly string[] =>
   recipe.parameters
-    .filter(({ fallback, isOptional }) => isFull || (fallback === undefined && isOptional !== true))
+    .filter(({ name, fallback, isOptional }) =>
+      recipe.oneOf?.includes(name) === true
+        ? name === recipe.oneOf.at(isFull ? 0 : -1)
+        : isFull || (fallback === undefined && isOptional !== true),
+    )
     .map(
       ({ name, kind = 'name' }) => `${name}=${name === 'delay' ? '5s' : name.endsWith('_id') ? name : samples[kind]}`,
     );
@@ -50,6 +54,12 @@ describe('a recipe', () => {
     expect(read).toThrow(
       'database has no parameter "devise"; did you mean "device"?\nmissing parameter device: the shared block device\nip must be an IP address, not "10.0.0"',
     );
+  });
+
+  test('refuses parameters that exclude each other', () => {
+    const read = (...given: readonly string[]) => readParameters(named('application'), ['ip=10.0.0.9', ...given]);
+    expect(() => read('unit=a', 'command=b')).toThrow('specify either command or unit');
+    expect(() => read('unit=a', 'user=b')).toThrow('user can only be used with command');
   });
 
   test('quotes its arguments', () => {

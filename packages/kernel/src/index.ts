@@ -12,6 +12,7 @@ export * from './is-json.ts';
 export * from './queue-usage.ts';
 export type * from './quorum-memory.ts';
 export * from './invariant.ts';
+export * from './launch-problem.ts';
 export * from './limits.ts';
 export * from './machine.ts';
 export * from './nearest.ts';

@@ -18,6 +18,7 @@ import {
   locateAgent,
   operationResult,
   reloadAction,
+  tracerOf,
 } from '@systole/ra';
 import type { LrmContext } from './lrm-context.ts';
 import type { ConnectionAnswered, Execute, SecretsRead } from './contract.ts';
@@ -26,7 +27,7 @@ import { afterRun, cancelled, type RunOutcome, succeeded, withoutRun } from './r
 import { resultOfAnswer, resultWithoutAsking } from './fence-device.ts';
 import { checkAfter, checkedResult, checkTarget, hasPassed, isEnforced } from './health-check.ts';
 import { lastId } from './record.ts';
-import { metaOf, leavesTrace, secretsIn, timeoutOf } from './request.ts';
+import { isProbe, metaOf, leavesTrace, secretsIn, timeoutOf } from './request.ts';
 import { type Current, delayTimer, type ResourceState } from './resource.ts';
 import { isStart, knownSecrets, startedBy } from './started-with.ts';
 import { agentProcessId } from './stuck-agents.ts';
@@ -232,7 +233,10 @@ export class Runner {
       state.agent = agent;
     }
     if (leavesTrace(run)) this.#context.save(state);
-    const argv = [...starterOf(run, places), ...shell, ...command.argv];
+    const starter = starterOf(run, places);
+    // A probe runs directly, so that an agent that cannot be executed is recognized before it is started.
+    const wrapper = starter.length > 0 || isProbe(run) ? starter : tracerOf(context, places);
+    const argv = [...wrapper, ...shell, ...command.argv];
     this.#context.emit({
       type: 'startProcess',
       id: processId,

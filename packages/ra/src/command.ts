@@ -157,3 +157,19 @@ export function failureLogCommand(
   if (kind !== 'lsb' || (operation !== 'start' && operation !== 'stop')) return {};
   return { onFailure: [driverPath(places, 'init-script-log'), path.replace(/^.*\//, '')] };
 }
+
+/** The directory of an agent's traces, which is where resource-agents' own tracing writes them. */
+export const traceDirectory = (type: string, base = '/var/lib/heartbeat/trace_ra'): string =>
+  `${base}/${type.replace(/^.*\//, '')}`;
+
+/** The wrapper command for an operation with the parameter `trace_ra`. */
+export function tracerOf(
+  { agent, resource, operation, parameters }: OperationContext,
+  places: AgentPlaces,
+): readonly string[] {
+  if (!/^(?:1|true|yes|on)$/i.test(parameters['trace_ra'] ?? '')) return [];
+  return [
+    driverPath(places, 'trace'),
+    `${traceDirectory(agent.type, parameters['trace_dir'])}/${resource}.${operation}`,
+  ];
+}

@@ -8,10 +8,10 @@
  *
  * The caller supplies the function that runs commands.
  */
-import { exitCodeWord, type ProcessEnded } from '@systole/kernel';
+import { exitCodeWord, launchProblem, printable, type ProcessEnded } from '@systole/kernel';
 import { type AgentName, formatAgentName } from './agent-name.ts';
 import { type AgentCommand, agentCommand, describeCommand } from './command.ts';
-import type { OperationContext } from './environment.ts';
+import { baseEnvironment, type OperationContext } from './environment.ts';
 import { exitCode } from './exit-code.ts';
 import { parseLsbInfo } from './lsb-info.ts';
 import { type AgentDescription, parseDescription } from './metadata.ts';
@@ -36,6 +36,11 @@ export interface Run extends Pick<ProcessEnded, 'outcome' | 'stdout' | 'stderr' 
   readonly keepsOutput?: boolean;
 }
 
+export interface StartedProcess {
+  readonly pid: number;
+  readonly name: string;
+}
+
 export interface Trial {
   readonly agent: AgentName;
   readonly located: LocatedAgent;
@@ -47,12 +52,16 @@ export interface Trial {
   /** The timeout of actions for which the metadata suggests none. */
   readonly timeoutMs: number;
   readonly run: (command: AgentCommand, timeoutMs: number) => Promise<Run>;
+  /** Waits, and then lists the live processes that the agent has started. */
+  readonly processesAfter?: (delayMs: number) => Promise<readonly StartedProcess[]>;
   /** The source of the agent, if it is a script. */
   readonly script?: string;
 }
 
 interface Tried {
   readonly action: string;
+  /** The exit code of an init script's `status`, which differs from the OCF code. */
+  readonly statusCode: number | undefined;
   readonly exitCode: number;
   readonly reason: string;
   readonly durationMs: number;
@@ -66,7 +75,13 @@ type Step = (action: string, intervalMs?: number) => Promise<Tried>;
 /** The minimum timeout, whatever the metadata suggests, because the machine may be busy. */
 const timeoutMinMs = 20_000;
 
+/** How long a started service must stay up, and how long an agent's helpers, such as arping, may outlive a stop. */
+const settleMs = 2500;
+const lingerMs = 3000;
+
 const fences = 'a failed stop causes the node to be fenced';
+
+const setsScore = /crm_master|crm_attribute|promotion_score/i;
 
 /** Yields the findings in the order of the checks. Stops early only if the remaining checks would be meaningless. */
 export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
@@ -128,8 +143,7 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
       check: 'initial state',
       verdict: 'broken',
       text: 'the resource is already running, or the agent always reports that it is; the remaining checks were skipped',
-      advice:
-        'stop the resource; if it is not running, make monitor check the service and exit with 7 when it is absent',
+      advice: `stop the resource; if it is not running, make ${before.action} check the service and exit with ${stoppedCode(before)} when it is absent`,
     };
     return;
   }
@@ -143,6 +157,7 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
       why: fences,
       advice: 'make stop clean up after an incomplete start',
     });
+    yield* checkSurvivors(trial);
     return;
   }
   if (started.keepsOutput) {
@@ -156,8 +171,19 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
   const running = [exitCode.ok] as const;
   yield judge('monitor right after start', await step('monitor', 10_000), running, {
     why: 'start must not return until the service is ready',
-    advice: 'make start call monitor until it returns 0; the cluster enforces the timeout',
+    advice: `make start call ${before.action} until it returns 0; the cluster enforces the timeout`,
   });
+  // systemd starts a unit's processes, so they are not among the agent's.
+  if (
+    trial.processesAfter !== undefined &&
+    (trial.located.kind !== 'ocf' || (await trial.processesAfter(0)).length > 0)
+  ) {
+    await trial.processesAfter(settleMs);
+    yield judge(`monitor after ${settleMs / 1000} s`, await step('monitor', 10_000), running, {
+      why: 'the service exited soon after start had reported success',
+      advice: "look for the cause in the service's log, and make start wait until the service is ready",
+    });
+  }
   yield judge('probe while running', await step('monitor'), running, {
     why: 'a node that rejoins the cluster uses probes to find its resources',
   });
@@ -176,13 +202,25 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
     yield judge('notify', await step('notify'), [exitCode.ok], { tolerated: [exitCode.unimplemented] });
   }
   if (trial.meta['promotable'] === 'true') yield* checkPromotion(step);
+  if (offers('promote') && trial.script?.startsWith('#!') === true && !setsScore.test(trial.script)) {
+    yield {
+      check: 'promotion score',
+      verdict: 'warning',
+      text: 'the agent does not appear to set a promotion score, without which no instance is promoted',
+      advice:
+        'run "crm_attribute --promotion --update 10" in start and monitor, as "systole ra new --promotable" shows',
+    };
+  }
 
   yield judge('stop', await step('stop'), [exitCode.ok], { why: fences });
   const after = await step('monitor');
   yield judge('probe after the stop', after, [exitCode.notRunning], {
     why: 'stop must not return until the service has stopped, because it may be started on another node next',
-    ...(after.exitCode === exitCode.ok ? { advice: 'make stop call monitor until it returns 7' } : {}),
+    ...(after.exitCode === exitCode.ok
+      ? { advice: `make stop call ${after.action} until it returns ${stoppedCode(after)}` }
+      : {}),
   });
+  yield* checkSurvivors(trial);
   yield judge('second stop', await step('stop'), [exitCode.ok], { why: fences, advice: stopAdvice });
 }
 
@@ -214,28 +252,44 @@ async function* checkPromotion(step: Step): AsyncGenerator<Finding> {
 async function checkExecutable(trial: Trial): Promise<Finding | undefined> {
   if (trial.located.kind === 'systemd') return undefined;
   const { path } = trial.located;
-  const command = describeCommand(trial.agent, trial.located, trial.places);
-  const ended = command === undefined ? undefined : await trial.run(command, trial.timeoutMs);
-  if (ended?.outcome.type !== 'notStarted') return undefined;
-  const [first = ''] = (trial.script ?? '').split('\n');
-  const interpreter = /^#!\s*(\S+)/.exec(first)?.[1] ?? '';
-  const finding = (text: string, advice: string): Finding => ({
-    check: 'the program',
-    verdict: 'broken',
-    text: `${path} cannot be run: ${text}`,
-    advice,
-  });
-  if (ended.outcome.code === 'EACCES') return finding('it is not executable', `chmod +x ${path}`);
-  if (first.endsWith('\r')) {
-    return finding('it has Windows line endings, so its interpreter is not found', `sed -i 's/\\r$//' ${path}`);
+  const status = { argv: [path, 'status'], environment: baseEnvironment(trial.places), stdin: '' };
+  const { outcome } = await trial.run(
+    describeCommand(trial.agent, trial.located, trial.places) ?? status,
+    trial.timeoutMs,
+  );
+  if (outcome.type === 'exited' && outcome.code === 0) return undefined;
+  const failure = outcome.type === 'notStarted' ? outcome : undefined;
+  const problem =
+    launchProblem(path, trial.script ?? '', failure?.code) ??
+    (failure && { text: `${path} cannot be run: ${failure.message}`, advice: 'run it by hand to see what is wrong' });
+  return problem && { check: 'the program', verdict: 'broken', ...problem };
+}
+
+/** A process that outlives the stop becomes a second copy when the resource starts on another node. */
+async function* checkSurvivors({ processesAfter }: Trial): AsyncGenerator<Finding> {
+  if (processesAfter === undefined) return;
+  const check = 'processes after the stop';
+  const atFirst = await processesAfter(0);
+  if (atFirst.length === 0) {
+    yield { check, verdict: 'kept', text: 'none is left' };
+    return;
   }
-  if (ended.outcome.code === 'ENOENT' && interpreter !== '') {
-    return finding(
-      `its interpreter ${interpreter} is not installed`,
-      'install it, or name another interpreter in the first line',
-    );
-  }
-  return finding(ended.outcome.message, 'run it by hand to see what is wrong');
+  const survivors = await processesAfter(lingerMs);
+  const list = (all: readonly StartedProcess[]): string =>
+    all.map(({ name, pid }) => `${printable(name)} (${pid})`).join(', ');
+  yield survivors.length === 0
+    ? {
+        check,
+        verdict: 'warning',
+        text: `${list(atFirst)} exited only after stop had returned`,
+        advice: 'make stop wait for all processes of the service',
+      }
+    : {
+        check,
+        verdict: 'broken',
+        text: `still running: ${list(survivors)}; after a move, the service would run on two nodes`,
+        advice: `make stop kill the whole process group, as "systole ra new" shows; to clean up: kill ${survivors.map(({ pid }) => pid).join(' ')}`,
+      };
 }
 
 async function attempt(trial: Trial, operation: string, intervalMs: number, timeoutMs: number): Promise<Tried> {
@@ -252,9 +306,11 @@ async function attempt(trial: Trial, operation: string, intervalMs: number, time
   };
   const ended = await trial.run(agentCommand(context, trial.located, trial.places), timeoutMs);
   const result = operationResult(trial.located.kind, operation, ended, timeoutMs);
+  const isStatus = trial.located.kind === 'lsb' && operation === 'monitor';
   const last = ended.stderr.trim().split('\n').at(-1) ?? '';
   return {
-    action: operation,
+    action: isStatus ? 'status' : operation,
+    statusCode: isStatus && ended.outcome.type === 'exited' ? ended.outcome.code : undefined,
     exitCode: result.exitCode,
     reason: result.exitReason ?? last,
     durationMs: ended.durationMs,
@@ -264,13 +320,16 @@ async function attempt(trial: Trial, operation: string, intervalMs: number, time
   };
 }
 
+/** The exit code with which this action reports a stopped service. */
+const stoppedCode = ({ action }: Tried): number => (action === 'status' ? 3 : exitCode.notRunning);
+
 /** The default advice for an unexpected result. */
 function usualAdvice(tried: Tried, wanted: readonly number[]): string | undefined {
   if (tried.hasTimedOut) {
     return `run ${tried.action} by hand to see what it waits for; if it needs the time, suggest a longer timeout in the metadata`;
   }
   if (wanted.includes(exitCode.notRunning) && tried.exitCode !== exitCode.ok) {
-    return 'make monitor exit with 7 when the resource is cleanly stopped; other codes indicate a failure';
+    return `make ${tried.action} exit with ${stoppedCode(tried)} when the resource is cleanly stopped; other codes indicate a failure`;
   }
   return undefined;
 }
@@ -283,10 +342,12 @@ function judge(
 ): Finding {
   const said = tried.hasTimedOut
     ? `${tried.action} timed out after ${tried.timeoutMs / 1000} s`
-    : `${exitCodeWord(tried.exitCode)} (${tried.exitCode})`;
+    : `${exitCodeWord(tried.exitCode)} (${tried.statusCode ?? tried.exitCode})`;
   const { durationMs } = tried;
   if (!tried.hasTimedOut && wanted.includes(tried.exitCode)) return { check, verdict: 'kept', text: said, durationMs };
-  const expected = wanted.map((code) => `${exitCodeWord(code)} (${code})`).join(' or ');
+  const expected = wanted
+    .map((code) => `${exitCodeWord(code)} (${code === exitCode.notRunning ? stoppedCode(tried) : code})`)
+    .join(' or ');
   const reason = tried.hasTimedOut ? '' : tried.reason;
   const parts = [said, `expected ${expected}`, reason, more.why ?? ''].filter((part) => part !== '');
   const isTolerated = !tried.hasTimedOut && more.tolerated?.includes(tried.exitCode) === true;

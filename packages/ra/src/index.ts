@@ -9,4 +9,5 @@ export * from './lsb-info.ts';
 export * from './metadata.ts';
 export * from './places.ts';
 export * from './result.ts';
+export * from './templates.ts';
 export * from './validation.ts';

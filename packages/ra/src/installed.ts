@@ -3,9 +3,9 @@
  * threads must not use them.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { SystoleError } from '@systole/kernel';
+import { type LaunchProblem, launchProblem, SystoleError } from '@systole/kernel';
 import { type AgentName, formatAgentName } from './agent-name.ts';
 import { type AgentCommand, describeCommand } from './command.ts';
 import { describeLsb } from './lsb-info.ts';
@@ -68,6 +68,16 @@ export function agentsIn(
 /** `spawnSync` waits for its child even after the timeout. So the child is a shell, which exits even if the agent cannot. */
 const killableParent = ['/bin/sh', '-c', `exec 3<&0; "$@" <&3 3<&- & trap 'kill -KILL $!; exit 1' TERM; wait $!`, 'sh'];
 
+/** Why an installed agent cannot be executed, as far as its file shows. */
+export function fileProblem(path: string): LaunchProblem | undefined {
+  try {
+    const isExecutable = (statSync(path).mode & 0o111) !== 0;
+    return launchProblem(path, readFileSync(path, 'latin1'), isExecutable ? undefined : 'EACCES');
+  } catch {
+    return undefined; // this user cannot read it, but the daemon may
+  }
+}
+
 /** @throws SystoleError if the agent has no valid metadata. */
 export function describeLocated(
   agent: AgentName,
@@ -81,6 +91,8 @@ export function describeLocated(
   const { stdout, stderr } = run({ ...command, argv: [...killableParent, ...command.argv] }, timeoutMs);
   const description = parseDescription(stdout);
   if (description.ok) return description.value;
+  const problem = fileProblem(located.path);
+  if (problem !== undefined) throw new SystoleError('failed', `${problem.text}; to fix it: ${problem.advice}`);
   const last = stderr.trim().split('\n').at(-1) ?? '';
   throw new SystoleError(
     'failed',

@@ -63,14 +63,19 @@ async function sizeFindings(context: Context): Promise<readonly Finding[]> {
  * skipped.
  */
 async function agentFindings(configuration: Configuration): Promise<readonly Finding[]> {
-  const [{ lintAlerts }, { lintParameters }, { lintTimeouts }, { describeAgent, localValidator }, own] =
-    await Promise.all([
-      import('@systole/diagnostics/lint/alerts'),
-      import('@systole/diagnostics/lint/parameters'),
-      import('@systole/diagnostics/lint/timeouts'),
-      import('../shell/installed-agents.ts'),
-      import('@systole/diagnostics/lint/own-agents'),
-    ]);
+  const [
+    { lintAlerts },
+    { lintParameters },
+    { lintTimeouts },
+    { describeAgent, agentFileProblem, localValidator },
+    own,
+  ] = await Promise.all([
+    import('@systole/diagnostics/lint/alerts'),
+    import('@systole/diagnostics/lint/parameters'),
+    import('@systole/diagnostics/lint/timeouts'),
+    import('../shell/installed-agents.ts'),
+    import('@systole/diagnostics/lint/own-agents'),
+  ]);
   const known = new Map<string, AgentDescription | undefined>();
   const describe = (agent: AgentName): AgentDescription | undefined => {
     const name = formatAgentName(agent);
@@ -89,6 +94,12 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
   const incomplete = new Set(byMetadata.flatMap(({ level, id }) => (level === 'error' ? [id] : [])));
   const complete = own.parameterChanges(emptyConfiguration, configuration).filter(({ id }) => !incomplete.has(id));
   return [
+    ...allPrimitives(configuration.resources).flatMap(({ id, agent }): readonly Finding[] => {
+      const problem = agent && agentFileProblem(agent);
+      return problem === undefined
+        ? []
+        : [{ level: 'warning', id, text: `${id}: ${problem.text}`, advice: problem.advice }];
+    }),
     ...byMetadata,
     ...own.rejectedParameters(complete, localValidator()),
     ...lintTimeouts(configuration, describe),

@@ -48,7 +48,11 @@ function unknownWord(where: string, level: Level, word: string, isAmbiguous: boo
     return new UsageError(`"${word}" is ambiguous${where}: ${starting.join(', ')}`);
   }
   const message = `unknown command "${word}"${where}`;
-  const near = didYouMean(word, words);
+  // `restart www` is more likely to lack its level than to be a misspelling.
+  const nested = level.children
+    .filter((entry) => isLevel(entry) && entry.isHidden !== true && entry.children.some((child) => child.word === word))
+    .map((entry) => `"${entry.word} ${word}"`);
+  const near = nested.length > 0 ? `; did you mean ${nested.join(' or ')}?` : didYouMean(word, words);
   // A close match is more helpful on its own than with the full list.
   if (near !== '') return new UsageError(`${message}${near}`);
   const list = level.children.flatMap((entry) => (entry.isHidden === true ? [] : [entry.word])).join(', ');

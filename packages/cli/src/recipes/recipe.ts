@@ -13,6 +13,8 @@ export interface Recipe {
   /** Prerequisites and caveats. */
   readonly details: string;
   readonly parameters: readonly Parameter[];
+  /** Optional parameters of which exactly one must be given. */
+  readonly oneOf?: readonly string[];
   readonly text: string;
 }
 
@@ -24,8 +26,17 @@ export interface Parameter {
   /** The default of an optional parameter that follows from the parameters before it. */
   readonly derived?: (values: ReadonlyMap<string, string>) => string | undefined;
   readonly isOptional?: true;
+  /** Another parameter, without which this one would have no effect. */
+  readonly requires?: string;
   readonly kind?: keyof typeof kinds;
 }
+
+export const healthCheck: Parameter = {
+  name: 'url',
+  meaning: 'the health check, such as http://localhost:8080/health or tcp://localhost:5432',
+  kind: 'words',
+  isOptional: true,
+};
 
 const kinds = {
   id: [/^[\p{L}_][\p{L}\p{N}_.-]*$/u, 'an ID (letters, digits, dots and hyphens)'],
@@ -49,7 +60,7 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
       problems.push(`${recipe.name} has no parameter "${name}"${didYouMean(name, names)}`);
     else given.set(name, word.slice(at + 1));
   }
-  for (const { name, meaning, fallback, derived, isOptional, kind } of recipe.parameters) {
+  for (const { name, meaning, fallback, derived, isOptional, requires, kind } of recipe.parameters) {
     const value = given.get(name) ?? fallback ?? derived?.(given);
     if (value === undefined || value === '') {
       if (isOptional !== true) problems.push(`missing parameter ${name}: ${meaning}`);
@@ -57,9 +68,12 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
       continue;
     }
     given.set(name, value);
+    if (requires !== undefined && !given.has(requires)) problems.push(`${name} can only be used with ${requires}`);
     const [pattern, expected] = kinds[kind ?? 'name'];
     if (!pattern.test(value)) problems.push(`${name} must be ${expected}, not "${value}"`);
   }
+  if (recipe.oneOf !== undefined && recipe.oneOf.filter((name) => given.has(name)).length !== 1)
+    problems.push(`specify either ${recipe.oneOf.join(' or ')}`);
   if (problems.length > 0) throw new SystoleError('invalid', problems.join('\n'), { details: { problems } });
   return given;
 }

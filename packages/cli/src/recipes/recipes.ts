@@ -1,6 +1,6 @@
 /** The recipes of `systole script`: templates for common cluster configurations. */
 import { address, addressOptions } from './address.ts';
-import type { Recipe } from './recipe.ts';
+import { healthCheck, type Recipe } from './recipe.ts';
 import { serviceRecipes } from './services.ts';
 
 const vipLine = (id: string): string =>
@@ -16,6 +16,41 @@ const vip: Recipe = {
     ...addressOptions,
   ],
   text: vipLine('{id}'),
+};
+
+const application: Recipe = {
+  name: 'application',
+  summary: 'your own command or systemd unit, with a health check and a floating IP address',
+  details:
+    'Specify either command or unit. The application must be installed on all nodes, and must not start at boot.\n' +
+    'A command must stay in the foreground. Without url, a crash is detected, but a hang is not.',
+  parameters: [
+    { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'app' },
+    { name: 'command', meaning: 'the program and its arguments', kind: 'words', isOptional: true },
+    { name: 'user', meaning: 'the user that runs the command', isOptional: true, requires: 'command' },
+    {
+      name: 'directory',
+      meaning: "the command's working directory",
+      kind: 'path',
+      isOptional: true,
+      requires: 'command',
+    },
+    {
+      name: 'environment',
+      meaning: "the command's variables, as NAME=VALUE …",
+      kind: 'words',
+      isOptional: true,
+      requires: 'command',
+    },
+    { name: 'unit', meaning: 'the systemd unit', isOptional: true },
+    healthCheck,
+    address,
+    ...addressOptions,
+  ],
+  oneOf: ['command', 'unit'],
+  text: `${vipLine('{id}-ip')}
+primitive {id}-server {unit?systemd:{unit}}{command?ocf:systole:command params command={command}}{user? user={user}}{directory? directory={directory}}{environment? environment={environment}}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=5s timeout=100s
+group {id} {id}-ip {id}-server meta resource-stickiness=100`,
 };
 
 /** The configuration files of well-known web servers, and the command that checks them. */
@@ -48,11 +83,12 @@ const web: Recipe = {
       isOptional: true,
       derived: (values) => standbyChecks.get(values.get('service'))?.check,
     },
+    healthCheck,
     address,
     ...addressOptions,
   ],
   text: `${vipLine('{id}-ip')}
-primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=10s timeout=60s{files? meta standby-files={files}}{check? meta standby-check={check}}
+primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=10s timeout=60s{files? meta standby-files={files}}{check? meta standby-check={check}}{url? meta health-check={url}}
 group {id} {id}-ip {id}-server`,
 };
 
@@ -68,11 +104,12 @@ const database: Recipe = {
     { name: 'directory', meaning: 'the mount point', kind: 'path' },
     { name: 'fstype', meaning: 'the file system type', fallback: 'xfs' },
     { name: 'service', meaning: 'the systemd service', fallback: 'postgresql' },
+    healthCheck,
     address,
     ...addressOptions,
   ],
   text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} meta standby-files={directory} standby-check="test -b '{device}'" op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
-primitive {id}-server systemd:{service} op start timeout=120s interval=0 op stop timeout=120s interval=0 op monitor interval=20s timeout=60s
+primitive {id}-server systemd:{service} op start timeout=120s interval=0 op stop timeout=120s interval=0 op monitor interval=20s timeout=60s{url? meta health-check={url}}
 ${vipLine('{id}-ip')}
 group {id} {id}-fs {id}-server {id}-ip`,
 };
@@ -122,4 +159,4 @@ const ipmi: Recipe = {
 location fence-{node}-elsewhere fence-{node} -inf: {node}`,
 };
 
-export const recipes: readonly Recipe[] = [vip, web, database, lvs, ipmi, ...serviceRecipes];
+export const recipes: readonly Recipe[] = [vip, application, web, database, lvs, ipmi, ...serviceRecipes];

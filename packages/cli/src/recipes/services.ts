@@ -1,6 +1,6 @@
 /** Recipes for specific services. `npm run docs` generates the examples of the same names from them. */
 import { address, addressOptions } from './address.ts';
-import type { Parameter, Recipe } from './recipe.ts';
+import { healthCheck, type Parameter, type Recipe } from './recipe.ts';
 
 const named = (name: string, what: string, fallback: string): Parameter => ({
   name,
@@ -51,9 +51,14 @@ const haproxy: Recipe = {
   name: 'haproxy',
   summary: 'HAProxy on every node, with a floating IP address',
   details: 'HAProxy must not start at boot, and must listen on all addresses (bind :80).',
-  parameters: [named('id', 'clone', 'proxies'), named('server_id', 'server', 'proxy'), ...addressParameters],
+  parameters: [
+    named('id', 'clone', 'proxies'),
+    named('server_id', 'server', 'proxy'),
+    healthCheck,
+    ...addressParameters,
+  ],
   text: `primitive {server_id} systemd:haproxy \\
-    meta standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg" \\
+    meta standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg"{url? health-check={url}} \\
     op monitor interval=5s timeout=100s op start timeout=100s op stop timeout=100s
 clone {id} {server_id} meta interleave=true migration-threshold=3
 ${addressLines}

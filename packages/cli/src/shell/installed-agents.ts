@@ -1,8 +1,8 @@
 /** Finds and describes the agents installed on this machine. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SystoleError } from '@systole/kernel';
+import { type LaunchProblem, SystoleError } from '@systole/kernel';
 import {
   type AgentDescription,
   type AgentName,
@@ -14,7 +14,7 @@ import {
   searchedFirst,
   standardPlaces,
 } from '@systole/ra';
-import { agentsIn, describeLocated, parameterValidator } from '@systole/ra/installed';
+import { agentsIn, describeLocated, fileProblem, parameterValidator } from '@systole/ra/installed';
 import { didYouMean } from '@systole/language/suggest';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import { agentDirectories } from './agent-directories.ts';
@@ -74,7 +74,13 @@ export function pathOf(agent: AgentName): string | undefined {
   return located?.path;
 }
 
-/** An agent and its executable. A name given as a path (`./myagent`) is an OCF agent that is not installed yet. */
+/** Why an installed agent cannot be executed on this machine, if so. */
+export function agentFileProblem(agent: AgentName): LaunchProblem | undefined {
+  const path = pathOf(agent);
+  return path === undefined ? undefined : fileProblem(path);
+}
+
+/** An agent and its executable. A name given as a path (`./myagent`) need not be installed yet. */
 export interface Found {
   readonly agent: AgentName;
   readonly located: LocatedAgent;
@@ -85,6 +91,12 @@ export function findAgent(text: string): Found {
   if (/^\.{0,2}\//.test(text)) {
     const path = resolve(text);
     if (!existsSync(path)) throw new SystoleError('notFound', `the file ${path} does not exist`);
+    const script = statSync(path).isFile() ? readFileSync(path, 'latin1') : '';
+    if (
+      !script.includes('meta-data') &&
+      (script.includes('### BEGIN INIT INFO') || basename(dirname(path)) === 'init.d')
+    )
+      return { agent: { class: 'lsb', type: basename(path) }, located: { kind: 'lsb', path } };
     const agent = { class: 'ocf', provider: basename(dirname(path)), type: basename(path) };
     return { agent, located: { kind: 'ocf', path } };
   }

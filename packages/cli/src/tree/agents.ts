@@ -1,12 +1,13 @@
 /** The `ra` level, and the `maintenance` level. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
+import { newAgentOptions } from '../options/agents.ts';
 
 const agentCommands = () => import('../commands/ra/ra.ts');
 const maintenanceCommands = () => import('../commands/maintenance.ts');
 
 export const ra: Level = {
   word: 'ra',
-  summary: 'list, inspect and test resource agents',
+  summary: 'list, inspect, create and test resource agents',
   children: [
     {
       word: 'classes',
@@ -38,6 +39,17 @@ export const ra: Level = {
       summary: "validate parameters with an agent's validate-all action",
       arguments: [one('AGENT', 'agent'), any('NAME=VALUE', 'parameter')],
       run: async (context, args) => (await agentCommands()).validate(context, args),
+    },
+    {
+      word: 'new',
+      changesMachine: true,
+      summary: 'create a resource agent or init script from a template',
+      details: 'A command that runs in the foreground needs no agent of its own: use ocf:systole:command.',
+      options: newAgentOptions,
+      isRaw: true,
+      examples: ['systole ra new mydaemon --python --promotable'],
+      arguments: [one('FILE', 'text')],
+      run: async (context, args) => (await import('../commands/ra/new-agent.ts')).newAgent(context, args),
     },
     {
       word: 'test',

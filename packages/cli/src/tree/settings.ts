@@ -55,7 +55,18 @@ export const optionsLevel: Level = {
 };
 
 const recipe = (kind: readonly string[]): Argument => one('RECIPE', kind);
-const recipeNames = ['vip', 'web-server', 'database', 'lvs', 'fence-ipmi', 'postgresql', 'haproxy', 'nfs', 'drbd'];
+const recipeNames = [
+  'vip',
+  'application',
+  'web-server',
+  'database',
+  'lvs',
+  'fence-ipmi',
+  'postgresql',
+  'haproxy',
+  'nfs',
+  'drbd',
+];
 
 export const scripts: Level = {
   word: 'script',

@@ -19,7 +19,7 @@ import type { Readable } from 'node:stream';
 import { type Epoch, epoch, type KillProcess, type ProcessEnded, type StartProcess } from '@systole/kernel';
 import { BoundedText } from './bounded-text.ts';
 import { FailureDetails } from './failure-details.ts';
-import { directOutcome, withoutBlocking } from './indirect-launch.ts';
+import { directOutcome, explainedOutcome, withoutBlocking } from './indirect-launch.ts';
 import type { KilledProcess } from './killed-processes.ts';
 import { type Launch, launchByFork, notStarted, type ProgramEnd } from './launch.ts';
 import { endProtection } from './oom-protection.ts';
@@ -107,7 +107,10 @@ export class ProcessRunner {
         durationMs: Math.round(performance.now() - begin),
         ...(stuckPids === undefined ? {} : { stuckPids }),
       };
-      const result = path === program ? raw : { ...raw, outcome: directOutcome(program, raw) };
+      const result = {
+        ...raw,
+        outcome: path === program ? explainedOutcome(program, outcome) : directOutcome(program, raw),
+      };
       if (effect.onFailure === undefined || result.outcome.type !== 'exited' || result.outcome.code === 0) {
         this.#ended(result);
         return;

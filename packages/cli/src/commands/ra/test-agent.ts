@@ -5,12 +5,14 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import { type AgentCommand, checkAgent, type Finding, formatAgentName, type Run } from '@systole/ra';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { agentPlaces, findAgent } from '../../shell/installed-agents.ts';
+import { StartedProcesses } from './started-processes.ts';
 
 /** Timeout for each agent action. */
 const ACTION_MS = 120_000;
@@ -39,6 +41,7 @@ export async function test(context: Context, args: readonly string[]): Promise<n
   // Honour HA_RSCTMP as the daemon does, so that a test can use its own state directory, isolated from earlier runs.
   const { HA_RSCTMP: agentState } = process.env;
   const places = { ...agentPlaces(), ...(agentState === undefined ? {} : { agentState }) };
+  const processes = new StartedProcesses();
   const findings: Finding[] = [];
   for await (const finding of checkAgent({
     agent,
@@ -48,7 +51,8 @@ export async function test(context: Context, args: readonly string[]): Promise<n
     meta: Object.fromEntries(given.filter(([key]) => key === 'promotable')),
     node: hostname(),
     timeoutMs: ACTION_MS,
-    run,
+    run: (command, timeoutMs) => run(command, timeoutMs, processes),
+    processesAfter: (delayMs) => sleep(delayMs).then(() => processes.list()),
     script: readFileSync(located.path, 'latin1'),
   })) {
     findings.push(finding);
@@ -58,7 +62,10 @@ export async function test(context: Context, args: readonly string[]): Promise<n
     [marks[verdict], check, durationMs === undefined ? '' : `${durationMs} ms`, text],
     ...(advice === undefined ? [] : [['', '', '', `→ ${advice}`]]),
   ]);
-  const verdict = broken === 0 ? 'passed all checks' : `failed ${broken} of ${findings.length} checks`;
+  const passed = findings.some(({ verdict }) => verdict === 'warning')
+    ? 'passed all checks, with warnings'
+    : 'passed all checks';
+  const verdict = broken === 0 ? passed : `failed ${broken} of ${findings.length} checks`;
   context.answer(findings, () => `${table(rows)}\n\n${formatAgentName(agent)} (${located.path}) ${verdict}.`);
   return broken === 0 ? 0 : 1;
 }
@@ -70,15 +77,16 @@ const PIPES_MS = 500;
  * Runs an agent action. Resolves on exit instead of waiting for the pipes to close, because a child process may keep
  * them open.
  */
-function run(command: AgentCommand, timeoutMs: number): Promise<Run> {
+function run(command: AgentCommand, timeoutMs: number, processes: StartedProcesses): Promise<Run> {
   const [program = '', ...rest] = command.argv;
   const begin = performance.now();
   return new Promise((resolve) => {
     const child = spawn(program, rest, {
       detached: true,
-      env: { ...command.environment },
+      env: { ...command.environment, ...processes.environment },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
+    if (child.pid !== undefined) processes.addSession(child.pid);
     let [stdout, stderr, hasTimedOut] = ['', '', false];
     child.stdout.on('data', (chunk: Buffer) => (stdout = (stdout + chunk.toString()).slice(-OUTPUT_LENGTH_MAX)));
     child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-OUTPUT_LENGTH_MAX)));

@@ -1,8 +1,9 @@
-/** `systole resource trace` and `untrace`: turns an agent's shell tracing on and off. */
+/** `systole resource trace` and `untrace`: turns an agent's tracing on and off. */
 import type { Operation } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Item, ItemOf } from '@systole/language/items';
 import { addUnit } from '@systole/language/units';
+import { traceDirectory } from '@systole/ra';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { readValue, withValue } from '@systole/language/values';
@@ -16,10 +17,12 @@ async function setTrace(context: Context, args: readonly string[], value: string
   const [id = '', operation, interval] = args;
   const word = value === undefined ? 'untrace' : 'trace';
   let touchesStart = operation === undefined || operation === 'start';
+  let directory = '';
   await changeConfiguration(context, `resource ${word} ${args.join(' ')}`, (draft) => {
     const item = findResource(draft, id);
     if (item.kind !== 'primitive')
       throw new SystoleError('refused', `only primitives can be traced; ${id} is a ${item.kind}`);
+    directory = traceDirectory(item.value.agent?.type ?? '*', readValue(item, 'parameters', 'trace_dir'));
     touchesStart ||= value === undefined && readValue(item, 'parameters', TRACE) !== undefined;
     const whole =
       operation === undefined || value === undefined ? withValue(item, 'parameters', TRACE, undefined) : item;
@@ -27,16 +30,12 @@ async function setTrace(context: Context, args: readonly string[], value: string
     else draft.update(withTracedOperation(whole as ItemOf<'primitive'>, { operation, interval }, value));
   });
   if (value === undefined) return;
-  context.remark(
-    touchesStart
-      ? `${id} will be restarted because its parameters changed, unless its agent supports reload`
-      : `traces are written to ${TRACE_DIRECTORY} on the node that runs ${id}`,
-  );
+  if (touchesStart)
+    context.remark(`${id} will be restarted because its parameters changed, unless its agent supports reload`);
+  context.remark(`traces are written to ${directory}/${id}.* on the node that runs ${id}`);
 }
 
 const TRACE = 'trace_ra';
-/** The directory in which OCF agents write traces. */
-const TRACE_DIRECTORY = '/var/lib/heartbeat/trace_ra';
 
 function withTracedOperation(
   item: ItemOf<'primitive'>,
@@ -51,7 +50,7 @@ function withTracedOperation(
   if (!has && value !== undefined && operation === 'monitor')
     throw new SystoleError(
       'notFound',
-      `${item.id} has no monitor operation${interval === undefined ? '' : ` with interval ${interval}`}`,
+      `${item.id} has no monitor operation${interval === undefined ? '' : ` with interval ${interval}`}; to add one, run: systole configure monitor ${item.id} ${interval ?? '10s'}`,
     );
   const list =
     has || value === undefined || operation === undefined
