@@ -10,7 +10,7 @@ import {
   type AgentDescription,
   type AgentPlaces,
   describeCommand,
-  describeOutcome,
+  describeProcessEnd,
   type FirstExisting,
   formatAgentName,
   locateAgent,
@@ -84,7 +84,7 @@ export class Descriptions {
     const parsed =
       input.outcome.type === 'exited' && input.outcome.code === 0
         ? parseDescription(input.stdout)
-        : ({ ok: false, error: `meta-data failed: ${describeOutcome(input.outcome)}` } as const);
+        : ({ ok: false, error: `meta-data failed: ${describeProcessEnd(input.outcome)}` } as const);
     this.#entries.set(
       name,
       parsed.ok ? { type: 'known', description: parsed.value } : { type: 'none', reason: parsed.error },

@@ -2,7 +2,7 @@
 import { healthCheckMeta } from '@systole/cib';
 import type { AgentResult, ProcessEnded } from '@systole/kernel';
 import {
-  describeOutcome,
+  describeProcessEnd,
   executionStatus,
   exitCode,
   exitReason,
@@ -52,7 +52,7 @@ export function checkedResult(
     run.intervalMs === 0
       ? result // the first monitor reports it
       : { status, exitCode: isPromoted ? exitCode.degradedPromoted : exitCode.degraded, exitReason: text };
-  const reason = exitReason(check.stderr) ?? describeOutcome(outcome);
+  const reason = exitReason(check.stderr) ?? describeProcessEnd(outcome);
   // A fault of the checker itself says nothing about the service.
   if (outcome.type !== 'timedOut' && (outcome.type !== 'exited' || outcome.code !== unhealthyExitCode))
     return degraded(`the health check could not run: ${reason}`);

@@ -69,7 +69,7 @@ function notStarted(code: string, message: string): AgentResult {
 }
 
 /** Describes how a process ended, for one that gave no reason of its own. */
-export function describeOutcome(outcome: ProcessEnded['outcome']): string {
+export function describeProcessEnd(outcome: ProcessEnded['outcome']): string {
   switch (outcome.type) {
     case 'exited':
       return `exit code ${outcome.code}`;

@@ -186,9 +186,13 @@ function failureState(
     const role = roleLimitAfter(subject, failure);
     return role === undefined ? [] : { role, reason: failure.reason };
   });
-  const absences = histories
-    .filter(({ observation }) => observation.warnings.some(findsNothingInstalled))
-    .map(({ node }): Ban => ({ node, reason: 'a probe found that it cannot run here' }));
+  const absences = histories.flatMap(({ node, observation }): readonly Ban[] => {
+    const probe = observation.warnings.find(findsNothingInstalled);
+    if (probe === undefined) return [];
+    return [
+      { node, reason: `a probe found that it cannot run here${probe.exitReason ? `: ${probe.exitReason}` : ''}` },
+    ];
+  });
   const lasting = all.filter(({ node }) => !setbacks.has(node));
   const bans = [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
   return {

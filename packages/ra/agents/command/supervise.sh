@@ -1,6 +1,5 @@
-#!/bin/sh
-#
-# supervise STATUS_FILE: runs the command of ocf:systole:command as its user, and records its exit status.
+# shellcheck shell=sh
+# supervise.sh STATUS_FILE: runs the command of ocf:systole:command as its user, and records its exit status.
 #
 # The parameters stay in the environment, where other users cannot read them. They are evaluated only after the
 # privileges have been dropped, by `launch.sh`.
