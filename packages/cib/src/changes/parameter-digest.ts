@@ -60,19 +60,21 @@ export function operationDigest(
   parameters: Readonly<Record<string, string>>,
   recurring?: { readonly timeoutMs: number },
 ): string {
-  return digestOf({
-    ...configured(parameters),
-    ...(recurring === undefined ? {} : { CRM_meta_timeout: String(recurring.timeoutMs) }),
-  });
+  const pairs = configured(parameters);
+  if (recurring !== undefined) pairs.set('CRM_meta_timeout', String(recurring.timeoutMs));
+  return digestOfPairs(pairs);
 }
 
 /** The digest of the configured parameters except `leftOut`. Used for the restart digest and the secure digest. */
 export function digestWithout(parameters: Readonly<Record<string, string>>, leftOut: ReadonlySet<string>): string {
-  return digestOf(Object.fromEntries(Object.entries(configured(parameters)).filter(([name]) => !leftOut.has(name))));
+  const pairs = configured(parameters);
+  for (const name of leftOut) pairs.delete(name);
+  return digestOfPairs(pairs);
 }
 
-function configured(parameters: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    Object.entries(parameters).filter(([name]) => !name.startsWith('CRM_meta_') && !notConfiguration.has(name)),
-  );
+function configured(parameters: Readonly<Record<string, string>>): Map<string, string> {
+  const pairs = new Map<string, string>();
+  for (const name of Object.keys(parameters))
+    if (!name.startsWith('CRM_meta_') && !notConfiguration.has(name)) pairs.set(name, parameters[name] ?? '');
+  return pairs;
 }

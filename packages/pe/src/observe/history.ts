@@ -18,6 +18,7 @@ import {
   expectedExitCode,
   findsNothingInstalled,
   hasSucceeded,
+  isFailureRecord,
   isPending,
   isProbe,
   roleAfter,
@@ -37,7 +38,7 @@ export const unknown: Observation = {
   clearReason: undefined,
 };
 
-const stopped: Observation = { ...unknown, role: 'Stopped', isKnown: true };
+export const stopped: Observation = { ...unknown, role: 'Stopped', isKnown: true };
 
 /** What a record means. */
 type Event =
@@ -51,9 +52,11 @@ export function observeHistory(
   history: ResourceHistory,
 ): Observation {
   const { operations } = history;
-  const expiry = expiryOf(observer, subject, node, operations);
   // Nearly all histories in a large cluster are a single probe that found nothing.
-  if (operations.length === 1 && operations.every(findsStopped) && expiry.clearReason === undefined) return stopped;
+  const isBlank = operations.length === 1 && operations.every(findsStopped);
+  if (isBlank && node.failures.size === 0) return stopped;
+  const expiry = expiryOf(observer, subject, node, operations);
+  if (isBlank && expiry.clearReason === undefined) return stopped;
 
   const records = chronological(operations);
   const events = records.filter(describesState).map((record) => interpret(observer, subject, node, record, expiry));
@@ -77,7 +80,8 @@ export function observeHistory(
   };
 }
 
-const findsStopped = (record: OperationRecord): boolean => isProbe(record) && verdictOf(record) === exit.notRunning;
+const findsStopped = (record: OperationRecord): boolean =>
+  isProbe(record) && verdictOf(record) === exit.notRunning && !isFailureRecord(record);
 
 const activates = ({ operation }: OperationRecord): boolean => operation === 'start' || operation === 'promote';
 

@@ -45,6 +45,7 @@ export function knowledgeOf(
   let failCounts: Map<Node, number> | undefined;
   let hasFailedToMigrate = false;
   for (const node of observer.nodes) {
+    if (node.failures.size === 0) continue;
     const counts = failCountsOf(node, subject.name, subject.definition.settings.isUnique);
     if (counts.length === 0) continue;
     const records = histories.find((one) => one.node === node)?.source.operations ?? none;

@@ -24,14 +24,29 @@ export type DraftAction = { -readonly [Key in keyof TransitionAction]: Transitio
   meta: Record<string, string>;
 };
 
+/** Without rules, all actions and digests of a resource use the same parameters, on every node. */
+const fixedParameters = new WeakMap<PrimitiveInstance['definition'], Parameters>();
+
+function configuredParameters(state: ClusterState, instance: PrimitiveInstance, node: Node): Parameters {
+  const { definition } = instance;
+  const known = fixedParameters.get(definition);
+  if (known !== undefined) return known;
+  const parameters = Object.fromEntries(parametersOn(state, instance, node));
+  if (!definition.parameterSets.some((sets) => sets.some(mayHaveRule))) fixedParameters.set(definition, parameters);
+  return parameters;
+}
+
 /** The configured parameters, and those that depend on where a bundle's replica runs. */
 export function resourceParameters({ state, targetOf }: Outlook, instance: PrimitiveInstance, node: Node): Parameters {
-  const parameters = Object.fromEntries(parametersOn(state, instance, node));
+  const parameters = configuredParameters(state, instance, node);
   const { replica } = instance;
   if (replica?.remote === instance && parameters['addr'] === containerHost)
-    parameters['addr'] = (targetOf(replica.container) ?? replica.container.activeNodes[0])?.name ?? containerHost;
+    return {
+      ...parameters,
+      addr: (targetOf(replica.container) ?? replica.container.activeNodes[0])?.name ?? containerHost,
+    };
   if (replica?.child === instance && replica.ipAddress !== undefined)
-    parameters['pcmk_external_ip'] = replica.ipAddress;
+    return { ...parameters, pcmk_external_ip: replica.ipAddress };
   return parameters;
 }
 

@@ -1,6 +1,7 @@
 /** Finds the fail counts and histories that no longer describe the resource. */
 import type { OperationRecord } from '@systole/cib';
 
+import { stopped } from '../observe/history.ts';
 import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
@@ -37,8 +38,8 @@ export function cleanups(context: Situation): readonly Cleanup[] {
         if (node.isOnline && node.connection?.isRemoved !== true && hasOwnFailures(instance, node))
           add('clear_failcount', node, 'it is no longer configured');
     for (const history of instance.histories) {
-      const { node } = history;
-      if (mayClear && !(isGone && hasOwnFailures(instance, node)))
+      const { node, observation } = history;
+      if (observation !== stopped && mayClear && !(isGone && hasOwnFailures(instance, node)))
         add('clear_failcount', node, whyClear(context, instance, history));
       add('delete', node, whyDelete(instance, history));
       if (hasExpiredLock(state, history)) add('lrm_delete', node, 'its shutdown lock has expired');
@@ -99,13 +100,13 @@ const isOutdatedFailure = (
   changeOf(context, instance, node, record) !== undefined;
 
 function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
+  if (!isUnconfigured(instance) && !hasOtherAgent(instance, history)) return undefined;
   const { node } = history;
   // Maintenance protects what is running, not the records of a resource that is stopped.
   const isInactive =
     node.isMaintenance && node.connection?.isMaintenance !== true && !instance.activeNodes.includes(node);
   if (instance.isFailed || !(isInactive || isInService(node))) return undefined;
-  if (isUnconfigured(instance)) return 'it is no longer configured';
-  return hasOtherAgent(instance, history) ? 'its agent has changed' : undefined;
+  return instance.isRemoved ? 'it is no longer configured' : 'its agent has changed';
 }
 
 /** A running cluster ignores an expired lock, and replaces the history when the node returns. */

@@ -1,7 +1,7 @@
 /** Compares the recurring operations that are running with those that should be. */
 import type { OperationRecord } from '@systole/cib';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
-import type { InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { History, InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
 import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
@@ -56,7 +56,6 @@ const isCancellable = (record: OperationRecord): boolean => isRunning(record) &&
 
 /** A node cancels a resource's recurring operations when it changes its role. Their records may remain. */
 export function runningRecords({ current }: Observation): readonly OperationRecord[] {
-  if (current.length === 0) return current;
   const roleChange = current.findLastIndex(
     ({ operation, callId }) =>
       (operation === 'promote' || operation === 'demote' || operation === 'stop') && callId >= 0,
@@ -128,12 +127,13 @@ const standsForMonitor = (record: OperationRecord, { role, current, expired }: O
     !expired.includes(record) &&
     !current.some((other) => other !== record && isSameOperation(other, record)));
 
+const hasRun = ({ observation }: History): boolean => observation.current.length > 0;
+
 function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: PrimitiveInstance): MonitorChange[] {
   const found: MonitorChange[] = [];
   if (instance.isRemoved) return found;
-  for (const history of instance.histories)
-    for (const record of runningRecords(history.observation)) {
-      const { node, observation } = history;
+  for (const { node, observation } of instance.histories.filter(hasRun))
+    for (const record of runningRecords(observation)) {
       // A member that shuts down ends its monitors itself.
       if ((node.isShutdown && node.kind === 'member') || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
