@@ -20,7 +20,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'], // shared by the shell and the console
   procedures: ['kernel', 'cib', 'pe', 'api', 'language', 'diagnostics'],
   takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'diagnostics'],
-  node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics'],
+  node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics', 'procedures'],
   status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
   compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
   linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces

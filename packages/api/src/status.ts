@@ -415,6 +415,8 @@ export interface NetworkReport {
     readonly isOnline: boolean;
     /** The configured votes. They count once the node has joined. */
     readonly votes: number;
+    /** Whether the other members would lose quorum if this one left now. Absent in release 0.4.0. */
+    readonly isNeededForQuorum?: boolean;
     /** The known addresses, by link number. */
     readonly addresses: Readonly<Record<string, string>>;
   }[];

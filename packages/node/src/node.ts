@@ -62,6 +62,8 @@ import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
+import { departureProblem } from './quorum/departure.ts';
+import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
 import { OperationFinisher } from './routing/operation-finisher.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
@@ -92,6 +94,7 @@ export class ClusterNode {
   readonly #locks: LocksRouter;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
+  readonly #supervisor: ProcedureSupervisor;
   readonly #requests: RequestRouter;
   readonly #settings: MessagingSettings;
   readonly #persistence: Persistence;
@@ -277,6 +280,8 @@ export class ClusterNode {
       },
       this.#context,
     );
+    const present = () => ({ now: wallClock(), timeZone });
+    this.#supervisor = new ProcedureSupervisor(self, this.#crm, present, this.#context);
     this.#gate = new ChangeGate(
       {
         ports,
@@ -285,11 +290,15 @@ export class ClusterNode {
         network: this.#network,
         cib: () => this.#crm.cib,
         configurationAt: (at) => this.#crm.replica.configurationAt(at),
+        departureProblem: (node, cib) => {
+          const [settings, status] = [this.quorumSettings, this.messagingStatus(this.#context.now())];
+          return departureProblem(node, { cib, members: members().map(shared.nameOf), settings, status }, present());
+        },
       },
       this.#context,
     );
     this.#operations = new OperationFinisher(self, this.#crm, wallClock, this.#context);
-    this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate, network: this.#network }, this.#context);
+    this.#requests = new RequestRouter({ ...shared, members, gate: this.#gate }, this.#context);
     this.#messagingRouter = new MessagingRouter(
       {
         ...shared,
@@ -503,6 +512,7 @@ export class ClusterNode {
       this.#routeInputs(now);
       this.#gate.proceed();
       this.#operations.check();
+      this.#supervisor.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -632,6 +642,7 @@ export class ClusterNode {
   /** Passes an answer to the client, unless a part of this node made the request or wants to repeat it. */
   #answered(effect: Extract<NodeEffect, { type: 'answer' }>): void {
     const { requestId, answer } = effect;
+    if (requestId === supervisorId) return;
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);
     if (final !== undefined) this.#effects.push({ ...effect, answer: final });

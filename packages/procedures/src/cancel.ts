@@ -1,13 +1,23 @@
-/** `cluster cancel`: takes the turn from the procedure that has it, undoes what can be undone, and releases it. */
-import type { Procedure } from '@systole/cib';
-import type { Steps } from './host.ts';
-import type { Run } from './run.ts';
+/** `cluster cancel`: undoes what can be undone of the procedure that has the turn, and releases the turn. */
+import { diff, type Procedure } from '@systole/cib';
+import { call, type Steps } from './host.ts';
+import { released } from './record.ts';
+import { retrying, rollbackNotes, type Run } from './run.ts';
 
 /** Returns sentences that say what was restored and what remains to be done. */
 export function* cancel(run: Run, procedure: Procedure): Steps<readonly string[]> {
-  const { kind, node, command } = procedure;
-  // Fails at once without quorum, where taking the turn would keep trying.
+  // Fails immediately without quorum, where an attempt would be repeated.
   yield* run.begin(procedure);
-  yield* run.take({ kind, node, command });
-  return yield* run.rollBack();
+  return yield* retrying(function* () {
+    const { cib } = yield* run.begin(procedure);
+    const stored = cib.status.procedure;
+    if (stored === undefined) return [];
+    if (stored.restoresVotes === undefined) {
+      yield* call('change', diff(cib, released(cib, stored)), `${stored.command}: cancelled`);
+      return rollbackNotes(stored);
+    }
+    // Votes are not in the CIB, so restoring them is a step of its own.
+    yield* run.take({ kind: stored.kind, node: stored.node, command: stored.command });
+    return yield* run.rollBack();
+  });
 }

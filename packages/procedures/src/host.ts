@@ -10,7 +10,7 @@ export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'memb
 
 export interface Observation {
   readonly cib: Cib;
-  readonly status: Pick<StatusReport, 'node' | 'quorate' | 'nodes' | 'resources'>;
+  readonly status: Pick<StatusReport, 'node' | 'quorate' | 'nodes' | 'resources' | 'timeZone'>;
   readonly isIdle: boolean;
   readonly settings: ClusterSettings;
   /** Milliseconds of a monotonic clock. */
@@ -28,7 +28,8 @@ export interface ProcedureHost {
   readonly changeSettings: (change: NetworkChange, isDryRun: boolean) => void;
   /** Makes the DC stop another node's daemon. */
   readonly shutDown: (node: string) => void;
-  readonly restartDaemon: () => void;
+  /** Takes the node down in the way that the command is named after, such as by restarting its daemon. */
+  readonly act: () => void;
   readonly sleep: (ms: number) => void;
   /** Reports the step that the procedure has reached, or what it is waiting for. */
   readonly progress: (step: string) => void;

@@ -6,7 +6,7 @@ import type { NetworkChange } from '@systole/api';
 import { clusterOption, mayStillRun } from '@systole/cib';
 import { clusterMembersMax, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
-import { drain, type DrainPlan, lacksTieRule, planDrain, standbyOf } from './drain.ts';
+import { drain, type DrainPlan, lacksTieRule, planDrain } from './drain.ts';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { type Claim, isOnline, refused, type Run } from './run.ts';
 
@@ -112,7 +112,7 @@ function* prepareJoin(run: Run, { node }: MemberRequest, plan: MemberPlan): Step
   if (plan.enablesTwoNode) yield* run.changeSettings(twoNodeMode);
   // The CIB comes first. A node that the DC finds only in the configuration file may be running, and would be fenced.
   yield* run.step(`adding ${node} to the configuration files`, {
-    ...standbyOf(yield* run.observe(), node),
+    beginsStandby: true,
     remains: sh`${node} stays in standby, and may be missing from the configuration files. Add it (systole cluster add ${node}), or remove it (systole cluster remove ${node}).`,
   });
   yield* run.changeSettings(plan.change);
@@ -125,7 +125,7 @@ function* remove(run: Run, request: MemberRequest, plan: MemberPlan): Steps<Memb
   if (before.cib.configuration.nodes.some(({ name }) => name === node)) {
     // In standby, the node gets no resources if it returns before it is deleted.
     yield* run.step(`removing ${node} from the configuration files`, {
-      ...standbyOf(before, node),
+      beginsStandby: true,
       remains: sh`${node} may be partly removed. Remove it (systole cluster remove ${node}), or stop its daemon and add it again (systole cluster add ${node}).`,
     });
     // The files come first, or the DC would add the node again.

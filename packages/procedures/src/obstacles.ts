@@ -2,7 +2,7 @@
 import type { LossProblem, StandbyProblem } from '@systole/api';
 import { clusterOption, describeProcedure, type Procedure } from '@systole/cib';
 import type { ClusterState } from '@systole/pe';
-import { type Snapshot, stateOf } from './services.ts';
+import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';
 
 export type ObstacleCode =
   /** Another procedure has the turn and is making progress, or has failed or stalled. */
@@ -12,6 +12,10 @@ export type ObstacleCode =
   | 'busy'
   /** The other nodes are not known to keep quorum. */
   | 'quorum'
+  /** They would depend on a witness that has just failed a test. */
+  | 'witness'
+  /** A service has been down since the node's procedure began. */
+  | 'outage'
   | 'secondCopy'
   | 'maintenance'
   | 'unmanaged'
@@ -53,12 +57,15 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
   const offline = others.filter(({ isOnline }) => !isOnline).map(({ name }) => name);
   const absence = `${offline.join(', ')} ${offline.length === 1 ? 'is' : 'are'} offline`;
   const cause = offline.length === 0 ? '' : `, because ${absence}`;
+  const { procedure } = cib.status;
+  const lost = procedure?.node === node ? lostServices(procedure, state) : [];
   return [
     ...when(!isIdle || loss === undefined, 'busy', 'the cluster is busy, has no quorum, or has an unclean node'),
     ...immovable(node, state, offline.length < others.length),
     ...(loss ?? []).map(({ kind, text, fix }) => ({ code: kind, text: `without ${node}, ${text}; ${fix}` })),
     ...when(isNeededForQuorum === true, 'quorum', `without ${node}, the cluster would lose quorum${cause}`),
     ...when((isNeededForQuorum ?? loss) === undefined, 'quorum', `without ${node}, the cluster may lose quorum`),
+    ...when(lost.length > 0, 'outage', describeOutage(lost)),
     ...when(offline.length > 0, 'offline', absence),
     ...standbyProblems.flatMap(({ kind, text }) => when(kind === 'command' || kind === 'files', 'standbyCheck', text)),
   ];

@@ -22,6 +22,9 @@ export function withData(procedure: Procedure, values: Readonly<Record<string, s
 /** Marks the last step before the node goes down. The daemon guards that change, and no longer counts on the node's vote. */
 export const leaving = (procedure: Procedure, now: number): Procedure => withData(procedure, { leaving: String(now) });
 
+export const leavingNode = ({ status: { procedure } }: Cib): string | undefined =>
+  procedure?.data?.['leaving'] === undefined ? undefined : procedure.node;
+
 /** Stops the procedure. It keeps the turn. */
 export const failProcedure = (cib: Cib, procedure: Procedure, failure: string): Cib =>
   withProcedure(cib, { ...procedure, failure: procedure.failure ?? failure });

@@ -1,114 +1,104 @@
 /** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
 import { isFenceDevice } from '@systole/api/resource-rows';
-import { clusterOption, describeProcedure } from '@systole/cib';
+import { clusterOption } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { call, type Observation, type Steps } from './host.ts';
-import { isOnline, refused, type Run, turnIsTaken } from './run.ts';
+import { firstOf } from './obstacles.ts';
+import { defaultTimeoutMs, type Run, refused } from './run.ts';
+import {
+  awaitReturn,
+  hasPeers,
+  moveServices,
+  runningOn,
+  type Survey,
+  survey,
+  waitForTurn,
+  watching,
+} from './take-out.ts';
 
 /** How long the restarted daemon may take to rejoin. */
 const rejoinTimeoutMs = 60_000;
-/** The prediction needs an idle cluster. One that stays busy is restarted without it. */
+/** In a cluster that stays busy for longer, the votes are counted, but the services are left to the shutdown. */
 const idleTimeoutMs = 10_000;
-const pollMs = 500;
+/** Quorum is suspended while the membership changes. */
+const membershipMs = 3000;
 
 /** A restart may be the repair, so only another procedure or a harmful outcome stands in its way. */
 export function* restartNode(run: Run): Steps {
-  let obstacle: string | undefined;
+  let node: string | undefined;
   try {
-    obstacle = (yield* waitForTurn(run)) ?? (yield* restartProblem(run));
-    if (obstacle === undefined) yield* run.step('restarting the daemon', { isLong: true });
-    else yield* run.release('refused');
+    node = yield* takeTurn(run);
+    if (node !== undefined) yield* run.orRollBack(prepare(run, node));
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
-    if (error.code !== 'unavailable' && error.code !== 'noQuorum')
-      yield* call('remark', `warning: restarting without checking for procedures on other nodes: ${error.message}`);
+    throw new SystoleError(error.code, error.message.replace(/$/m, '. To restart the daemon anyway, use --force'));
   }
-  if (obstacle !== undefined) throw refused(`${obstacle}. To restart the daemon anyway, use --force`);
   try {
-    yield* call('restartDaemon');
+    yield* call('act');
   } finally {
     // If the restart has failed, the old daemon may still be running.
-    yield* releaseAfterRejoin(run);
+    if (node !== undefined && run.procedure !== undefined) yield* releaseAfterRejoin(run, node);
   }
 }
 
-function* releaseAfterRejoin(run: Run): Steps {
-  if (run.procedure === undefined) return;
+/** Returns the node's name, or undefined if its daemon is not part of a quorum that it could harm. */
+function* takeTurn(run: Run): Steps<string | undefined> {
+  let node: string | undefined;
   try {
-    yield* run.until(
-      'the daemon to rejoin',
-      (seen) => seen.status.quorate && isOnline(seen, seen.status.node),
-      rejoinTimeoutMs,
-    );
-    yield* run.release('finished');
+    node = (yield* run.poll((seen) => seen.status.quorate || !hasPeers(seen, seen.status.node), membershipMs)).status
+      .node;
+    yield* waitForTurn(run, { kind: 'restart', node, command: 'cluster restart' });
+  } catch (error) {
+    if (!(error instanceof SystoleError) || 'procedure' in error.details || 'isInterrupted' in error.details)
+      throw error;
+    if (error.code === 'unavailable' || error.code === 'noQuorum') return undefined;
+    yield* call('remark', `warning: restarting without checking for procedures on other nodes: ${error.message}`);
+  }
+  return node;
+}
+
+function* prepare(run: Run, node: string): Steps {
+  let found = yield* check(run, node);
+  if (run.procedure !== undefined && canMove(found, node)) {
+    const stranded = firstOf(found.obstacles, 'placement');
+    if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
+    const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };
+    yield* moveServices(run, node, watched, Math.max(run.timeoutMs, defaultTimeoutMs));
+    found = yield* check(run, node);
+  }
+  const quorum = firstOf(found.obstacles, 'quorum', 'witness');
+  if (quorum !== undefined && hasPeers(found.seen, node)) yield* call('remark', `warning: ${quorum}`);
+  yield* run.leave('restarting the daemon', quorum !== undefined);
+}
+
+/** @throws SystoleError if the restart would start a service twice, or cost the other nodes their resources. */
+function* check(run: Run, node: string): Steps<Survey> {
+  const found = yield* survey(run, node, idleTimeoutMs);
+  const { seen, obstacles } = found;
+  const quorum = hasPeers(seen, node) && dependsOnQuorum(seen) ? firstOf(obstacles, 'quorum', 'witness') : undefined;
+  const obstacle = firstOf(obstacles, 'secondCopy') ?? quorum;
+  if (obstacle !== undefined) throw refused(obstacle);
+  return found;
+}
+
+/** In maintenance mode, for example, a loss of quorum stops nothing. In a busy cluster, a service may be about to start. */
+const dependsOnQuorum = ({ cib, status, isIdle }: Observation): boolean =>
+  ['fence', 'suicide'].includes(clusterOption(cib.configuration, 'no-quorum-policy')) ||
+  status.resources.some((row) => row.managed && !isFenceDevice(row) && (row.nodes.length > 0 || !isIdle));
+
+/** With `shutdown-lock`, the services are meant to wait for their node. */
+const canMove = ({ seen, obstacles }: Survey, node: string): boolean =>
+  firstOf(obstacles, 'busy', 'maintenance', 'unmanaged', 'quorum') === undefined &&
+  !clusterOption(seen.cib.configuration, 'shutdown-lock') &&
+  runningOn(seen, node).some((row) => !isFenceDevice(row));
+
+function* releaseAfterRejoin(run: Run, node: string): Steps {
+  let problem = `${node} has not rejoined`;
+  try {
+    if (yield* awaitReturn(run, node, rejoinTimeoutMs)) return yield* run.release('finished');
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
-    yield* call(
-      'remark',
-      `warning: ${error.message}; if systole status still lists the restart: systole cluster cancel`,
-    );
+    problem = error.message;
   }
-}
-
-const hasOtherMembers = ({ node, nodes }: Observation['status']): boolean =>
-  nodes.some(({ name, kind, state }) => name !== node && kind === 'member' && state === 'online');
-
-const servicesIn = ({ resources }: Observation['status']): Observation['status']['resources'] =>
-  resources.filter((row) => row.nodes.length > 0 && !isFenceDevice(row));
-
-/** Without fencing, the policy engine ignores what an offline node has left running in its own maintenance. */
-export function secondCopyProblem({
-  cib: { configuration },
-  status,
-}: Pick<Observation, 'cib' | 'status'>): string | undefined {
-  if (clusterOption(configuration, 'fencing-enabled') || clusterOption(configuration, 'maintenance-mode'))
-    return undefined;
-  const isInMaintenance = status.nodes.some(({ name, maintenance }) => name === status.node && maintenance === true);
-  const left = servicesIn(status).filter(({ nodes }) => nodes.includes(status.node));
-  if (!isInMaintenance || left.length === 0 || !hasOtherMembers(status)) return undefined;
-  return `${status.node} is in maintenance and fencing is disabled, so another node would start a second copy of ${left.map(({ id }) => id).join(', ')}; put the whole cluster in maintenance first: systole maintenance on`;
-}
-
-/** Why the restart would start a service twice, or cost the other nodes their quorum and their resources. */
-function* restartProblem(run: Run): Steps<string | undefined> {
-  if (run.procedure === undefined) return undefined;
-  const end = (yield* run.observe()).now + idleTimeoutMs;
-  const seen = yield* run.until('the cluster to become idle', ({ isIdle, now }) => isIdle || now > end);
-  const { status } = seen;
-  const twice = secondCopyProblem(seen);
-  if (twice !== undefined || !hasOtherMembers(status)) return twice;
-  const loss = yield* call('assess', status.node);
-  const problem = typeof loss === 'string' ? undefined : loss.problems.find(({ kind }) => kind === 'quorum');
-  if (problem === undefined) return undefined;
-  const text = `while ${status.node} restarts, ${problem.text}`;
-  const resets = ['fence', 'suicide'].includes(clusterOption(seen.cib.configuration, 'no-quorum-policy'));
-  if (resets || servicesIn(status).some(({ managed }) => managed)) return `${text}; ${problem.fix}`;
-  // Nothing would be stopped. This is how the manual restarts a node in maintenance mode.
-  yield* call('remark', `warning: ${text}`);
-  return undefined;
-}
-
-/** Takes the turn if there is quorum. Returns why it cannot be had, if another procedure does not release it. */
-function* waitForTurn(run: Run): Steps<string | undefined> {
-  for (let end: number | undefined, waitedFor = ''; ; yield* call('sleep', pollMs)) {
-    const { cib, status, now, wall } = yield* run.observe();
-    const holder = cib.status.procedure;
-    end ??= now + run.timeoutMs;
-    if (holder === undefined || (holder.kind === 'restart' && holder.node === status.node)) {
-      if (!status.quorate) return undefined;
-      try {
-        yield* run.take({ kind: 'restart', node: status.node, command: 'cluster restart' });
-        return undefined;
-      } catch (error) {
-        if (!(error instanceof SystoleError) || error.details['procedure'] === undefined) throw error;
-        continue;
-      }
-    }
-    // Without quorum the turn cannot be cancelled. Only the restart of another node is about to bring quorum back.
-    if (!status.quorate && holder.kind !== 'restart') return undefined;
-    if (holder.failure !== undefined || wall > (holder.deadline ?? Infinity) * 1000 || now > end)
-      return turnIsTaken(holder).message;
-    if (waitedFor !== holder.runId) yield* call('progress', `waiting for ${describeProcedure(holder)}`);
-    waitedFor = holder.runId;
-  }
+  yield* call('remark', `warning: ${problem}; if systole status still lists the restart: systole cluster cancel`);
 }

@@ -3,11 +3,19 @@
  * change has interrupted. Every step is idempotent, so a later run can resume the procedure from any point.
  */
 import type { NetworkChange } from '@systole/api';
-import { claimTurn, describeProcedure, diff, type Procedure, type TurnClaim, withProcedure } from '@systole/cib';
+import {
+  type Cib,
+  claimTurn,
+  describeProcedure,
+  diff,
+  type Procedure,
+  type TurnClaim,
+  withProcedure,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
-import { setNodeAttribute } from '@systole/language/edits/edits';
 import { call, type Observation, type Steps } from './host.ts';
+import { beginStandby, failProcedure, isTemporary, leaving, mayEndStandby, released, withData } from './record.ts';
 
 export interface RunOptions extends Pick<TurnClaim, 'runId' | 'user'> {
   /** The limit for each wait for the cluster. */
@@ -17,18 +25,20 @@ export interface RunOptions extends Pick<TurnClaim, 'runId' | 'user'> {
 
 export type Claim = Pick<TurnClaim, 'kind' | 'node' | 'command'>;
 
-export interface StepOptions {
+interface StepOptions {
   readonly fields?: Partial<Procedure>;
+  readonly data?: Readonly<Record<string, string | undefined>>;
+  readonly beginsStandby?: true;
   /** A configuration edit that is committed atomically with the step. */
   readonly edit?: (draft: Draft) => void;
   /** Marks the point of no return: what is left to do if the procedure is cancelled from now on. */
   readonly remains?: string;
-  /** Whether the step waits for resources. Any other is overdue much sooner. */
-  readonly isLong?: boolean;
+  /** For a step that waits for resources or a boot. Any other is overdue much sooner. */
+  readonly timeoutMs?: number;
 }
 
 /** As long as systemd waits for the daemon to move its resources. */
-const defaultTimeoutMs = 600_000;
+export const defaultTimeoutMs = 600_000;
 /** How long a request is repeated. That covers a membership change, and the loss of the DC. */
 const retryMs = 20_000;
 /** Votes follow their settings within two seconds, but the lease of a removed HTTP witness lasts up to 15 s. */
@@ -38,7 +48,7 @@ const pollMs = 200;
 
 export const refused = (message: string): SystoleError => new SystoleError('refused', message);
 
-export function turnIsTaken(holder: Procedure): SystoleError {
+function turnIsTaken(holder: Procedure): SystoleError {
   const { command, step, failure } = holder;
   const state =
     failure === undefined ? `is in progress (${step}); wait for it to finish. If it was interrupted,` : 'has failed;';
@@ -60,6 +70,7 @@ export class Run {
   version = '';
   /** A daemon of an earlier release refuses to store the turn. */
   #isStored = true;
+  #isAborting = false;
 
   constructor(options: RunOptions) {
     this.options = options;
@@ -73,13 +84,12 @@ export class Run {
   *observe(): Steps<Observation> {
     const seen = yield* call('observe');
     const { procedure } = seen.cib.status;
-    // A daemon that has just started may not have the newest CIB yet.
-    const isCurrent = this.#isStored && seen.status.quorate && isOnline(seen, seen.status.node);
-    if (this.procedure === undefined || !isCurrent) return seen;
+    if (this.procedure === undefined || !this.#isCurrent(seen)) return seen;
+    // Once the node is going down, the command only watches, and the daemon may finish the procedure first.
+    if (this.procedure.data?.['leaving'] !== undefined) return seen;
     if (procedure?.runId === this.options.runId) {
-      if (procedure.failure === undefined || this.procedure.failure !== undefined) return seen;
-      this.procedure = procedure;
-      throw refused(procedure.failure);
+      if (procedure.failure === undefined || this.#isAborting) return seen;
+      throw refused(`${procedure.failure}; for the cause, run: systole status`);
     }
     this.procedure = undefined;
     throw refused(
@@ -87,6 +97,11 @@ export class Run {
         ? 'this procedure was cancelled'
         : `this procedure was taken over by ${describeProcedure(procedure)}`,
     );
+  }
+
+  /** A daemon that has just started may not have the newest CIB yet. */
+  #isCurrent(seen: Observation): boolean {
+    return this.#isStored && seen.status.quorate && isOnline(seen, seen.status.node);
   }
 
   /** Observes the cluster before a procedure starts. @throws SystoleError if it cannot have the turn. */
@@ -98,13 +113,22 @@ export class Run {
     return seen;
   }
 
-  /** Runs `steps` with the turn. If they fail, the procedure is rolled back or, if that is too late, left to be resumed. */
+  /** Runs `steps` with the turn, which must be free. */
   *exclusively<Result>(claim: Claim, steps: Steps<Result>): Steps<Result> {
     yield* this.take(claim);
+    return yield* this.thenRelease(steps);
+  }
+
+  *thenRelease<Result>(steps: Steps<Result>): Steps<Result> {
+    const result = yield* this.orRollBack(steps);
+    yield* this.orRollBack(this.release('finished'));
+    return result;
+  }
+
+  /** If `steps` fail, the procedure is rolled back or, if that is too late, left to be resumed. */
+  *orRollBack<Result>(steps: Steps<Result>): Steps<Result> {
     try {
-      const result = yield* steps;
-      yield* this.release('finished');
-      return result;
+      return yield* steps;
     } catch (error) {
       if (!(error instanceof SystoleError) || this.procedure === undefined) throw error;
       const outcome = yield* this.#abort(error, this.procedure);
@@ -113,7 +137,7 @@ export class Run {
   }
 
   *take(claim: Claim): Steps {
-    yield* this.#retry(() => this.#tryToTake(claim));
+    yield* retrying(() => this.#tryToTake(claim));
   }
 
   *#tryToTake(claim: Claim): Steps {
@@ -122,7 +146,9 @@ export class Run {
     const startedAt = Math.floor(wall / 1000);
     const claimed = claimTurn(cib, { ...claim, runId, user, holder: status.node, startedAt, step: 'starting' });
     if (!claimed.ok) throw turnIsTaken(claimed.error);
-    const procedure = { ...claimed.value, deadline: startedAt + shortStepMs / 1000 };
+    // A resumed procedure passes the guard again, and is not blamed for earlier failures.
+    const fresh = withData(claimed.value, { leaving: undefined, outageSince: undefined });
+    const procedure = { ...fresh, startedAt, deadline: deadlineOf(wall, isTemporary(fresh) ? this.timeoutMs : 0) };
     try {
       yield* call('change', diff(cib, withProcedure(cib, procedure)), `${claim.command}: ${procedure.step}`);
     } catch (error) {
@@ -133,48 +159,56 @@ export class Run {
   }
 
   /** Records the next step, an -ing phrase. */
-  *step(step: string, { fields, edit, remains, isLong = false }: StepOptions = {}): Steps {
+  *step(step: string, { fields, data, edit, remains, beginsStandby, timeoutMs = 0 }: StepOptions = {}): Steps {
     yield* call('progress', step);
-    yield* this.#commit(step, edit, (procedure, wall) => ({
-      ...procedure,
-      ...fields,
-      step,
-      deadline: Math.ceil((wall + (isLong ? this.timeoutMs : shortStepMs)) / 1000),
-      ...(remains === undefined ? {} : { data: { ...procedure.data, remains } }),
-    }));
+    yield* this.#commit(step, (cib, procedure, wall) => {
+      const entered = { ...procedure, ...fields, step, deadline: deadlineOf(wall, timeoutMs) };
+      const next = withData(entered, { ...data, ...(remains === undefined ? {} : { remains }) });
+      const draft = new Draft(cib.configuration);
+      edit?.(draft);
+      const edited = edit === undefined ? cib : { ...cib, configuration: draft.finish() };
+      return beginsStandby === true ? beginStandby(edited, next) : withProcedure(edited, next);
+    });
   }
 
-  *release(outcome: string, edit?: StepOptions['edit']): Steps {
-    yield* this.#commit(outcome, edit, () => undefined);
+  /** Records the step that takes the node down. @throws SystoleError `refused` if the daemon finds that unsafe. */
+  *leave(step: string, acceptsQuorumLoss = false, data: StepOptions['data'] = {}): Steps {
+    yield* call('progress', step);
+    const values = { ...data, acceptsQuorumLoss: acceptsQuorumLoss ? 'true' : undefined };
+    yield* this.#commit(step, (cib, procedure, wall) => {
+      const entered = { ...procedure, step, deadline: deadlineOf(wall, this.timeoutMs) };
+      return withProcedure(cib, leaving(withData(entered, values), wall));
+    });
   }
 
-  *#commit(text: string, edit: StepOptions['edit'], update: Update): Steps {
-    yield* this.#retry((isRepeated) => this.#tryToCommit(text, edit, update, isRepeated));
+  /** Does nothing if the turn has been released already, by the daemon or by an attempt that timed out. */
+  *release(outcome: string): Steps {
+    yield* retrying(() => this.#tryToCommit(outcome, released, call('observe')));
   }
 
-  *#tryToCommit(text: string, edit: StepOptions['edit'], update: Update, isRepeated: boolean): Steps {
-    const own = this.procedure;
-    if (own === undefined) return;
-    // An attempt that timed out may have released the turn.
-    if (isRepeated && update(own, 0) === undefined && this.#isStored) {
-      const { cib } = yield* call('observe');
-      if (cib.status.procedure?.runId !== own.runId) return void (this.procedure = undefined);
+  *#commit(text: string, update: Update): Steps {
+    yield* retrying(() => this.#tryToCommit(text, update, this.observe()));
+  }
+
+  *#tryToCommit(text: string, update: Update, observe: Steps<Observation>): Steps {
+    if (this.procedure === undefined) return;
+    const seen = yield* observe;
+    const { cib, wall } = seen;
+    const own = this.#isStored ? cib.status.procedure : this.procedure;
+    if (own?.runId !== this.options.runId) {
+      if (!this.#isCurrent(seen)) throw new SystoleError('noQuorum', 'this node has no quorum');
+      this.procedure = undefined;
+      return;
     }
-    const { cib, wall } = yield* this.observe();
-    if (this.#isStored && cib.status.procedure?.runId !== own.runId)
-      throw new SystoleError('noQuorum', 'this node has no quorum');
-    const next = update(own, wall);
-    const draft = new Draft(cib.configuration);
-    edit?.(draft);
-    const edited = edit === undefined ? cib : { ...cib, configuration: draft.finish() };
-    const change = diff(cib, this.#isStored ? withProcedure(edited, next) : edited);
+    const next = update(cib, own, wall);
+    const change = diff(cib, this.#isStored ? next : withProcedure(next, cib.status.procedure));
     this.version = yield* call('change', change, `${own.command}: ${text}`);
-    this.procedure = next;
+    this.procedure = next.status.procedure;
   }
 
   /** Changes the configuration files of all nodes or, with `isDryRun`, has the members check the change. */
   *changeSettings(change: NetworkChange, isDryRun = false): Steps {
-    yield* this.#retry(() => call('changeSettings', change, isDryRun));
+    yield* retrying(() => call('changeSettings', change, isDryRun));
   }
 
   /** Sets a node's votes, and waits until they count. */
@@ -190,63 +224,74 @@ export class Run {
 
   /** @throws SystoleError `timedOut`. */
   *until(what: string, isReached: (seen: Observation) => boolean, timeoutMs = this.timeoutMs): Steps<Observation> {
+    const seen = yield* this.poll(isReached, timeoutMs);
+    if (isReached(seen)) return seen;
+    throw new SystoleError('timedOut', `timed out after ${Math.round(timeoutMs / 1000)} s waiting for ${what}`);
+  }
+
+  /** Returns the first observation that meets the condition, or the last one before giving up. */
+  *poll(isReached: (seen: Observation) => boolean, timeoutMs: number): Steps<Observation> {
     let seen = yield* this.observe();
-    for (const end = seen.now + timeoutMs; !isReached(seen); seen = yield* this.observe()) {
-      if (seen.now > end)
-        throw new SystoleError('timedOut', `timed out after ${Math.round(timeoutMs / 1000)} s waiting for ${what}`);
+    for (const end = seen.now + timeoutMs; !isReached(seen) && seen.now <= end; seen = yield* this.observe())
       yield* call('sleep', pollMs);
-    }
     return seen;
   }
 
   /** Undoes what can be undone and releases the turn. Returns sentences that say what happened. */
   *rollBack(): Steps<readonly string[]> {
     if (this.procedure === undefined) return [];
-    const { node, restoresOnline, restoresVotes, data: { remains } = {} } = this.procedure;
-    const notes = remains === undefined ? [] : [remains];
+    const { node, restoresVotes } = this.procedure;
+    const notes = [...rollbackNotes(this.procedure)];
     const { settings } = yield* this.observe();
     if (restoresVotes !== undefined && settings.members.some(({ name, votes }) => name === node && votes === 0)) {
       if (settings.members.every((member) => member.isOnline)) yield* this.setVotes(node, restoresVotes);
       else notes.push(`When all nodes are online, restore the vote: systole quorum votes ${node}=${restoresVotes}`);
     }
-    const isRestored = restoresOnline === true && remains === undefined;
-    yield* this.release('cancelled', (draft) => {
-      if (isRestored && draft.nodeNames.includes(node)) setNodeAttribute(draft, [node], 'standby', undefined);
-    });
-    return isRestored ? [`${node} is no longer in standby.`, ...notes] : notes;
+    yield* this.release('cancelled');
+    return notes;
   }
 
   /** Returns the lines to add to the error message. */
-  *#abort(error: SystoleError, { command, data }: Procedure): Steps<string> {
+  *#abort(error: SystoleError, procedure: Procedure): Steps<string> {
+    const { command, data } = procedure;
+    this.#isAborting = true;
     const advice = `\nResume the procedure (systole ${command}), or cancel it (systole cluster cancel).`;
     if (error.code === 'unavailable' || error.code === 'noQuorum') return advice;
     try {
-      if (error.code !== 'timedOut' && data?.['remains'] === undefined)
+      if (isTemporary(procedure) || (error.code !== 'timedOut' && data?.['remains'] === undefined))
         return (yield* this.rollBack()).map((note) => `\n${note}`).join('');
-      yield* this.#commit('failed', undefined, (procedure) => ({ ...procedure, failure: error.message }));
+      yield* this.#commit('failed', (cib, own) => failProcedure(cib, own, error.message));
       return advice;
     } catch (second) {
       if (!(second instanceof SystoleError)) throw second;
       return `\nThe procedure could not be ended: ${second.message}${advice}`;
     }
   }
+}
 
-  *#retry(attempt: (isRepeated: boolean) => Steps): Steps {
-    for (let end: number | undefined; ;) {
-      try {
-        return yield* attempt(end !== undefined);
-      } catch (error) {
-        if (!(error instanceof SystoleError) || !isTransient(error)) throw error;
-        const { now } = yield* call('observe');
-        end ??= now + retryMs;
-        if (now > end) throw error;
-      }
-      yield* call('sleep', pollMs);
+type Update = (cib: Cib, procedure: Procedure, wall: number) => Cib;
+
+/** A step is overdue only some time after its command would have given up. */
+const deadlineOf = (wall: number, timeoutMs: number): number => Math.ceil((wall + timeoutMs + shortStepMs) / 1000);
+
+export function rollbackNotes(procedure: Procedure): readonly string[] {
+  const note = mayEndStandby(procedure) ? `${procedure.node} is no longer in standby.` : procedure.data?.['remains'];
+  return note === undefined ? [] : [note];
+}
+
+/** Repeats an attempt that a membership change or a concurrent change has interrupted. */
+export function* retrying<Result>(attempt: () => Steps<Result>): Steps<Result> {
+  for (let end: number | undefined; ; yield* call('sleep', pollMs)) {
+    try {
+      return yield* attempt();
+    } catch (error) {
+      if (!(error instanceof SystoleError) || !isTransient(error)) throw error;
+      const { now } = yield* call('observe');
+      end ??= now + retryMs;
+      if (now > end) throw error;
     }
   }
 }
-
-type Update = (procedure: Procedure, wall: number) => Procedure | undefined;
 
 export const isOnline = ({ status }: Observation, node: string): boolean =>
   status.nodes.some(({ name, state }) => name === node && state === 'online');

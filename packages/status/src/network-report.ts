@@ -1,7 +1,7 @@
 /** The cluster-wide settings in effect on this node, for the commands that change them. */
 import type { NetworkReport } from '@systole/api';
 import type { EngineStatus } from '@systole/messaging';
-import type { NodeConfiguration } from '@systole/node';
+import { isNeededForQuorum, type NodeConfiguration } from '@systole/node';
 import { membershipOf, type MembershipSources } from './membership.ts';
 
 type Quorum = NodeConfiguration['quorum'];
@@ -15,10 +15,12 @@ export function networkReport(
   const status = node.messagingStatus(sources.now());
   const { links, members: online } = membershipOf(sources);
   const names = [self, ...status.peers.flatMap((peer) => node.nodeName(peer.node) ?? [])];
+  const votes = { members: online.map((member) => member.node), cib: node.cib, settings, status };
   const members = names.map((name) => ({
     name,
     isOnline: online.some((member) => member.node === name),
     votes: settings.votes?.[name] ?? 1,
+    isNeededForQuorum: isNeededForQuorum(name, votes),
     addresses: Object.fromEntries(
       links.flatMap(({ id, address: own, peers }) => {
         const address = name === self ? own : peers.find((peer) => peer.node === name)?.address;

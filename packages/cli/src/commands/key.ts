@@ -1,9 +1,9 @@
 /** `systole key`: generates a key, and rotates the cluster key without downtime. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeyReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
+import { until } from '../shell/until.ts';
 import { rotateKeyOptions } from '../options/cluster.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import { newKey, writeKey } from './cluster/key-file.ts';
@@ -23,12 +23,9 @@ export async function rotateKey(context: Context, args: readonly string[]): Prom
   const without = readWithout(args);
   const { to } = await context.client.rotateKey(without);
   context.remark(`rotating to key ${to}: all members accept it, switch to it, and then discard the old key`);
-  const end = performance.now() + TIMEOUT_MS;
-  let report = await context.client.keys();
-  while (report.rotation?.to === to && performance.now() < end) {
-    await sleep(POLL_INTERVAL_MS);
-    report = await context.client.keys();
-  }
+  const wait = { what: 'the key rotation', timeoutMs: TIMEOUT_MS, pollMs: POLL_INTERVAL_MS };
+  await until(wait, async () => (await context.client.keys()).rotation?.to !== to);
+  const report = await context.client.keys();
   if (report.rotation?.to === to) {
     context.answer(
       report,

@@ -15,15 +15,14 @@ import {
   ticketGuardName,
   type TicketState,
 } from '@systole/cib';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import { table } from '../render/table.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
 import { liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
+import { until } from '../shell/until.ts';
 import { exitStatus } from '../shell/failure.ts';
-import { interruptible } from '../shell/interrupt.ts';
 import { statusNow, waitIfAsked } from '../shell/wait.ts';
 import { warnOfTickets } from '../shell/ticket-warnings.ts';
 import { present } from '../shell/time-zone.ts';
@@ -187,25 +186,16 @@ export async function changeTicket(context: Context, action: TicketAction, id: s
  * How long to wait for a ticket request. An unused ticket moves within a second, but stopping resources takes longer.
  */
 const requestTimeoutMs = 60_000;
-const pollIntervalMs = 300;
 
 /**
  * Waits until the DC has executed the pending request. @throws SystoleError with the reason if the grant was denied.
  */
 async function untilCarriedOut(context: Context, id: string, isGrant: boolean): Promise<void> {
-  const end = Date.now() + requestTimeoutMs;
-  const watch = async (): Promise<TicketState | undefined> => {
-    for (;;) {
-      const ticket = (await context.client.cib()).status.tickets.find((one) => one.id === id) ?? { id };
-      if (ticket.other?.[siteTicketNames.order] === undefined) return ticket;
-      if (Date.now() > end) return undefined;
-      await sleep(pollIntervalMs);
-    }
-  };
-  const done = await interruptible(
-    watch(),
-    `interrupted; the request is still pending. Check its progress with: systole site ticket show ${id}`,
-  );
+  const what = `the request, which is still pending. Check its progress with: systole site ticket show ${id}`;
+  const done = await until<TicketState>({ what, timeoutMs: requestTimeoutMs }, async () => {
+    const ticket = (await context.client.cib()).status.tickets.find((one) => one.id === id) ?? { id };
+    return ticket.other?.[siteTicketNames.order] === undefined && ticket;
+  });
   if (isGrant && done !== undefined && done.isGranted !== true)
     throw new SystoleError('refused', `${id} was ${done.other?.[siteTicketNames.note] ?? 'not granted'}`);
   if (done === undefined)

@@ -27,7 +27,9 @@ export function onInterrupt(listener: () => void): () => void {
 /** Settles like `waiting`, or rejects with `message` on Ctrl-C. */
 export async function interruptible<Value>(waiting: Promise<Value>, message: string): Promise<Value> {
   const interrupted = Promise.withResolvers<never>();
-  const stop = onInterrupt(() => interrupted.reject(new SystoleError('timedOut', message)));
+  const stop = onInterrupt(() =>
+    interrupted.reject(new SystoleError('timedOut', message, { details: { isInterrupted: true } })),
+  );
   // A rejection after the interrupt must not crash the program as an unhandled rejection.
   waiting.catch(() => undefined);
   try {

@@ -1,8 +1,10 @@
-/** Runs the procedures of `@systole/language` against the daemon. */
+/** Runs the procedures of `@systole/procedures` against the daemon. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type CibVersion, compareVersions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
 import { Run } from '@systole/procedures/run';
+import { warnOfDeparture } from '@systole/procedures/take-out';
 import type { Context } from './context.ts';
 import { interruptible } from './interrupt.ts';
 import { runIdentity } from './turn.ts';
@@ -20,16 +22,28 @@ export async function clusterSettings(context: Context): Promise<ClusterSettings
   return { ...network, members, quorum };
 }
 
-export const startRun = ({ options }: Context): Run =>
-  new Run({ ...runIdentity(), timeoutMs: options.waitMs, isForced: options.isForced });
+/** The default timeout of procedures that wait for a machine to boot. */
+export const bootTimeoutMs = 900_000;
 
-function hostOf(context: Context, restartDaemon: Host['restartDaemon']): Host {
+export const startRun = ({ options }: Context, defaultTimeoutMs?: number): Run =>
+  new Run({ ...runIdentity(), timeoutMs: options.waitMs ?? defaultTimeoutMs, isForced: options.isForced });
+
+function versionOf(text: string): CibVersion {
+  const [adminEpoch = 0, epoch = 0, updates = 0] = text.split('.').map(Number);
+  return { adminEpoch, epoch, updates };
+}
+
+function hostOf(context: Context, act: Host['act']): Host {
   const { client, terminal } = context;
+  /** The result of this command's last change, until the status reflects it. */
+  let written: CibVersion | undefined;
   return {
     observe: async () => {
       const [cib, status, settings] = [await client.cib(), await client.status(), await clusterSettings(context)];
       // The status of a large cluster may lag behind the CIB.
-      const isCurrent = Number(status.cibVersion.split('.')[1]) >= cib.version.epoch;
+      const shown = versionOf(status.cibVersion);
+      const isCurrent = shown.epoch >= cib.version.epoch && compareVersions(shown, written ?? shown) >= 0;
+      if (isCurrent) written = undefined;
       const isIdle = isCurrent && status.transition.state === 'idle';
       return { cib, status, settings, isIdle, now: performance.now(), wall: Date.now() };
     },
@@ -37,12 +51,16 @@ function hostOf(context: Context, restartDaemon: Host['restartDaemon']): Host {
       const { losses, summary } = await client.resilience({ wait: true });
       return losses.find(({ kind, name }) => kind === 'node' && name === node) ?? summary;
     },
-    change: async (change, command) => (await client.change(change, { command })).text,
+    change: async (change, command) => {
+      const { text } = await client.change(change, { command });
+      written = versionOf(text);
+      return text;
+    },
     changeSettings: async (change, isDryRun) => void (await client.changeNetwork(change, isDryRun)),
     // A node that shuts down sets this attribute itself. The DC then tells it to leave.
     shutDown: async (node) =>
       void (await client.setAttributes({ node, values: { shutdown: String(Math.floor(Date.now() / 1000)) } })),
-    restartDaemon,
+    act,
     sleep: (ms) => interruptible(sleep(ms), 'interrupted'),
     progress: (step) => (terminal.isTerminal && !context.isJson ? terminal.error(`${step}\n`) : undefined),
     remark: (text) => context.remark(text),
@@ -52,9 +70,9 @@ function hostOf(context: Context, restartDaemon: Host['restartDaemon']): Host {
 export async function execute<Result>(
   context: Context,
   steps: Steps<Result>,
-  restartDaemon: Host['restartDaemon'] = () => undefined,
+  act: Host['act'] = () => undefined,
 ): Promise<Result> {
-  const host = hostOf(context, restartDaemon);
+  const host = hostOf(context, act);
   let next = steps.next();
   while (next.done !== true) {
     const { name, args } = next.value;
@@ -65,4 +83,15 @@ export async function execute<Result>(
     );
   }
   return next.value;
+}
+
+/** Warns if the other nodes would lose quorum without this one, and returns whether it has. */
+export async function warnOfQuorumLoss(context: Context, node: string, how: 'stop' | 'fence'): Promise<boolean> {
+  try {
+    return await execute(context, warnOfDeparture(startRun(context), node, how));
+  } catch (error) {
+    if (!(error instanceof SystoleError) || 'obstacle' in error.details) throw error;
+    context.remark(`warning: cannot check whether the cluster keeps quorum without ${node}: ${error.message}`);
+    return true;
+  }
 }

@@ -7,13 +7,12 @@
  * messages interrupted by a view change are resent in the next view. An empty change through the same daemon therefore
  * acts as a barrier. When it completes, every earlier change is either in the history or never will be.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
+import { until } from './until.ts';
 
 /** Usually long enough to detect a lost node, agree on a new view and fence the node. */
 const TIMEOUT_MS = 20_000;
-const POLL_INTERVAL_MS = 250;
 
 interface Unknown {
   /** The command line exactly as it was sent to the daemon. */
@@ -29,16 +28,14 @@ interface Unknown {
  */
 export async function findOut(context: Context, { command, since, cause }: Unknown): Promise<string> {
   context.remark(`${cause.message}; checking whether the change was applied`);
-  const end = performance.now() + TIMEOUT_MS;
-  while (performance.now() < end) {
-    await sleep(POLL_INTERVAL_MS);
-    const known = await queryOutcome(context, command, since);
-    if (known === undefined) continue;
-    if (known === absent) {
-      throw new SystoleError('refused', `the change was not applied: ${cause.message.replace(/;.*$/, '')}; try again`, {
-        cause,
-      });
-    }
+  const wait = { what: 'the outcome of the change', timeoutMs: TIMEOUT_MS };
+  const known = await until<string | typeof absent>(wait, () => queryOutcome(context, command, since));
+  if (known === absent) {
+    throw new SystoleError('refused', `the change was not applied: ${cause.message.replace(/;.*$/, '')}; try again`, {
+      cause,
+    });
+  }
+  if (known !== undefined) {
     context.remark('the change was applied');
     return known;
   }

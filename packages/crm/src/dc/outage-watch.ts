@@ -3,11 +3,9 @@
  * so that a successful failover raises no alert, and periodically while busy, so that a long operation does not delay
  * one. A check reads the whole CIB, so it is skipped if no alert is configured.
  */
-import { diff } from '@systole/cib';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import { clusterAuthor, type Outages } from '../contract/messages.ts';
-import { withoutFailedDrain } from '../status/failed-drain.ts';
+import type { Outages } from '../contract/messages.ts';
 import { outagesIn } from '../status/outages.ts';
 
 const timer = 'crm.outages';
@@ -55,23 +53,6 @@ export class OutageWatch {
   idle(): void {
     const outages = this.#findOutages();
     if (outages !== undefined) this.#context.post(outages);
-    this.#endFailedDrain();
-  }
-
-  /** Done by the drained node itself, whether or not it is the DC. */
-  #endFailedDrain(): void {
-    const { self, wallClock, timeZone = 'UTC' } = this.#options;
-    const cib = this.#context.cib();
-    const after = this.#context.quorum() === 'held' ? withoutFailedDrain(cib, self, wallClock(), timeZone) : undefined;
-    if (after === undefined) return;
-    const at = Math.floor(wallClock() / 1000);
-    this.#context.post({
-      type: 'change',
-      change: diff(cib, after),
-      user: clusterAuthor,
-      command: `node online ${self}`,
-      at,
-    });
   }
 
   /** Returns true if the timer belongs to this watch. */

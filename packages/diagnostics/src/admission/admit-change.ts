@@ -13,6 +13,7 @@ import { nameViolations } from '../lint/names.ts';
 import { type AgentLookup, changedPrimitives, parameterViolations } from '../lint/parameters.ts';
 import { addedViolations } from '../lint/rules.ts';
 import { suspicious, type Violation } from '../lint/violation.ts';
+import { abandonedNodes } from './abandoned-nodes.ts';
 import { removedMembers } from './removed-members.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 import { ticketViolations } from './tickets.ts';
@@ -69,7 +70,11 @@ export function admitChange(before: Cib, after: Cib, facts: AdmissionFacts): Adm
   );
   return {
     errors: [...errors, ...guards(before, after, facts), ...removals.errors],
-    warnings: [...warnings, ...removals.warnings],
+    warnings: [
+      ...(errors.length === 0 ? abandonedNodes(before, after, facts.now) : []),
+      ...warnings,
+      ...removals.warnings,
+    ],
     code: errors.length === 0 ? 'refused' : 'invalid',
   };
 }

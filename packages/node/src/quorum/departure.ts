@@ -1,33 +1,39 @@
-/** Guards the shutdown of a member from another node, against the votes and the device that are really there. */
-import { type Cib, clusterOption } from '@systole/cib';
+/** Guards every planned departure of a member, against the current votes and the current state of the services. */
+import { type Cib, clusterOption, withQuorum } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
+import type { Present } from '@systole/diagnostics/decision/plan';
 import { nodeIdOf } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
+import { firstOf, obstaclesTo } from '@systole/procedures/obstacles';
+import { leavingNode } from '@systole/procedures/record';
 import { enoughVotes, quorumRules } from '@systole/quorum';
 import type { NodeQuorumSettings } from '../context/contract.ts';
 
-/** The members that are not shutting down. */
+/** The members that are neither shutting down nor being taken down by a procedure. */
 export const stayingMembers = (cib: Cib, members: readonly string[]): readonly string[] =>
-  members.filter((name) => !transientAttributes(nodeState(cib, name)).has('shutdown'));
+  members.filter((name) => name !== leavingNode(cib) && !transientAttributes(nodeState(cib, name)).has('shutdown'));
 
-export interface Departure {
-  readonly node: string;
+export interface Votes {
   readonly members: readonly string[];
   readonly cib: Cib;
   readonly settings: NodeQuorumSettings;
   readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs'>;
 }
 
-/** Why the other members would have no quorum after the node has left, if they would not. */
-export function departureProblem({ node, members, cib, settings, status }: Departure): string | undefined {
-  const staying = stayingMembers(cib, members);
-  if (!staying.includes(node) || clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore') return undefined;
-  const others = staying.filter((name) => name !== node);
-  const isQuorum = (hasDeviceVote: boolean): boolean =>
-    enoughVotes(others.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
+/** Whether the members that stay would have to give up their resources without this one. */
+export function isNeededForQuorum(node: string, { members, cib, settings, status }: Votes): boolean {
+  if (!members.includes(node) || clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore') return false;
+  const others = stayingMembers(cib, members).filter((name) => name !== node);
   // A witness is asked only once its vote is needed.
-  const isArbiterDown = settings.device?.kind === 'arbiter' && status.deviceLeaseMs === 0;
-  if (isQuorum(!isArbiterDown)) return undefined;
-  const cause = isArbiterDown && isQuorum(true) ? ', because the arbiter is not voting' : '';
-  return `without ${node}, the cluster would lose quorum${cause}; to stop it anyway, run systole cluster stop on ${node}`;
+  const hasDeviceVote = settings.device?.kind !== 'arbiter' || status.deviceLeaseMs > 0;
+  return !enoughVotes(others.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
+}
+
+/** Why the node must not leave now, if it must not. */
+export function departureProblem(node: string, votes: Votes, present: Present): string | undefined {
+  const { procedure } = votes.cib.status;
+  const isAccepted = procedure?.node === node && procedure.data?.['acceptsQuorumLoss'] !== undefined;
+  const facts = { cib: withQuorum(votes.cib, true), present, isIdle: false };
+  const obstacles = obstaclesTo(node, { ...facts, isNeededForQuorum: !isAccepted && isNeededForQuorum(node, votes) });
+  return firstOf(obstacles, 'quorum', 'outage');
 }

@@ -26,6 +26,7 @@ import {
 import type { Answer } from '@systole/crm';
 import { elapsed, type Instant, later, type ProcessEnded, type Result, type StartProcess } from '@systole/kernel';
 import { Descriptions } from '@systole/lrm';
+import { leavingNode } from '@systole/procedures/record';
 import { type AgentPlaces, formatAgentName, locateAgent } from '@systole/ra';
 import type { ChangeRequest, NodeRequest } from '../context/contract.ts';
 import type { NodePorts } from '../context/node-start.ts';
@@ -54,6 +55,8 @@ interface GateParts {
   readonly messageBytesMax: number;
   readonly places: AgentPlaces;
   readonly network: { readonly listedNodes: readonly string[] };
+  /** Why a member must not leave the cluster that this CIB describes. */
+  readonly departureProblem: (node: string, cib: Cib) => string | undefined;
   readonly ports: Pick<NodePorts, 'wallClock' | 'firstExisting' | 'isBesidePacemaker' | 'agentNames'>;
 }
 
@@ -132,9 +135,19 @@ export class ChangeGate {
 
   setAttributes(requestId: string, request: Extract<NodeRequest, { type: 'setAttributes' }>): void {
     const { cib, messageBytesMax } = this.#parts;
-    this.#guarded(requestId, () =>
-      this.#conclude(requestId, request, admitAttributes(cib(), request, messageBytesMax)),
-    );
+    this.#guarded(requestId, () => {
+      // The attribute `shutdown` makes the DC stop a member.
+      const isShutdown = (request.values['shutdown'] ?? '0') !== '0';
+      const advice = `; to stop it anyway, run systole cluster stop on ${request.node}`;
+      if (isShutdown && this.#refusesDeparture(requestId, request.node, cib(), advice)) return;
+      this.#conclude(requestId, request, admitAttributes(cib(), request, messageBytesMax));
+    });
+  }
+
+  #refusesDeparture(requestId: string, node: string, cib: Cib, advice = ''): boolean {
+    const problem = this.#parts.departureProblem(node, cib);
+    if (problem !== undefined) this.#answer(requestId, { ok: false, code: 'refused', message: `${problem}${advice}` });
+    return problem !== undefined;
   }
 
   processEnded(input: ProcessEnded): void {
@@ -234,6 +247,9 @@ export class ChangeGate {
         ...(request.change.base.epoch < before.version.epoch ? { intended: () => this.#intended(request) } : {}),
         ...(request.override === undefined ? {} : { override: request.override }),
       });
+      const leaving = admission.errors.length === 0 ? leavingNode(after.value) : undefined;
+      const isDeparture = leaving !== undefined && leaving !== leavingNode(before);
+      if (isDeparture && this.#refusesDeparture(requestId, leaving, after.value)) return;
       const condition = waiting.needsTurn ? { ifEpoch: request.ifEpoch ?? before.version.epoch } : {};
       this.#conclude(requestId, { ...request, ...condition }, admission);
     });

@@ -4,8 +4,7 @@ import type { Answer } from '@systole/crm';
 import { unreachable } from '@systole/kernel';
 import { memoryAfterForce, memoryAfterProceed } from '@systole/quorum';
 import type { NodeInput, NodeRequest } from '../context/contract.ts';
-import type { Network, NetworkInput } from '../network/network.ts';
-import { departureProblem } from '../quorum/departure.ts';
+import type { NetworkInput } from '../network/network.ts';
 import type { ChangeGate } from './change-gate.ts';
 import type { FencerRouter } from './fencer-router.ts';
 import { ClusterQueries, clusterQueryTimeoutMs, type QueryStep } from './cluster-query.ts';
@@ -18,7 +17,6 @@ interface RequestRouterParts {
   readonly engine: MessagingPort;
   readonly crm: { readonly changesQuorumOnline: boolean; readonly cib: Cib };
   readonly gate: ChangeGate;
-  readonly network: Pick<Network, 'quorum'>;
   readonly fencerRouter: FencerRouter;
   readonly quorumGrace: QuorumGracePeriod;
   /** The node ids in the last view. */
@@ -93,12 +91,9 @@ export class RequestRouter {
       case 'change':
         this.#parts.gate.change(requestId, request);
         break;
-      case 'setAttributes': {
-        const message = this.#shutdownProblem(request);
-        if (message === undefined) this.#parts.gate.setAttributes(requestId, request);
-        else this.#context.emit({ type: 'answer', requestId, answer: { ok: false, code: 'refused', message } });
+      case 'setAttributes':
+        this.#parts.gate.setAttributes(requestId, request);
         break;
-      }
       case 'cleanUp':
       case 'markFailed':
       case 'fence':
@@ -109,14 +104,6 @@ export class RequestRouter {
       default:
         unreachable(request);
     }
-  }
-
-  /** The attribute `shutdown` makes the DC stop a member. */
-  #shutdownProblem({ node, values }: Extract<NodeRequest, { type: 'setAttributes' }>): string | undefined {
-    if ((values['shutdown'] ?? '0') === '0') return undefined;
-    const { engine, crm, network, members, nameOf } = this.#parts;
-    const status = engine.status(this.#context.now());
-    return departureProblem({ node, members: members().map(nameOf), cib: crm.cib, settings: network.quorum, status });
   }
 
   /**

@@ -21,7 +21,11 @@ export function plannedVotesProblem({ settings, members, memory, deviceGranted }
   const count = (hasVote: boolean): ReturnType<typeof tally> =>
     tally({ members, base, options, deviceGranted: hasVote, tieFrom: memory.lastQuorateMembers });
   const { enough, got, total, needed } = count(deviceGranted);
-  if (enough) return undefined;
+  // A tie-breaking rule applies immediately, and the votes follow later.
+  const meanwhile = tally({ members, base: memory.base, options, deviceGranted, tieFrom: memory.lastQuorateMembers });
+  if (enough && meanwhile.enough) return undefined;
+  if (enough)
+    return 'the cluster would lose quorum before the new votes apply; try again once the membership has settled';
   const advice = count(true).enough
     ? `the ${options.device?.kind === 'arbiter' ? 'arbiter' : 'witness'} is not voting; repair it, or remove it first: systole quorum device remove`
     : 'the other nodes are offline or shutting down';

@@ -7,7 +7,10 @@ import { type NetworkChange, restoredNote } from '@systole/api';
 import { type Configuration, diff, mayStillRun } from '@systole/cib';
 import { changeAddress, permanentLinks, planAddressChange, temporaryPort } from '@systole/procedures/address';
 import { cancel } from '@systole/procedures/cancel';
-import type { Observation } from '@systole/procedures/host';
+import { crashTest } from '@systole/procedures/crash-test';
+import { planProof, prove } from '@systole/procedures/prove';
+import { warnOfDeparture } from '@systole/procedures/take-out';
+import { call, type Observation } from '@systole/procedures/host';
 import { restartNode } from '@systole/procedures/restart';
 import { isOnline } from '@systole/procedures/run';
 import { share } from '../determinism/random-choices.ts';
@@ -18,7 +21,7 @@ import { otherHostOf } from '../world/network/network.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import { type Procedure, runProcedure, sleep } from './procedure.ts';
 import type { Roster, RosterParts } from './roster.ts';
-import type { Terminal } from './terminal.ts';
+import type { CommandOptions, Terminal } from './terminal.ts';
 
 interface CarelessParts extends RosterParts {
   readonly arbiter: Arbiter | undefined;
@@ -62,7 +65,7 @@ export class CarelessOperator {
 
   *#run(command: CarelessCommand): Procedure<unknown> {
     const { events } = this.#parts;
-    const isLocal = command.type === 'procedure' && command.kind === 'restart';
+    const isLocal = command.type === 'procedure' && (command.kind === 'restart' || command.kind === 'stop');
     const terminal = isLocal ? this.#roster.terminal(command.node) : this.#terminalBeside(command);
     if (terminal?.seen === undefined) return undefined;
     switch (command.type) {
@@ -103,7 +106,11 @@ export class CarelessOperator {
     if (seen === undefined) return false;
     switch (kind) {
       case 'restart':
-        return yield* terminal.command('cluster restart', restartNode, { ...options, progress });
+      case 'prove':
+      case 'crashTest':
+      case 'stop':
+      case 'fence':
+        return yield* this.#takeDown(terminal, kind, node, options);
       case 'cancel': {
         const { procedure } = seen.cib.status;
         return (
@@ -146,6 +153,44 @@ export class CarelessOperator {
         return true;
       }
     }
+  }
+
+  /** The commands after which the node is still a member. */
+  #takeDown(
+    terminal: Terminal,
+    kind: ProcedureCommand['kind'],
+    node: number,
+    options: CommandOptions,
+  ): Procedure<boolean> {
+    const { daemons, machines, see } = this.#parts;
+    const name = machineName(node);
+    const text = { restart: 'cluster restart', stop: 'cluster stop' }[kind as string] ?? `${kind} ${name}`;
+    const retire = (): void => see({ type: 'roster', machine: node, step: 'retiring' });
+    return terminal.command(
+      text,
+      function* (run) {
+        if (kind === 'restart') return yield* restartNode(run);
+        if (kind === 'prove') {
+          yield* planProof(run, name);
+          return yield* prove(run, name);
+        }
+        if (kind === 'crashTest') {
+          const [problem] = yield* crashTest(run, name, text);
+          return yield* call('remark', problem === undefined ? 'passed' : `FAILED: ${problem}`);
+        }
+        yield* warnOfDeparture(run, name, kind === 'stop' ? 'stop' : 'fence');
+        return yield* call('act');
+      },
+      {
+        ...options,
+        progress: (step) => (step.startsWith('moving') ? retire() : undefined),
+        *act() {
+          retire();
+          if (kind === 'stop') daemons.leave(machines.get(node), Infinity);
+          else yield* kind === 'restart' ? terminal.restartDaemon() : terminal.fence(name);
+        },
+      },
+    );
   }
 
   /** Disaster recovery as in the manual, except that the `old` machines are not rebuilt, and are powered on again later. */

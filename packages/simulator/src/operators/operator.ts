@@ -2,6 +2,7 @@
  * The simulated users: an operator who sets up the cluster and runs the plan's commands, and a background client that
  * changes the configuration continuously. No change acknowledged to either may ever be lost.
  */
+import type { Finding } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
@@ -256,6 +257,8 @@ export class Operator {
     if (change.edits.length === 0) return;
     const { daemons, see } = this.#parts;
     daemons.ask(machine, { type: 'change', change, user: 'root', ...(isUnchecked && { isUnchecked }) }, (answer) => {
+      const { warnings = [] } = answer.ok ? (answer.value as { readonly warnings?: readonly Finding[] }) : {};
+      for (const { text } of this.careless === undefined ? [] : warnings) see({ type: 'remarked', machine, text });
       if (answer.ok) see({ type: 'acknowledged', machine, marker, change });
       // A member of an earlier release would admit the rename of a running resource, and the cluster must survive it.
       else if (answer.code === 'refused' && answer.details?.['findings'] !== undefined && this.careless === undefined)

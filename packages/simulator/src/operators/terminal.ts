@@ -37,7 +37,9 @@ export interface CommandOptions {
   /** The command is killed when it has sent this many requests. */
   readonly killedAfter?: number | undefined;
   /** Called at each step that the procedure reports. */
-  readonly progress?: () => void;
+  readonly progress?: (step: string) => void;
+  /** How the command takes its node down. */
+  readonly act?: () => Procedure;
 }
 
 /** The shell reads the status and the CIB between two requests, and the cluster may act meanwhile. */
@@ -91,9 +93,9 @@ export class Terminal {
       for (let next = steps.next(); next.done !== true;) {
         if (this.#requests >= killedAfter || this.#machine.boots !== boots || this.#machine.power !== 'on')
           return end('killed');
-        if (next.value.name === 'progress') options.progress?.();
+        if (next.value.name === 'progress') options.progress?.(String(next.value.args[0]));
         const { name, args } = next.value;
-        const answer = yield* attempt(this.#call(name, args));
+        const answer = yield* attempt(this.#call(name, args, options));
         next = answer instanceof SystoleError ? steps.throw(answer) : steps.next(answer);
       }
       return end();
@@ -130,7 +132,7 @@ export class Terminal {
     return this.#parts.daemons.of(this.machine)?.daemon.node;
   }
 
-  *#call(name: keyof ProcedureHost, args: readonly unknown[]): Procedure<unknown> {
+  *#call(name: keyof ProcedureHost, args: readonly unknown[], { act }: CommandOptions): Procedure<unknown> {
     switch (name) {
       case 'observe':
         return this.#observe(this.#node ?? unavailable());
@@ -150,8 +152,8 @@ export class Terminal {
         const values = { shutdown: String(Math.floor(this.#machine.wall() / 1000)) };
         return yield* this.#send(`shut down ${node}`, { type: 'setAttributes', node, values });
       }
-      case 'restartDaemon':
-        return yield* this.#restartDaemon();
+      case 'act':
+        return act && (yield* act());
       case 'sleep':
         return yield* sleep(this.#parts.events, ...(args as Arguments<'sleep'>));
       case 'remark': {
@@ -172,7 +174,11 @@ export class Terminal {
     if (!answer.ok) throw new SystoleError(answer.code, answer.message, { details: answer.details ?? {} });
   }
 
-  *#restartDaemon(): Procedure {
+  fence(target: string): Procedure {
+    return this.#send(`fence ${target}`, { type: 'fence', target, action: 'reboot', user: 'root' });
+  }
+
+  *restartDaemon(): Procedure {
     const { daemons, events } = this.#parts;
     const before = daemons.of(this.machine)?.number;
     this.#requests += 1;

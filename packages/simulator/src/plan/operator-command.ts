@@ -99,7 +99,18 @@ export type CarelessCommand =
   /** All machines are lost, and are rebuilt from a backup. The `old` ones are instead powered on again as they were. */
   | { readonly type: 'restore'; readonly old: readonly number[]; readonly oldAfterMs: number };
 
-export const procedureKinds = ['add', 'replace', 'remove', 'restart', 'address', 'cancel'] as const;
+export const procedureKinds = [
+  'add',
+  'replace',
+  'remove',
+  'restart',
+  'address',
+  'cancel',
+  'prove',
+  'crashTest',
+  'stop',
+  'fence',
+] as const;
 
 export interface ProcedureCommand {
   readonly type: 'procedure';

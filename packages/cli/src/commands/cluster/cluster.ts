@@ -5,6 +5,7 @@ import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import type { Context } from '../../shell/context.ts';
+import { until } from '../../shell/until.ts';
 import { UsageError, exitStatus } from '../../shell/failure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { emptied } from '../../shell/wanted-state.ts';
@@ -29,11 +30,7 @@ export async function service(context: Context, action: ServiceAction): Promise<
 export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
-  if (!context.options.isForced && report.nodes.some(({ maintenance }) => maintenance === true)) {
-    const { secondCopyProblem } = await import('@systole/procedures/restart');
-    const problem = secondCopyProblem({ cib: await context.client.cib(), status: report });
-    if (problem !== undefined) throw new SystoleError('refused', `${problem}. To stop the daemon anyway, use --force`);
-  }
+  const costsQuorum = await (await import('../../shell/procedure.ts')).warnOfQuorumLoss(context, report.node, 'stop');
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   await warnOfLowerResilience(context, { stoppedNode: report.node });
   if (context.options.isDryRun) {
@@ -41,12 +38,9 @@ export async function stop(context: Context): Promise<void> {
     const facts = { node: report.node, resources: here, isDryRun: true };
     return context.answer(facts, `would ${resources}stop the daemon on ${report.node}`);
   }
-  if (
-    context.terminal.isInteractive &&
-    here.length > 0 &&
-    !(await context.confirm(`${here.join(', ')} will be moved or stopped. Stop the daemon on ${report.node}?`))
-  )
-    return;
+  const moved = here.length === 0 ? '' : `${here.join(', ')} will be moved or stopped. `;
+  const mustAsk = context.terminal.isInteractive && (here.length > 0 || costsQuorum);
+  if (mustAsk && !(await context.confirm(`${moved}Stop the daemon on ${report.node}?`))) return;
   await context.client.shutDown();
   const { waitMs } = context.options;
   if (waitMs !== undefined) await untilGone(context, report.node, waitMs);
@@ -58,25 +52,21 @@ export async function stop(context: Context): Promise<void> {
 
 /** Waits until the daemon has exited. @throws SystoleError `timedOut`, listing the resources that are still running. */
 export async function untilGone(context: Context, node: string, timeoutMs: number): Promise<void> {
-  const end = performance.now() + timeoutMs;
-  const { setTimeout: sleep } = await import('node:timers/promises');
-  for (;;) {
-    let report: StatusReport;
-    try {
-      report = await context.client.status();
-    } catch (error) {
-      if (error instanceof SystoleError && error.code === 'unavailable') return;
-      throw error;
-    }
-    if (performance.now() > end) {
-      const running = emptied([node]).unmet(report);
-      const why = running.length === 0 ? '' : `: ${running.join('; ')}`;
-      throw new SystoleError(
-        'timedOut',
-        `timed out after ${Math.round(timeoutMs / 1000)} s waiting for ${node} to leave the cluster${why}`,
-      );
-    }
-    await sleep(200);
+  const what = `${node} to leave the cluster`;
+  await until({ what, timeoutMs }, async () => (await statusIfRunning(context)) === undefined);
+  const report = await statusIfRunning(context);
+  if (report === undefined) return;
+  const running = emptied([node]).unmet(report);
+  const why = running.length === 0 ? '' : `: ${running.join('; ')}`;
+  throw new SystoleError('timedOut', `timed out after ${Math.round(timeoutMs / 1000)} s waiting for ${what}${why}`);
+}
+
+export async function statusIfRunning(context: Context): Promise<StatusReport | undefined> {
+  try {
+    return await context.client.status();
+  } catch (error) {
+    if (error instanceof SystoleError && error.code === 'unavailable') return undefined;
+    throw error;
   }
 }
 
@@ -84,24 +74,15 @@ export async function waitForStartup(context: Context, args: readonly string[]):
   const [text = '60'] = args;
   const limit = parseDuration(text);
   if (!limit.ok) throw new UsageError(limit.error);
-  const end = performance.now() + limit.value;
-  const { setTimeout: sleep } = await import('node:timers/promises');
-  let problems: readonly string[] = [];
-  for (;;) {
-    try {
-      const report = await context.client.status();
-      if (report.dc !== undefined && report.quorate) return;
-      problems = statusFindings(report, Date.now()).map(formatStatusFinding);
-    } catch (error) {
-      if (!(error instanceof SystoleError) || error.code !== 'unavailable') throw error;
-    }
-    if (performance.now() > end)
-      throw new SystoleError(
-        'timedOut',
-        [`timed out after ${text} waiting for quorum and a DC`, ...problems].join('\n'),
-      );
-    await sleep(200);
-  }
+  const what = 'quorum and a DC';
+  let report: StatusReport | undefined;
+  const isReady = await until({ what, timeoutMs: limit.value }, async () => {
+    report = await statusIfRunning(context);
+    return report?.dc !== undefined && report.quorate;
+  });
+  if (isReady === true) return;
+  const problems = report === undefined ? [] : statusFindings(report, Date.now()).map(formatStatusFinding);
+  throw new SystoleError('timedOut', [`timed out after ${text} waiting for ${what}`, ...problems].join('\n'));
 }
 
 export async function status(context: Context): Promise<void> {

@@ -4,30 +4,66 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
-import { parseDuration, SystoleError } from '@systole/kernel';
+import { parseDuration, sh, SystoleError } from '@systole/kernel';
 import { formatSpan } from '@systole/diagnostics/text/time';
+import { crashTest as procedure } from '@systole/procedures/crash-test';
 import { type Context, findSocket } from '../../shell/context.ts';
+import { until } from '../../shell/until.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
+import { bootTimeoutMs, execute, startRun } from '../../shell/procedure.ts';
+import { statusIfRunning } from './cluster.ts';
 
-/** Default timeout for recovery. A fenced machine can take minutes to boot. */
-const BACK_MS = 900_000;
-const POLL_INTERVAL_MS = 500;
 /** Default length of the network partition; longer than any heartbeat timeout. */
 const CUT_MS = 20_000;
 /** Upper limit, so that a typo cannot isolate the node for long. */
 const CUT_MAX_MS = 300_000;
 
+interface Failure {
+  readonly node: string;
+  readonly question: string;
+  /** Returns why the failure had no effect, if it had none. */
+  readonly inject: () => Promise<string | void>;
+}
+
 export async function crashTest(context: Context, args: readonly string[]): Promise<number> {
-  const [what = '', word] = args;
+  const [test = '', word] = args;
+  const { node, question, inject } = await failureOf(context, test, word);
+  const report = await context.client.status();
+  if (!report.quorate) throw new SystoleError('noQuorum', 'cannot run a crash test: the cluster has no quorum');
+  if ((await context.client.devices(node)).devices.length === 0)
+    throw new SystoleError(
+      'refused',
+      `no device can fence ${node}, so the test would leave it unclean (see systole stonith verify)`,
+    );
+  if (!report.nodes.some(({ name }) => name === node)) throw new SystoleError('notFound', `there is no node "${node}"`);
+  if (!(await context.confirm(`${question} ${runningResources(report, node)}`))) return exitStatus.failed;
+  const command = ['cluster crash_test', ...args.map((one) => sh`${one}`)].join(' ');
+  const problems: string[] = [];
+  try {
+    const found = await execute(context, procedure(startRun(context, bootTimeoutMs), node, command), async () => {
+      const problem = await inject();
+      if (problem !== undefined) problems.push(problem);
+    });
+    problems.push(...found);
+  } catch (error) {
+    // The procedure cannot continue without the daemon, and that is the result of the test.
+    if (!(error instanceof SystoleError) || problems.length === 0) throw error;
+  }
+  const hasPassed = problems.length === 0;
+  const lines = hasPassed ? [`${node} has rejoined`, `passed: ${test}`] : [...problems, `FAILED: ${test}`];
+  context.answer({ test, hasPassed }, lines.join('\n'));
+  return hasPassed ? exitStatus.done : exitStatus.failed;
+}
+
+async function failureOf(context: Context, what: string, word: string | undefined): Promise<Failure> {
   switch (what) {
     case 'kill-daemon':
       return await killDaemon(context);
     case 'fence-node':
       if (word === undefined) throw new UsageError('crash_test fence-node: missing argument NODE');
-      return await fenceNode(context, word);
+      return fenceNode(context, word);
     case 'split-brain':
       return await cutOff(context, word);
     default:
@@ -37,94 +73,49 @@ export async function crashTest(context: Context, args: readonly string[]): Prom
   }
 }
 
-/**
- * Checks the preconditions for injecting a failure: quorum, an idle cluster, all members online and a fence device for
- * `victim`.
- */
-async function needSound(context: Context, victim: string): Promise<StatusReport> {
-  const report = await context.client.status();
-  if (!report.quorate) throw new SystoleError('noQuorum', 'cannot run a crash test: the cluster has no quorum');
-  if (report.transition.state !== 'idle')
-    throw new SystoleError('refused', 'the cluster is busy; try again when it is idle (systole status wait)');
-  const offline = report.nodes
-    .filter(({ state, kind }) => kind === 'member' && state !== 'online')
-    .map(({ name }) => name);
-  if (offline.length > 0 && !context.options.isForced)
-    throw new SystoleError(
-      'refused',
-      `already offline: ${offline.join(', ')}; losing another node could cause a loss of quorum (use --force to proceed)`,
-    );
-  const { devices } = await context.client.devices(victim);
-  if (devices.length === 0)
-    throw new SystoleError(
-      'refused',
-      `no device can fence ${victim}, so the test would leave it unclean (see systole stonith verify)`,
-    );
-  return report;
-}
-
-async function fenceNode(context: Context, target: string): Promise<number> {
-  const report = await needSound(context, target);
-  if (!report.nodes.some(({ name }) => name === target))
-    throw new SystoleError('notFound', `there is no node "${target}"`);
-  if (!(await context.confirm(`Fence ${target}? ${runningResources(report, target)}`))) return exitStatus.failed;
-  const begin = performance.now();
-  const took = (): string => formatSpan(performance.now() - begin);
-  await context.client.fence({ target, action: 'reboot' });
-  context.remark(`${took()}: ${target} was fenced`);
-  const isBack = await until(context, 'services', async () => {
-    const now = await context.client.status();
-    return now.transition.state === 'idle' && running(now) >= running(report) - running(report, target);
-  });
-  context.remark(isBack ? `${took()}: resources have failed over` : `${took()}: failover has not finished`);
-  const hasJoined = await until(context, target, async () =>
-    (await context.client.status()).nodes.some(({ name, state }) => name === target && state === 'online'),
-  );
-  return printResult(
-    context,
-    'fence-node',
-    isBack && hasJoined,
-    hasJoined ? `${took()}: ${target} has rejoined` : `${target} has not rejoined`,
-  );
+function fenceNode(context: Context, node: string): Failure {
+  const inject = async (): Promise<void> => {
+    const begin = performance.now();
+    await context.client.fence({ target: node, action: 'reboot' });
+    context.remark(`${formatSpan(performance.now() - begin)}: ${node} was fenced`);
+  };
+  return { node, question: `Fence ${node}?`, inject };
 }
 
 /**
  * Kills the local daemon. This machine is likely to be fenced, so the peers' reaction is only visible afterwards, in
  * the history.
  */
-async function killDaemon(context: Context): Promise<number> {
+async function killDaemon(context: Context): Promise<Failure> {
   const { node } = await context.client.status();
-  const report = await needSound(context, node);
   const socket = await findSocket(context.options);
   const pid = holderOf(socket);
   if (pid === undefined)
     throw new SystoleError('notFound', `cannot find the process that listens on ${socket}; run this command as root`);
-  const question = `Kill the local daemon with SIGKILL? The other nodes will fence ${node}. ${runningResources(report, node)}`;
-  if (!(await context.confirm(question))) return exitStatus.failed;
-  process.kill(pid, 'SIGKILL');
-  context.remark(
-    `killed process ${pid}; if this machine now reboots, fencing works (run systole history afterwards for details)`,
-  );
-  const isBack = await until(context, 'the daemon', async () => (await context.client.status()).quorate);
-  return printResult(
-    context,
-    'kill-daemon',
-    isBack,
-    isBack ? 'the daemon has restarted and has quorum' : 'the daemon has not restarted',
-  );
+  const inject = async (): Promise<string | undefined> => {
+    process.kill(pid, 'SIGKILL');
+    context.remark(
+      `killed process ${pid}; if this machine now reboots, fencing works (run systole history afterwards for details)`,
+    );
+    const wait = { what: 'the daemon', timeoutMs: context.options.waitMs ?? bootTimeoutMs, terminal: context.terminal };
+    return (await until(wait, () => statusIfRunning(context))) === undefined
+      ? 'the daemon has not restarted'
+      : undefined;
+  };
+  return { node, question: `Kill the local daemon with SIGKILL? The other nodes will fence ${node}.`, inject };
 }
 
-/**
- * Temporarily drops incoming cluster traffic with nftables. A detached process removes the rule even if this one dies.
- */
-async function cutOff(context: Context, word: string | undefined): Promise<number> {
+async function cutOff(context: Context, word: string | undefined): Promise<Failure> {
   const duration = word === undefined ? undefined : parseDuration(word);
   if (duration?.ok === false) throw new UsageError(duration.error);
   const cutMs = Math.min(CUT_MAX_MS, duration?.value ?? CUT_MS);
   const { node } = await context.client.status();
-  const report = await needSound(context, node);
-  const question = `Isolate ${node} from the cluster for ${formatSpan(cutMs)}? The other nodes will fence it. ${runningResources(report, node)}`;
-  if (!(await context.confirm(question))) return exitStatus.failed;
+  const question = `Isolate ${node} from the cluster for ${formatSpan(cutMs)}? The other nodes will fence it.`;
+  return { node, question, inject: () => blockTraffic(context, cutMs) };
+}
+
+/** Drops incoming cluster traffic with nftables. A detached process removes the rule even if this one dies. */
+async function blockTraffic(context: Context, cutMs: number): Promise<string | void> {
   const { port } = await linkPort(context);
   const table = 'inet systole_crash_test';
   const rules = `add table ${table}; add chain ${table} in { type filter hook input priority -300; }; add rule ${table} in udp dport ${port} drop`;
@@ -136,17 +127,10 @@ async function cutOff(context: Context, word: string | undefined): Promise<numbe
     stdio: 'ignore',
   }).unref();
   context.remark(`cluster traffic is blocked for ${formatSpan(cutMs)}; to unblock it now: nft delete table ${table}`);
-  const hasNoticed = await until(context, 'loss of quorum', async () => !(await context.client.status()).quorate);
-  context.remark(
-    hasNoticed ? 'this node has lost quorum and is stopping its resources' : 'this node did not detect the partition',
-  );
-  const isBack = await until(context, 'the cluster', async () => (await context.client.status()).quorate);
-  return printResult(
-    context,
-    'split-brain',
-    hasNoticed && isBack,
-    isBack ? 'this node has rejoined' : 'this node has not rejoined yet',
-  );
+  const wait = { what: 'the loss of quorum', timeoutMs: cutMs, terminal: context.terminal };
+  const hasNoticed = await until(wait, async () => (await statusIfRunning(context))?.quorate === false);
+  if (hasNoticed === undefined) return 'this node did not detect the partition';
+  context.remark('this node has lost quorum and is stopping its resources');
 }
 
 async function linkPort(context: Context): Promise<{ readonly port: number }> {
@@ -155,35 +139,6 @@ async function linkPort(context: Context): Promise<{ readonly port: number }> {
   const settings = parse(readFileSync(file, 'utf8')) as { readonly links?: readonly { readonly port?: number }[] };
   return { port: settings.links?.[0]?.port ?? 5405 };
 }
-
-/**
- * Polls until the condition holds or the timeout expires. Daemon errors are expected during the test and are ignored.
- */
-async function until(context: Context, what: string, isSo: () => Promise<boolean>): Promise<boolean> {
-  const end = performance.now() + (context.options.waitMs ?? BACK_MS);
-  try {
-    while (performance.now() < end) {
-      await sleep(POLL_INTERVAL_MS);
-      context.terminal.progress(`waiting for ${what}`);
-      try {
-        if (await isSo()) return true;
-      } catch (error) {
-        if (!(error instanceof SystoleError)) throw error;
-      }
-    }
-    return false;
-  } finally {
-    context.terminal.progress();
-  }
-}
-
-function printResult(context: Context, test: string, hasPassed: boolean, text: string): number {
-  context.answer({ test, hasPassed }, `${text}\n${hasPassed ? 'passed' : 'FAILED'}: ${test}`);
-  return hasPassed ? exitStatus.done : exitStatus.failed;
-}
-
-const running = ({ resources }: StatusReport, node?: string): number =>
-  resources.filter(({ nodes }) => nodes.length > 0 && (node === undefined || nodes.includes(node))).length;
 
 function runningResources(report: StatusReport, node: string): string {
   const ids = report.resources.filter(({ nodes }) => nodes.includes(node)).map(({ id }) => id);

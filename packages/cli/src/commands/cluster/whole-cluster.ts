@@ -1,9 +1,9 @@
 /** `systole cluster stop --all` and `cluster start --all`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { clusterStopAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
+import { until } from '../../shell/until.ts';
 import { clusterSettings } from '../../shell/procedure.ts';
 import { service, untilGone } from './cluster.ts';
 
@@ -40,24 +40,18 @@ export async function stopAll(context: Context): Promise<void> {
 export async function startAll(context: Context): Promise<void> {
   const { waitMs = defaultTimeoutMs, ...options } = context.options;
   await service(context.withOptions({ ...options, format: 'text' }), 'start');
-  const end = performance.now() + waitMs;
-  for (let reported = ''; ; await sleep(200)) {
+  let absent = '';
+  const nodes = await until({ what: 'the other nodes', timeoutMs: waitMs }, async () => {
     const report = await context.client.status();
-    const missing = members(report)
-      .filter(({ state }) => state !== 'online')
-      .map(({ name }) => name);
-    if (missing.length === 0 && report.quorate && report.transition.state === 'idle') {
-      const nodes = members(report).map(({ name }) => name);
-      return context.answer({ nodes }, `all nodes are online: ${nodes.join(', ')}`);
-    }
-    if (performance.now() > end)
-      throw new SystoleError(
-        'timedOut',
-        `timed out waiting for ${missing.length === 0 ? 'the cluster to become idle' : missing.join(', ')}`,
-      );
-    const others = missing.filter((name) => name !== report.node).join(', ');
-    if (others !== reported && others !== '')
+    const missing = members(report).filter(({ state }) => state !== 'online');
+    const others = missing.flatMap(({ name }) => (name === report.node ? [] : name)).join(', ');
+    if (others !== absent && others !== '')
       context.remark(`waiting for ${others}: boot them, or run systole cluster start there`);
-    reported = others;
-  }
+    absent = others;
+    const isReady = missing.length === 0 && report.quorate && report.transition.state === 'idle';
+    return isReady && members(report).map(({ name }) => name);
+  });
+  if (nodes === undefined)
+    throw new SystoleError('timedOut', `timed out waiting for ${absent || 'the cluster to become idle'}`);
+  context.answer({ nodes }, `all nodes are online: ${nodes.join(', ')}`);
 }

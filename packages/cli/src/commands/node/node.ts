@@ -134,6 +134,7 @@ export async function fence(context: Context, args: readonly string[]): Promise<
     running.length === 0
       ? 'It is not running any resources.'
       : `${running.join(', ')} will then be started on other nodes.`;
+  if (action !== 'on') await (await import('../../shell/procedure.ts')).warnOfQuorumLoss(context, target, 'fence');
   const mustAsk = context.terminal.isInteractive && action !== 'on';
   if (mustAsk && !(await context.confirm(`Fence ${target} (${action})? ${what}`))) return;
   const done = await context.client.fence({ target, action: action as 'reboot' | 'off' | 'on' });

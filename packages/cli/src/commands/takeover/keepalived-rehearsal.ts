@@ -5,6 +5,7 @@ import { type KeepalivedNodes, runningTimers } from '@systole/takeover/keepalive
 import { type Difference, differencesOn, losses, rehearsedOn } from '@systole/takeover/keepalived-differences';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
+import { until } from '../../shell/until.ts';
 import { perform, performPatiently } from './keepalived-steps.ts';
 
 const POLL_MS = 250;
@@ -28,8 +29,8 @@ export async function waitForTimers(context: Context): Promise<void> {
   const waitMs = await longestMs();
   if (waitMs === 0) return;
   context.remark(`waiting up to ${waitMs / 1000} s for the startup delay; keepalived keeps running`);
-  for (const end = performance.now() + waitMs + REHEARSAL_MS; performance.now() < end; await sleep(POLL_MS))
-    if ((await longestMs()) === 0) return;
+  const wait = { what: 'the startup delay', timeoutMs: waitMs + REHEARSAL_MS };
+  if ((await until(wait, async () => (await longestMs()) === 0)) === true) return;
   throw new SystoleError('timedOut', 'the startup delay has not expired; check systole status, and repeat the command');
 }
 
@@ -47,9 +48,11 @@ export async function rehearse(
   );
   const targets = [...resources.keys()];
   await perform(context, 'rehearse', targets, (node) => resources.get(node)?.map(({ id }) => id) ?? []);
-  for (const end = performance.now() + REHEARSAL_MS; performance.now() < end; await sleep(POLL_MS)) {
-    const nodes = await survey(context, before);
-    if (targets.some((node) => nodes.get(node)?.rehearsed === undefined)) continue;
+  const nodes = await until({ what: 'the rehearsal', timeoutMs: REHEARSAL_MS }, async () => {
+    const found = await survey(context, before);
+    return targets.every((node) => found.get(node)?.rehearsed !== undefined) && found;
+  });
+  if (nodes !== undefined) {
     return {
       nodes,
       differences: [...resources].flatMap(([node, own]) => differencesOn(node, own, nodes.get(node) ?? {})),

@@ -1,0 +1,27 @@
+/** The daemon's part of the procedures that a command drives. The command may be killed, or go down with its machine. */
+import type { Cib, Procedure } from '@systole/cib';
+import { isTemporary, mayEndStandby, released } from './record.ts';
+import { rescueServices, type Snapshot, stateOf } from './services.ts';
+
+export interface Supervisor {
+  readonly node: string;
+  /** When this daemon started, as Unix time in milliseconds. */
+  readonly startedAt: number;
+}
+
+/** A reboot has a state machine of its own. */
+export const needsSupervision = (procedure: Procedure, self: string): boolean =>
+  procedure.kind !== 'reboot' &&
+  ((procedure.node === self && mayEndStandby(procedure)) || (procedure.holder === self && isTemporary(procedure)));
+
+/** The next change, if any. */
+export function supervise(snapshot: Snapshot, procedure: Procedure, self: Supervisor): Cib | undefined {
+  const { cib, present } = snapshot;
+  const { node, holder, deadline = Infinity, data } = procedure;
+  const state = stateOf(cib, present);
+  // Both times are from the holder's clock.
+  const isAbandoned = self.startedAt > Number(data?.['leaving'] ?? Infinity) || present.now > deadline * 1000;
+  if (isTemporary(procedure) && holder === self.node && isAbandoned && state.nodeByName.get(node)?.isOnline === true)
+    return released(cib, procedure);
+  return node === self.node ? rescueServices(snapshot, procedure, state) : undefined;
+}
