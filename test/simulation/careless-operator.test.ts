@@ -6,8 +6,9 @@ import { plan } from './plan.ts';
 type Command = Extract<Fault, { kind: 'operator' }>['command'];
 
 const operator = (command: Command): Fault => ({ kind: 'operator', command });
-const remove = (node: number, killedAfter?: number): Fault =>
-  operator({ type: 'procedure', kind: 'remove', node, ...(killedAfter === undefined ? {} : { killedAfter }) });
+const procedure = (kind: Extract<Command, { type: 'procedure' }>['kind'], node: number, killedAfter?: number): Fault =>
+  operator({ type: 'procedure', kind, node, ...(killedAfter === undefined ? {} : { killedAfter }) });
+const remove = (node: number, killedAfter?: number): Fault => procedure('remove', node, killedAfter);
 
 const web = { id: 'web0', kind: 'primitive', members: [], stickiness: 100, migrationThreshold: 0, prefers: 2 } as const;
 const forMs = 100_000;
@@ -99,7 +100,7 @@ test.for([undefined, 2])(
       forMs,
     };
     const text = transcriptOf({ nodes: 2, quorum: 'twoNode' }, [2, fails], [6, remove(2, requests)]);
-    expect(text).toMatch(/cluster remove n2 --drain: (?:killed|web0 did not start on another node)/);
+    expect(text).toMatch(/cluster remove n2 --drain: (?:killed|web0 could not run on the other nodes)/);
     expect(text.split('start of web0 on n1 failed').at(-1)).toContain('start of web0 on n2 done');
   },
 );
@@ -126,3 +127,81 @@ test.for(['stop', 'freeze', 'suicide', 'ignore'] as const)(
     expect(text).not.toMatch(/n[45] +fencing n|start of web0 on n[45]/);
   },
 );
+
+const startFailsOn = (machine: number): Fault => ({
+  kind: 'agent',
+  fault: { kind: 'fails', resource: 'web0', operation: 'start', machine },
+  forMs,
+});
+const pair = { nodes: 2, quorum: 'twoNode' } as const;
+/** Extends the fault phase. */
+const later: Fault = { kind: 'replay' };
+
+test.for([
+  ['prove', undefined],
+  ['prove', 2],
+  ['restart', undefined],
+  ['restart', 2],
+] as const)('%s leaves the only working node in service (killed after %s)', ([kind, requests]) => {
+  const text = transcriptOf(pair, [2, startFailsOn(1)], [6, procedure(kind, 2, requests)]);
+  expect(text.split('start of web0 on n1 failed').at(-1)).toContain('start of web0 on n2 done');
+  expect(text).toMatch(requests === undefined ? /web0 could not run on the other nodes/ : /killed/);
+  expect(text).not.toMatch(/power off|daemon exited|could not be ended/);
+});
+
+test('two fencing tests and a restart take turns', () => {
+  const text = transcriptOf(
+    {},
+    [4, procedure('prove', 2)],
+    [4, procedure('prove', 3)],
+    [4, procedure('restart', 1)],
+    [40, later],
+  );
+  expect(text).toMatch(/OPERATOR prove n\d: done/);
+  expect(text).toContain('OPERATOR cluster restart: done');
+});
+
+test('a crash test passes only if the service fails over', () => {
+  const crash = [
+    [6, procedure('crashTest', 2)],
+    [20, later],
+  ] as const;
+  expect(transcriptOf(pair, ...crash)).toContain('passed');
+  expect(transcriptOf(pair, [2, startFailsOn(1)], ...crash)).toContain('FAILED: web0 did not fail over');
+});
+
+test('the daemon releases the turn of a command that went down with it', () => {
+  const text = transcriptOf({}, [4, procedure('restart', 3, 3)], [5, procedure('restart', 1)], [15, later]);
+  expect(text).toMatch(/n3 +OPERATOR cluster restart: killed[^]*n1 +OPERATOR cluster restart: done/);
+});
+
+test('a restart counts the votes although an unclean node keeps the cluster from being analyzed', () => {
+  const broken = ['fence1', 'fence2'].map(
+    (device) => [2, { kind: 'fence', fault: { kind: 'hangs', device }, forMs }] as const,
+  );
+  const text = transcriptOf(
+    {},
+    ...broken,
+    [3, { kind: 'crash', node: 3, forMs }],
+    [7, procedure('restart', 1)],
+    [20, later],
+  );
+  expect(text).toContain('cluster restart: without n1, the cluster would lose quorum');
+});
+
+test.for(['stop', 'fence'] as const)('%s warns that the other nodes will lose quorum', (kind) => {
+  const text = transcriptOf({}, [2, { kind: 'leave', node: 3, forMs }], [7, procedure(kind, 1)]);
+  expect(text).toContain('would lose quorum, because n3 is offline. The other nodes would stop all managed resources');
+});
+
+test.for([{ node: 2 }, {}])('the end of a maintenance of %o announces that a stopped node will be fenced', (scope) => {
+  const maintenance = (isOn: boolean): Fault => operator({ type: 'maintenance', ...scope, isOn });
+  const text = transcriptOf(
+    {},
+    [2, maintenance(true)],
+    [3, { kind: 'leave', node: 2, forMs }],
+    [7, maintenance(false)],
+  );
+  expect(text).toContain('n2 will be fenced, because its daemon is down');
+  expect(text).toMatch(/n2 +power off/);
+});

@@ -1,5 +1,5 @@
 /**
- * Plans of an operator who runs procedures at the worst moment: in a degraded cluster, in maintenance, two at once, and
+ * Plans of an operator who runs procedures at the worst moment: in a degraded or busy cluster, in maintenance, two at once, and
  * killed halfway. The clusters are small and the plans short. Most have no further fault once the commands begin, so that
  * law S41 applies.
  */
@@ -7,16 +7,19 @@ import { between, pick, share } from '../determinism/random-choices.ts';
 import type { Fault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
 import { withSpares } from './member-changes.ts';
-import { type OperatorCommand, tieRules } from './operator-command.ts';
+import { type OperatorCommand, temporaryOperations, tieRules } from './operator-command.ts';
 import { type ClusterSettings, foundersOf, hasArbiter, hasDevice, primitivesOf } from './settings.ts';
 
 /** Time for the resources to start, and for the cluster to react to the degradation. */
 const START_MS = 1500;
 const DEGRADED_MS = 4000;
 const ROUND_MS = 2500;
+/** Longer than a restart waits for a busy cluster. */
+const SLOW_START_MS = 20_000;
 /** Longer than the fault phase. */
 const LASTING_MS = 100_000;
 const FAULT_SHARE = 0.35;
+const EVERYDAY_SHARE = 0.3;
 const RESTORE_SHARE = 0.15;
 
 export const carelessFoundersFor = (seed: number): number => pick([2, 2, 3, 3, 3, 4], seed, 'founders');
@@ -24,10 +27,12 @@ export const carelessFoundersFor = (seed: number): number => pick([2, 2, 3, 3, 3
 const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
 
 export function carelessPlan(seed: number, drawn: ClusterSettings): FaultPlan {
-  const resources = drawn.resources.slice(0, 2);
+  const resources = drawn.resources.slice(0, 2).map((resource) => ({ ...resource, timeoutMs: 2 * SLOW_START_MS }));
   const settings = { ...withSpares({ ...drawn, resources, loadMs: 700 }), careless: true };
   const rounds = between(1, 3, seed, 'rounds');
-  const plan = { seed, settings, faultsMs: START_MS + DEGRADED_MS + rounds * ROUND_MS + 1000, entries: [] };
+  // Commands that wait for their turn or for a busy cluster are judged only if the faults last.
+  const lastMs = pick([1000, 12_000], seed, 'last');
+  const plan = { seed, settings, faultsMs: START_MS + DEGRADED_MS + rounds * ROUND_MS + lastMs, entries: [] };
   const degraded = degradationFor(seed, settings).map((fault, index) => ({ at: START_MS + 700 * index, fault }));
   const commands = Array.from({ length: rounds }, (_, round) =>
     roundFor(seed, settings, round).map(({ at, fault }) => ({
@@ -50,6 +55,8 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
     fault: { kind: 'fails', device: id },
     forMs,
   }));
+  const slowStart: Fault = { kind: 'agent', fault: { kind: 'long', ms: SLOW_START_MS, resource, operation: 'start' }, forMs };
+  const restart = operator({ type: 'parameter', resource, value: 1 });
   return pick<readonly Fault[]>(
     [
       [],
@@ -60,6 +67,9 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
       [device],
       [{ kind: 'power', node, forMs }],
       [...unfenceable, { kind: 'crash', node, forMs }],
+      [slowStart, restart],
+      [slowStart, stop, restart],
+      [slowStart, { kind: 'power', node, forMs }, restart],
       [maintenance],
       [maintenance, stop],
       [operator({ type: 'maintenance', isOn: true }), stop],
@@ -106,8 +116,10 @@ function commandFor(seed: number, settings: ClusterSettings, round: number, inde
     const old = founders > 2 ? [node] : [];
     return { type: 'restore', old, oldAfterMs: pick([0, 1500, 4000, 4000], seed, 'oldAfter') };
   }
+  if (share(seed, 'isEveryday', name) < EVERYDAY_SHARE) return everydayCommand(seed, settings, node, name);
   const kind = pick(
     [
+      ...(['prove', 'prove', 'prove', 'crashTest', 'crashTest', 'stop', 'stop', 'fence'] as const),
       ...(['remove', 'remove', 'remove', 'remove', 'replace', 'replace', 'add', 'add', 'restart', 'restart'] as const),
       ...(['address', 'address', 'cancel', 'votes', 'removeNode', 'renameCluster', 'heartbeat', 'quorum'] as const),
     ],
@@ -126,7 +138,7 @@ function commandFor(seed: number, settings: ClusterSettings, round: number, inde
       return { type: kind, heartbeatMs: pick([30, 80], seed, 'heartbeat', name) };
     case 'quorum':
       return hasDevice(settings)
-        ? { type: 'quorumDevice', isOn: false }
+        ? { type: 'quorumDevice', isOn: hasArbiter(settings) && share(seed, 'isOn', name) < 0.3 }
         : { type: 'tieRule', rule: pick(tieRules, seed, 'tieRule', name) };
     default: {
       const killed =
@@ -135,4 +147,32 @@ function commandFor(seed: number, settings: ClusterSettings, round: number, inde
       return { type: 'procedure', kind, node: isSpare ? settings.nodes : node, ...killed };
     }
   }
+}
+
+/** The commands that other plans also run, but not in the middle of a procedure. */
+function everydayCommand(seed: number, settings: ClusterSettings, node: number, name: string): OperatorCommand {
+  const primitive = pick(primitivesOf(settings.resources), seed, 'degradedResource');
+  const { id: resource } = pick(settings.resources, seed, 'resource', name);
+  const isOn = share(seed, 'isOn', name) < 0.4;
+  return pick<OperatorCommand>(
+    [
+      { type: isOn ? 'online' : 'standby', node },
+      { type: 'maintenance', node, isOn },
+      { type: 'maintenance', isOn },
+      { type: 'managed', resource: primitive, isOn: !isOn },
+      { type: isOn ? 'start' : 'stop', resource },
+      isOn ? { type: 'clear', resource } : { type: 'move', resource, node },
+      { type: 'begin', operation: pick(temporaryOperations, seed, 'operation', name), resource, node },
+      { type: isOn ? 'cleanUp' : 'refresh', resource: primitive },
+      { type: 'parameter', resource: primitive, value: 2 },
+      { type: pick(['create', 'delete', 'rename', 'import'] as const, seed, 'edit', name), resource },
+      isOn ? { type: 'addLink', link: settings.links } : { type: 'rotateKey' },
+      { type: 'stopCluster', downMs: 1000 },
+      { type: 'reboot', node, updateMs: 500, update: 'works' },
+      { type: 'reboot', node, updateMs: 500, update: isOn ? 'fails' : 'works', killedAfterMs: 3000 },
+    ],
+    seed,
+    'everyday',
+    name,
+  );
 }
