@@ -185,3 +185,10 @@ describe('the source', () => {
     expect(unused).toEqual([]);
   });
 });
+
+test('the architecture diagram has every package before those that it may import', () => {
+  const [, diagram = ''] = read('docs/architecture.md').split('```');
+  const order = diagram.split(/\s+/).filter((word) => word in layers);
+  expect(order.toSorted()).toEqual(Object.keys(layers).toSorted());
+  expect(order.filter((name, at) => layers[name]?.some((used) => order.indexOf(used) < at))).toEqual([]);
+});

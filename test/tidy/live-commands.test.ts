@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 import { find } from '../../packages/cli/src/interpreter/find.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
-import { isLevel, isOffered, type Level, topOf } from '../../packages/cli/src/interpreter/command-tree.ts';
+import { isLevel, topOf } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { commands } from '../netns/shell-commands.ts';
+import { offeredCommands } from './offered-commands.ts';
 
 /** Commands that cannot run in the middle of a shared list, and have their own tests. */
 const testedSeparately: ReadonlySet<string> = new Set([
@@ -20,12 +21,6 @@ const testedSeparately: ReadonlySet<string> = new Set([
   'pwd',
   'quit',
 ]);
-
-const offered = (level: Level, path: readonly string[]): readonly string[] =>
-  level.children.filter(isOffered).flatMap((entry) => {
-    const here = [...path, entry.word];
-    return isLevel(entry) ? offered(entry, here) : [here.join(' ')];
-  });
 
 /** The command that a row runs, without its leading options; undefined if it is deliberately invalid. */
 function commandOf(words: readonly string[]): string | undefined {
@@ -47,5 +42,5 @@ test('every shell command is listed for the real-cluster test, or exempt from it
     return lines.flatMap((words) => [words, [level, ...words]]);
   });
   const listed = new Set([...rows.map(({ words }) => words), ...scripts].map(commandOf));
-  expect(offered(root, []).filter((command) => !listed.has(command) && !testedSeparately.has(command))).toEqual([]);
+  expect(offeredCommands.filter((command) => !listed.has(command) && !testedSeparately.has(command))).toEqual([]);
 });

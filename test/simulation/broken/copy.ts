@@ -1,5 +1,5 @@
-/** Creates a copy of the sources with one defect. */
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+/** Mutation testing: plants defects in copies of the sources, and reports whether a check detects each. */
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../support/repository.ts';
@@ -13,8 +13,25 @@ export interface Defect {
   readonly replace: string;
 }
 
+/** `detect` returns what has caught the defect, if anything has. Sets the exit status to 1 if a defect survives. */
+export async function tryDefects<One extends Defect>(
+  defects: readonly One[],
+  detect: (defect: One, copy: string) => string | undefined | Promise<string | undefined>,
+): Promise<void> {
+  for (const defect of defects) {
+    const copy = brokenCopy(defect);
+    try {
+      const caught = await detect(defect, copy);
+      console.log(`${defect.name}: ${caught === undefined ? 'SURVIVES' : `caught by ${caught}`}`);
+      if (caught === undefined) process.exitCode = 1;
+    } finally {
+      rmSync(copy, { recursive: true, force: true });
+    }
+  }
+}
+
 /** The copy can be run and built, and shares the workspace's dependencies. The caller must remove it. */
-export function brokenCopy({ name, file, find, replace }: Defect): string {
+function brokenCopy({ name, file, find, replace }: Defect): string {
   const parts = readFileSync(join(root, 'packages', file), 'utf8').split(find);
   if (parts.length !== 2) throw new Error(`"${name}": the search text occurs ${parts.length - 1} times in ${file}`);
   const copy = mkdtempSync(join(tmpdir(), 'systole-variant-'));
@@ -27,7 +44,7 @@ export function brokenCopy({ name, file, find, replace }: Defect): string {
     'LICENSE',
     'NOTICE',
   ])
-    cpSync(join(root, part), join(copy, part), { recursive: true, filter: (path) => !path.endsWith('/test') });
+    cpSync(join(root, part), join(copy, part), { recursive: true });
   mkdirSync(join(copy, 'node_modules/@systole'), { recursive: true });
   for (const each of readdirSync(join(root, 'node_modules')))
     if (each !== '@systole') symlinkSync(join(root, 'node_modules', each), join(copy, 'node_modules', each));

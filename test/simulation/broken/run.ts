@@ -3,18 +3,14 @@
  * until a law is violated. It prints one line per variant, and exits with status 1 if any variant survives.
  */
 import { spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { brokenCopy } from './copy.ts';
+import { tryDefects } from './copy.ts';
 import { type Variant, variants } from './variants.ts';
 
 const FIRST_SEED = 100_001;
 
 /** The law that caught the variant and the number of seeds needed; undefined if the variant survived. */
-function caught(
-  { first = FIRST_SEED, seeds, with: having = [], scenario }: Variant,
-  copy: string,
-): { readonly took: number; readonly law: string } | undefined {
+function caught({ first = FIRST_SEED, seeds, with: having = [], scenario }: Variant, copy: string): string | undefined {
   const words =
     scenario === undefined
       ? ['--first', String(first), '--seeds', String(seeds), '--jobs', '1', '--no-shrink', ...having]
@@ -27,20 +23,8 @@ function caught(
   if (status === 0) return undefined;
   const [, seed, law] = /^seed (\d+): law (\S+) broken/m.exec(stdout) ?? [];
   if (seed === undefined || law === undefined) throw new Error(stdout.slice(-2000));
-  return { took: scenario === undefined ? Number(seed) - first + 1 : 1, law };
+  return `${law} after ${scenario === undefined ? Number(seed) - first + 1 : 1} seeds`;
 }
 
-let survivors = 0;
-for (const variant of variants.filter(({ name }) => name.includes(process.argv[2] ?? ''))) {
-  const copy = brokenCopy(variant);
-  try {
-    const result = caught(variant, copy);
-    if (result === undefined) survivors += 1;
-    const outcome =
-      result === undefined ? `SURVIVES ${variant.seeds} seeds` : `caught by ${result.law} after ${result.took} seeds`;
-    process.stdout.write(`${variant.name}: ${outcome}\n`);
-  } finally {
-    rmSync(copy, { recursive: true, force: true });
-  }
-}
-process.exitCode = survivors === 0 ? 0 : 1;
+const chosen = variants.filter(({ name }) => name.includes(process.argv[2] ?? ''));
+await tryDefects(chosen, caught);

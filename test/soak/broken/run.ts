@@ -2,10 +2,9 @@
  * `node test/soak/broken/run.ts [ORACLE…]`: for each oracle, builds the programs with its defect and soaks them until the
  * oracle reports a violation. Exit status 1 if an oracle misses its defect. Needs root.
  */
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { start } from '../../lab/command.ts';
-import { brokenCopy } from '../../simulation/broken/copy.ts';
+import { tryDefects } from '../../simulation/broken/copy.ts';
 import { buildCopy } from '../../support/build.ts';
 import { type OracleName, oracleNames } from '../report.ts';
 import { defects } from './defects.ts';
@@ -36,13 +35,7 @@ if (chosen.length < wanted.length) {
   process.exit(64);
 }
 
-for (const oracle of chosen) {
-  const copy = brokenCopy(defects[oracle]);
-  try {
-    const violation = await firstViolation(oracle, await buildCopy(copy));
-    console.log(`${defects[oracle].name}\n  ${violation ?? `MISSED by ${oracle} within ${MINUTES_MAX} minutes`}`);
-    if (violation === undefined) process.exitCode = 1;
-  } finally {
-    rmSync(copy, { recursive: true, force: true });
-  }
-}
+await tryDefects(
+  chosen.map((oracle) => ({ ...defects[oracle], oracle })),
+  async ({ oracle }, copy) => firstViolation(oracle, await buildCopy(copy)),
+);

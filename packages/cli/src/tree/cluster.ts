@@ -87,7 +87,8 @@ export const cluster: Level = {
     {
       word: 'stop',
       summary: 'shut down this node gracefully: move its resources away and stop the daemon',
-      details: 'With --wait, returns when the daemon has exited.',
+      details:
+        'Warns if the other nodes would lose quorum, and asks first on a terminal. With --wait, returns when the daemon has exited.',
       options: stopOptions,
       arguments: [optional('--all', ['--all'])],
       isRaw: true,
@@ -103,7 +104,8 @@ export const cluster: Level = {
       summary: 'restart the daemon on this node',
       details:
         'The restart waits for any other procedure, so running it on all nodes at once restarts one after another. ' +
-        'It is refused if the other nodes would lose quorum and stop resources. With --force, or without quorum, it starts at once.',
+        'It is refused if the other nodes would lose quorum and stop resources, or if a service fails to start on them. ' +
+        'With --force, or without quorum, it starts immediately.',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'restart'),
     },
@@ -155,7 +157,7 @@ export const cluster: Level = {
         'kill-daemon kills the daemon on this node. fence-node fences another node. split-brain temporarily ' +
         'isolates this node from the others.\n\n' +
         'Each test lists the affected resources and asks for confirmation. The test is refused if no device can ' +
-        'fence the affected node.',
+        'fence the affected node. It waits for any other procedure, and fails if a service does not fail over.',
       arguments: [
         one('kill-daemon|fence-node|split-brain', ['kill-daemon', 'fence-node', 'split-brain']),
         optional('NODE|SECONDS', 'node'),

@@ -3,36 +3,19 @@
  * the test that must kill it. It prints one line per mutant, and exits with status 1 if any survives.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { tryDefects } from '../../../../test/simulation/broken/copy.ts';
 import { type Mutant, mutants } from './mutants.ts';
 
-const packageRoot = join(import.meta.dirname, '../..');
-const modules = join(packageRoot, '../../node_modules');
-
-function copyOf(mutant: Mutant): string {
-  const root = mkdtempSync(join(tmpdir(), 'systole-mutant-'));
-  for (const directory of ['src', 'test', 'package.json'])
-    cpSync(join(packageRoot, directory), join(root, directory), { recursive: true });
-  symlinkSync(modules, join(root, 'node_modules'));
-  const path = join(root, 'src', mutant.file);
-  const source = readFileSync(path, 'utf8');
-  const parts = source.split(mutant.find);
-  if (parts.length !== 2)
-    throw new Error(`"${mutant.name}": its search text occurs ${parts.length - 1} times in ${mutant.file}`);
-  writeFileSync(path, parts.join(mutant.replace));
-  return root;
-}
-
 /** The failure that killed the mutant, or undefined if it survived. */
-function verdict(mutant: Mutant, root: string): string | undefined {
+function verdict(mutant: Mutant, copy: string): string | undefined {
+  const root = join(copy, 'packages/messaging');
   const { killedBy } = mutant;
   const command =
     'seeds' in killedBy
       ? [join(root, 'test/harness/soak.ts'), '1', String(killedBy.seeds), '1']
       : [
-          join(modules, 'vitest/vitest.mjs'),
+          join(copy, 'node_modules/vitest/vitest.mjs'),
           'run',
           '--root',
           root,
@@ -46,7 +29,7 @@ function verdict(mutant: Mutant, root: string): string | undefined {
     timeout: 180_000,
     cwd: root,
   });
-  if (signal !== null) return `it hangs (${signal})`;
+  if (signal !== null) return `a timeout (${signal})`;
   if ('test' in killedBy && !/\d+ (passed|failed)/.test(stdout))
     throw new Error(`"${mutant.name}": no test of this name ran`);
   if (status === 0) return undefined;
@@ -59,17 +42,8 @@ function verdict(mutant: Mutant, root: string): string | undefined {
   );
 }
 
-const wanted = process.argv[2] ?? '';
-let survivors = 0;
-for (const mutant of mutants.filter(({ name }) => name.includes(wanted))) {
-  const root = copyOf(mutant);
-  const started = performance.now();
-  const killed = verdict(mutant, root);
-  if (killed === undefined) survivors += 1;
-  console.log(
-    `${killed === undefined ? 'SURVIVED' : 'killed  '} ${mutant.name} (${Math.round(performance.now() - started)} ms)  ${killed ?? ''}`,
-  );
-  rmSync(root, { recursive: true, force: true });
-}
-console.log(survivors === 0 ? 'every mutant is caught' : `${survivors} survived`);
-process.exitCode = survivors === 0 ? 0 : 1;
+const chosen = mutants.filter(({ name }) => name.includes(process.argv[2] ?? ''));
+await tryDefects(
+  chosen.map((mutant) => ({ ...mutant, file: `messaging/src/${mutant.file}` })),
+  verdict,
+);

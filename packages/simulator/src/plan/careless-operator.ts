@@ -55,7 +55,11 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
     fault: { kind: 'fails', device: id },
     forMs,
   }));
-  const slowStart: Fault = { kind: 'agent', fault: { kind: 'long', ms: SLOW_START_MS, resource, operation: 'start' }, forMs };
+  const slowStart: Fault = {
+    kind: 'agent',
+    fault: { kind: 'long', ms: SLOW_START_MS, resource, operation: 'start' },
+    forMs,
+  };
   const restart = operator({ type: 'parameter', resource, value: 1 });
   return pick<readonly Fault[]>(
     [
@@ -166,7 +170,8 @@ function everydayCommand(seed: number, settings: ClusterSettings, node: number, 
       { type: isOn ? 'cleanUp' : 'refresh', resource: primitive },
       { type: 'parameter', resource: primitive, value: 2 },
       { type: pick(['create', 'delete', 'rename', 'import'] as const, seed, 'edit', name), resource },
-      isOn ? { type: 'addLink', link: settings.links } : { type: 'rotateKey' },
+      isOn ? { type: 'addLink', link: settings.links } : { type: 'removeLink', link: 0 },
+      { type: 'rotateKey' },
       { type: 'stopCluster', downMs: 1000 },
       { type: 'reboot', node, updateMs: 500, update: 'works' },
       { type: 'reboot', node, updateMs: 500, update: isOn ? 'fails' : 'works', killedAfterMs: 3000 },

@@ -1,0 +1,72 @@
+import { type Cib, type Procedure, withProcedure } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { expect, test } from 'vitest';
+import { cluster, fence, present, web } from '../../status/test/resilience-support.ts';
+import { type ClusterFacts, obstaclesTo } from '../src/obstacles.ts';
+import { beginStandby, leaving, released } from '../src/record.ts';
+import { downIn, stateOf } from '../src/services.ts';
+import { supervise } from '../src/supervise.ts';
+
+const startedAt = present.now / 1000;
+const drain: Procedure = {
+  runId: 'a',
+  kind: 'remove',
+  node: 'n1',
+  holder: 'n2',
+  user: 'root',
+  command: '',
+  step: '',
+  startedAt,
+};
+
+const codesOf = (cib: Cib, facts: Partial<ClusterFacts>): readonly string[] =>
+  obstaclesTo('n1', { cib, present, isIdle: true, ...facts }).map(({ code }) => code);
+
+function supervised(cib: Cib, afterMs: number, daemonStartedAt = 0): Cib {
+  const snapshot = { cib, present: { ...present, now: present.now + afterMs }, isIdle: true };
+  return supervise(snapshot, cib.status.procedure ?? drain, { node: 'n1', startedAt: daemonStartedAt }) ?? cib;
+}
+
+test.for([
+  [{ loss: [] }, []],
+  [{ isNeededForQuorum: false }, ['busy']],
+  [{ isNeededForQuorum: true }, ['busy', 'quorum']],
+  [{}, ['busy', 'quorum']],
+] as const)('only a known quorum is safe: %j', ([facts, codes]) => {
+  expect(codesOf(cluster([fence, ...web]), facts)).toEqual(codes);
+});
+
+test.for([{ down: '' }, { services: 'db' }])('a drain that leaves only replicas is rolled back: %j', (data) => {
+  const replicas = cluster([fence, 'primitive db ocf:heartbeat:Stateful', 'clone dbs db meta promotable=true']);
+  const healthy = settled(withAttributeUpdate(replicas, { node: 'n1', values: { 'master-db': '10' } }), present);
+  const drained = settled(beginStandby(healthy, { ...drain, data }), present);
+  expect(codesOf(drained, { loss: [] })).toEqual(['outage']);
+
+  const waiting = supervised(supervised(drained, 0), 29_000);
+  expect(waiting.status.procedure?.failure).toBeUndefined();
+  const rescued = supervised(waiting, 30_000);
+  expect(rescued.status.procedure?.failure).toBe('db could not run on the other nodes');
+  expect(downIn(stateOf(settled(rescued, present), present))).toEqual([]);
+});
+
+test('a restart leaves the configuration and an earlier standby alone', () => {
+  const before = cluster([fence, ...web]);
+  const first = beginStandby(before, { ...drain, kind: 'restart' });
+  const second = beginStandby(first, { ...drain, kind: 'restart' });
+  const staysInStandby = (cib: Cib): boolean | undefined =>
+    stateOf(released(cib, cib.status.procedure ?? drain), present).nodeByName.get('n1')?.isStandby;
+  expect(first.configuration).toBe(before.configuration);
+  expect([first, second].map(staysInStandby)).toEqual([false, true]);
+});
+
+test.for([
+  ['prove', 1000, 0, true],
+  ['prove', 1000, present.now + 1, false],
+  ['prove', 61_000, 0, false],
+  ['remove', 61_000, present.now + 1, true],
+] as const)('%s after %i ms, with a daemon started at %i, keeps the turn: %s', ([kind, afterMs, since, keeps]) => {
+  const procedure = leaving({ ...drain, kind, holder: 'n1', deadline: startedAt + 60 }, present.now);
+  const { status } = supervised(withProcedure(cluster([fence, ...web]), procedure), afterMs, since);
+  expect(status.procedure !== undefined).toBe(keeps);
+});

@@ -1,0 +1,11 @@
+/** The shell's commands, for the tests that require something of each. */
+import { isLevel, isOffered, type Level } from '../../packages/cli/src/interpreter/command-tree.ts';
+import { root } from '../../packages/cli/src/tree/root.ts';
+
+const offered = (level: Level, path: readonly string[]): readonly string[] =>
+  level.children.filter(isOffered).flatMap((entry) => {
+    const here = [...path, entry.word];
+    return isLevel(entry) ? offered(entry, here) : [here.join(' ')];
+  });
+
+export const offeredCommands = offered(root, []);
