@@ -205,3 +205,11 @@ test.for([{ node: 2 }, {}])('the end of a maintenance of %o announces that a sto
   expect(text).toContain('n2 will be fenced, because its daemon is down');
   expect(text).toMatch(/n2 +power off/);
 });
+
+test('the vote of a node that is being fenced does not count', () => {
+  const slow = ['fence1', 'fence2'].map(
+    (device) => [2, { kind: 'fence', fault: { kind: 'slow', device }, forMs }] as const,
+  );
+  const text = transcriptOf({}, ...slow, [6, procedure('fence', 3)], [6.1, procedure('stop', 1)]);
+  expect(text).toContain('without n1, the cluster would lose quorum. The other nodes would');
+});

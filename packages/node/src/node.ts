@@ -292,7 +292,8 @@ export class ClusterNode {
         configurationAt: (at) => this.#crm.replica.configurationAt(at),
         departureProblem: (node, cib) => {
           const [settings, status] = [this.quorumSettings, this.messagingStatus(this.#context.now())];
-          return departureProblem(node, { cib, members: members().map(shared.nameOf), settings, status }, present());
+          const votes = { cib, members: members().map(shared.nameOf), fencing: this.fencingHistory, settings, status };
+          return departureProblem(node, votes, present());
         },
       },
       this.#context,

@@ -66,10 +66,10 @@ export function* waitForTurn(run: Run, claim: Claim): Steps {
   }
 }
 
-/** Finds the obstacles. The prediction needs an idle cluster, which is awaited for up to `patienceMs`. */
-export function* survey(run: Run, node: string, patienceMs = run.timeoutMs): Steps<Survey> {
-  for (const end = (yield* run.observe()).now + patienceMs; ; yield* call('sleep', pollMs)) {
-    const before = yield* run.poll((seen) => factsOf(seen).isIdle || seen.now >= end, patienceMs);
+/** Finds the obstacles. The prediction needs an idle cluster, which is awaited for up to `timeoutMs`. */
+export function* survey(run: Run, node: string, timeoutMs = run.timeoutMs): Steps<Survey> {
+  for (const end = (yield* run.observe()).now + timeoutMs; ; yield* call('sleep', pollMs)) {
+    const before = yield* run.poll((seen) => factsOf(seen).isIdle || seen.now >= end, timeoutMs);
     const assessed = yield* call('assess', node);
     const loss = typeof assessed === 'string' ? undefined : assessed.problems;
     const seen = yield* run.observe();

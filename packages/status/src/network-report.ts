@@ -15,7 +15,13 @@ export function networkReport(
   const status = node.messagingStatus(sources.now());
   const { links, members: online } = membershipOf(sources);
   const names = [self, ...status.peers.flatMap((peer) => node.nodeName(peer.node) ?? [])];
-  const votes = { members: online.map((member) => member.node), cib: node.cib, settings, status };
+  const votes = {
+    members: online.map((member) => member.node),
+    cib: node.cib,
+    fencing: node.fencingHistory,
+    settings,
+    status,
+  };
   const members = names.map((name) => ({
     name,
     isOnline: online.some((member) => member.node === name),

@@ -7,6 +7,7 @@ import type { EngineStatus } from '@systole/messaging';
 import { firstOf, obstaclesTo } from '@systole/procedures/obstacles';
 import { leavingNode } from '@systole/procedures/record';
 import { enoughVotes, quorumRules } from '@systole/quorum';
+import type { FencingEvent } from '@systole/stonith';
 import type { NodeQuorumSettings } from '../context/contract.ts';
 
 /** The members that are neither shutting down nor being taken down by a procedure. */
@@ -16,14 +17,18 @@ export const stayingMembers = (cib: Cib, members: readonly string[]): readonly s
 export interface Votes {
   readonly members: readonly string[];
   readonly cib: Cib;
+  readonly fencing: readonly FencingEvent[];
   readonly settings: NodeQuorumSettings;
   readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs'>;
 }
 
 /** Whether the members that stay would have to give up their resources without this one. */
-export function isNeededForQuorum(node: string, { members, cib, settings, status }: Votes): boolean {
+export function isNeededForQuorum(node: string, { members, cib, fencing, settings, status }: Votes): boolean {
   if (!members.includes(node) || clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore') return false;
-  const others = stayingMembers(cib, members).filter((name) => name !== node);
+  const targets = fencing
+    .filter(({ state, action }) => state === 'pending' && action !== 'on')
+    .map(({ target }) => target);
+  const others = stayingMembers(cib, members).filter((name) => name !== node && !targets.includes(name));
   // A witness is asked only once its vote is needed.
   const hasDeviceVote = settings.device?.kind !== 'arbiter' || status.deviceLeaseMs > 0;
   return !enoughVotes(others.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
