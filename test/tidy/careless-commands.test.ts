@@ -65,6 +65,7 @@ const harmless: Commands = {
   'creates a credential, which has no effect until another command uses it': 'cluster token, key generate, site key',
   'affects who has access or is notified, and no membership or placement': `console enable|disable|link|end,
     metrics enable|disable, alert test, configure alert|role|acl_target|acl_group`,
+  'writes a new agent, which no resource uses yet': 'ra new',
   'only decides whether the daemon starts at the next boot': 'cluster enable|disable',
   'deletes records of finished operations': 'stonith cleanup',
 };

@@ -737,4 +737,22 @@ export const variants: readonly Variant[] = [
     seeds: 1,
     took: 1,
   },
+  {
+    name: 'a command does not count the votes of a busy cluster',
+    file: 'node/src/quorum/departure.ts',
+    find: 'return !enoughVotes(',
+    replace: 'return false && !enoughVotes(',
+    seeds: 1,
+    took: 1,
+    scenario: 'S41-busy-restart.json',
+  },
+  {
+    name: 'a command does not check a new tie-breaking rule against the current votes',
+    file: 'quorum/src/decision/planned-votes.ts',
+    find: 'enough && meanwhile.enough',
+    replace: 'enough',
+    seeds: 1,
+    took: 1,
+    scenario: 'S41-52000074.json',
+  },
 ];
