@@ -93,6 +93,36 @@ describe('the status', { ...skipIf(tooSlow, notHere), timeout: 240_000 }, () => 
     await machines[Symbol.asyncDispose]();
   });
 
+  test("takes the cause from an application's current attempt", async () => {
+    const install = (script: string, service = '', unit = ''): Promise<unknown> =>
+      everywhere(`cat >/run/shop <<'END'\n${script}\nEND
+        printf '[Unit]\\n${unit}\\n[Service]\\nExecStart=/bin/sh /run/shop\\n${service}\\n' >/etc/systemd/system/shop.service
+        printf '[Service]\\nType=oneshot\\nExecStart=/bin/false\\n' >/etc/systemd/system/broken.service
+        systemctl daemon-reload`);
+    const retry = (): Promise<string> => sh('n1', 'systole resource cleanup shop');
+    await install('echo "KeyError: port"; sleep 1; exit 1');
+    await configure('primitive shop systemd:shop op monitor interval=2s meta migration-threshold=1000');
+    await shows('crash-loop', /^down \| shop is in a crash loop .*KeyError: port/u);
+
+    await install('exit 1', '', 'Requires=broken.service\\nAfter=broken.service');
+    await shows('failed-dependency', /^(?!.*KeyError)down \| shop is not running .*dependency/u);
+
+    await install('exit 1', 'Type=exec\\nUser=nosuch');
+    await retry();
+    await shows('missing-user', /^down .*(?:credentials: No such process|Unknown user)/u);
+
+    await install('echo "error: no such page"; exec sleep 1000');
+    await sh('n1', 'systole --wait resource cleanup shop');
+    await everywhere('systemctl kill --signal=KILL shop || true');
+    await shows('killed', /^(?!.*such page)warning .*SIGKILL/u);
+
+    await sh('n1', 'systole --wait resource unmanage shop');
+    await everywhere('systemctl stop shop');
+    await shows('unmanaged-stopped', /^(?!.*such page)down .*stopped outside the cluster.*resource manage shop/u);
+    await sh('n1', 'systole --wait resource manage shop');
+    await remove('shop');
+  });
+
   test('explains failures of nginx', async () => {
     await sh('n3', 'systemctl kill --signal=KILL nginx');
     await shows('crash-and-restart', /^warning \| www is running on n3 after a failure .*cleanup www/u);

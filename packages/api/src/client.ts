@@ -24,7 +24,7 @@ import type {
   TrustDeviceRequest,
 } from './requests.ts';
 import type { Finding } from './console.ts';
-import type { ConfigurationRow } from './history.ts';
+import type { ConfigurationRow, HistoryTopic } from './history.ts';
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import { type ErrorBody, routes } from './routes.ts';
 import type {
@@ -250,8 +250,11 @@ export class Client {
   }
 
   /** Collects data from all members. `since` is in milliseconds since the Unix epoch. */
-  gather(what: 'events' | 'files' | 'inputs' | 'likeness', since = 0): Promise<Gathered> {
-    return this.#get(`${routes.gather}?what=${what}&since=${since}`, GATHER_MS);
+  gather(what: 'events' | 'files' | 'inputs' | 'likeness', since = 0, topic?: HistoryTopic): Promise<Gathered> {
+    return this.#get(
+      `${routes.gather}?what=${what}&since=${since}${topic === undefined ? '' : `&topic=${topic}`}`,
+      GATHER_MS,
+    );
   }
 
   /** Runs takeover steps on the given nodes and returns the resulting state of every node. */

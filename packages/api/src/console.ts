@@ -4,7 +4,8 @@
  */
 import type { Incident } from './incident.ts';
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
-import type { Availability, ConfigurationRow, Failover, NodeOutages, TimelineRow } from './history.ts';
+import type { Availability } from './availability.ts';
+import type { ConfigurationRow, Failover, NodeOutages, TimelineRow } from './history.ts';
 import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, StatusFinding } from './status-finding.ts';
 

@@ -70,6 +70,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'grace.started': "A lost node's grace period began.",
   'input.lost': 'The input of a transition could not be saved.',
   'input.rejected': 'A component rejected an invalid internal request.',
+  'availability.failed': 'The availability record could not be read or updated.',
   'journal.failed': 'The event history could not be read or written.',
   'key.added': 'A new cluster key was added during a rotation.',
   'key.changed': 'A key rotation is complete.',

@@ -3,6 +3,7 @@
  * availability.
  */
 import type { CibVersion } from '@systole/cib';
+import type { Outage } from './availability.ts';
 import type { EventRow } from './status.ts';
 
 export interface TimelineRow extends EventRow {
@@ -10,21 +11,8 @@ export interface TimelineRow extends EventRow {
   readonly tellers: readonly string[];
 }
 
-export interface Outage {
-  /** Milliseconds since the Unix epoch. */
-  readonly from: number;
-  readonly to: number;
-  readonly cause: string;
-}
-
-export interface Availability {
-  readonly resource: string;
-  readonly since: number;
-  readonly percent: number;
-  readonly downMs: number;
-  readonly outages: readonly Outage[];
-  readonly meanRepairMs?: number;
-}
+/** What a query for events is for. Members send only the events that it needs. */
+export type HistoryTopic = 'timeline' | 'transitions' | 'failovers' | 'availability';
 
 /** A failover, from the first sign of failure until the cluster was idle again. */
 export interface Failover {

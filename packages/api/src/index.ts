@@ -19,3 +19,4 @@ export * from './takeover.ts';
 export type * from './status-finding.ts';
 export type * from './resilience.ts';
 export type * from './standby-checks.ts';
+export type { Availability, AvailabilityRecord, Outage, Period, RecordedOutage } from './availability.ts';

@@ -188,6 +188,7 @@ export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
     parameters: {
       what: '`events`, `files` (for a report), `inputs` (list of policy engine inputs), `input` (one of them), `likeness` (versions, settings and agents) or `remote` (connection test).',
       since: 'Earliest time, in milliseconds since the Unix epoch.',
+      topic: 'For `events`: return only what `availability`, `failovers`, `transitions` or the `timeline` needs.',
       transition: 'For `input`: ID of the transition.',
       node: 'For `remote`: name of the remote node.',
       server: 'For `remote`: its address.',

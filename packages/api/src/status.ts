@@ -1,5 +1,6 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
 import type { Procedure } from '@systole/cib';
+import type { AvailabilityRecord } from './availability.ts';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
@@ -452,6 +453,7 @@ export interface RemoteKey {
 export interface GatheredPart {
   readonly node: string;
   readonly events?: readonly EventRow[];
+  readonly availability?: AvailabilityRecord;
   /** File contents by name. */
   readonly files?: Readonly<Record<string, string>>;
   /** Oldest first. */

@@ -51,7 +51,7 @@ describe('the history pages', { ...skipIf(unmet), timeout }, () => {
 
   test('availability is compared with a target day by day, and can be exported', async () => {
     const page = await fixture.signedIn({ acceptDownloads: true }, '/availability');
-    await page.getByText('All met 99.9%').waitFor();
+    await page.getByText('None missed 99.9%, but data is incomplete').waitFor();
     await page.getByRole('textbox', { name: 'Target' }).fill('99.999');
     await page.getByText('2 of 10 missed 99.999%').waitFor();
     const nginx = page.getByRole('listitem').filter({ hasText: 'nginx' }).first();

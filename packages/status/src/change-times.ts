@@ -3,7 +3,7 @@
  * not search the event log.
  */
 import { resourceIdOf } from '@systole/cib';
-import { silenceOf } from '@systole/diagnostics/history/availability';
+import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { confirmedManually, defined } from '@systole/kernel';
 import type { EventRow, FailureRow } from '@systole/api';

@@ -1,6 +1,8 @@
-/** `systole availability`: calculates resource uptime and outages from the nodes' event history. */
+/** `systole availability`: calculates resource uptime and outages from the nodes' availability records. */
 import { monthOf } from '@systole/api/console';
-import { resourceIdOf } from '@systole/cib';
+import { type Availability, outageCount, verdictOn } from '@systole/api/availability';
+import { mergeTimelines } from '@systole/diagnostics/history/timeline';
+import { servicesOf } from '@systole/pe/services';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import { measure } from '@systole/diagnostics/history/availability';
@@ -9,7 +11,6 @@ import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
-import { timeline } from './history/timeline.ts';
 import { availabilityOptions } from '../options/root.ts';
 
 export async function availability(context: Context, args: readonly string[]): Promise<number> {
@@ -23,10 +24,17 @@ export async function availability(context: Context, args: readonly string[]): P
   if (values.month !== undefined && (month === undefined || month.since > now))
     throw new UsageError(`--month must be the current or a past month, such as 2026-11, not "${values.month}"`);
   if (month !== undefined && since !== undefined) throw new UsageError('specify --since or --month, not both');
-  const [status, events] = await Promise.all([context.client.status(), timeline(context)]);
+  const [status, { parts, missing }] = await Promise.all([
+    context.client.status(),
+    context.client.gather('events', 0, 'availability'),
+  ]);
+  if (missing.length > 0)
+    context.remark(`no response from ${missing.join(', ')}; periods recorded only there are missing`);
+  const services = servicesOf(status);
   const measured = measure({
-    events,
-    resources: status.resources,
+    records: parts.flatMap((part) => part.availability ?? []),
+    events: mergeTimelines(parts),
+    resources: [...services.keys()].map((id) => ({ id })),
     now,
     ...(since === undefined ? {} : { since }),
     ...month,
@@ -34,9 +42,13 @@ export async function availability(context: Context, args: readonly string[]): P
   if (month !== undefined && measured.length === 0)
     throw new SystoleError('notFound', `the history has no resource that ran in ${values.month ?? ''}`);
   const [wanted] = positionals;
-  // For a group or clone, report on its members.
-  const inside = new Set(status.resources.filter(({ within }) => within === wanted).map(({ id }) => resourceIdOf(id)));
-  const rows = measured.filter(({ resource }) => wanted === undefined || resource === wanted || inside.has(resource));
+  // For a group, clone or bundle, report on its members.
+  const rows = measured.filter(
+    ({ resource }) =>
+      wanted === undefined ||
+      resource === wanted ||
+      services.get(resource)?.rows.some(({ id, within }) => id === wanted || within === wanted),
+  );
   if (rows.length === 0 && wanted !== undefined)
     throw new SystoleError(
       'notFound',
@@ -45,6 +57,11 @@ export async function availability(context: Context, args: readonly string[]): P
         measured.map(({ resource }) => resource),
       )}`,
     );
+  const verdicts = target === undefined ? [] : rows.map((row) => verdictOn(row, target, since ?? month?.since));
+  const gaps = new Set(
+    rows.flatMap((row) => row.gaps ?? []).map(({ from, to }) => `${formatSpan(to - from)} from ${formatTime(from)}`),
+  );
+  if (gaps.size > 0) context.remark(`there is no data for ${[...gaps].join(', ')}`);
   context.answer(rows, () =>
     table([
       [
@@ -56,19 +73,27 @@ export async function availability(context: Context, args: readonly string[]): P
         'since',
         target === undefined ? '' : `target ${target} %`,
       ],
-      ...rows.map((row) => [
+      ...rows.map((row, index) => [
         row.resource,
-        `${row.percent.toFixed(4)} %`,
-        String(row.outages.length),
+        row.measuredMs === 0 ? 'no data' : `${row.percent.toFixed(4)} %`,
+        String(outageCount(row.outages)),
         formatSpan(row.downMs),
         row.meanRepairMs === undefined ? '-' : formatSpan(row.meanRepairMs),
         formatTime(row.since),
-        target === undefined ? '' : row.percent >= target ? 'met' : 'MISSED',
+        verdicts[index] === undefined ? '' : verdictTexts[verdicts[index]],
       ]),
     ]),
   );
-  return target !== undefined && rows.some((row) => row.percent < target) ? exitStatus.failed : exitStatus.done;
+  // A service that is disabled and has never run has no target to meet.
+  const isUnused = ({ resource, since: from }: Availability): boolean =>
+    from === now && services.get(resource)?.state === 'unwanted';
+  const hasFailed = rows.some(
+    (row, index) => verdicts[index] === 'missed' || (verdicts[index] === 'unknown' && !isUnused(row)),
+  );
+  return hasFailed ? exitStatus.failed : exitStatus.done;
 }
+
+const verdictTexts = { met: 'met', missed: 'MISSED', partial: 'partial data', unknown: 'UNKNOWN' };
 
 function span(text: string): number {
   const duration = parseDuration(text);

@@ -1,5 +1,5 @@
 /** CSV export (RFC 4180). */
-import type { Availability } from '@systole/api';
+import { type Availability, outageCount } from '@systole/api/availability';
 
 type Cell = string | number;
 
@@ -18,12 +18,12 @@ const iso = (at: number): string => new Date(at).toISOString();
 export const summaryCsv = (rows: readonly Availability[], until: number): string =>
   csvOf([
     ['resource', 'since', 'until', 'percent', 'outages', 'down_seconds', 'mean_repair_seconds'],
-    ...rows.map(({ resource, since, percent, outages, downMs, meanRepairMs }) => [
+    ...rows.map(({ resource, since, percent, measuredMs, outages, downMs, meanRepairMs }) => [
       resource,
       iso(since),
       iso(until),
-      percent,
-      outages.length,
+      measuredMs === 0 ? '' : percent,
+      outageCount(outages),
       downMs / 1000,
       meanRepairMs === undefined ? '' : meanRepairMs / 1000,
     ]),

@@ -9,7 +9,7 @@ export interface Period {
 
 export interface RatedPeriod extends Period {
   readonly downMs: number;
-  /** `met`: there was downtime, but the target was met. `unknown`: nothing was measured. */
+  /** `met`: there was downtime, but the target was met. `unknown`: too little was measured. */
   readonly rating: 'unknown' | 'up' | 'met' | 'missed';
 }
 
@@ -32,10 +32,13 @@ export function periodsOf({ from, to }: Period, unit: 'hour' | 'day'): readonly 
 const overlapMs = (a: Period, b: Period): number => Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
 /** `target` is a percentage. */
-export function rate(period: Period, { since, outages }: Availability, target: number): RatedPeriod {
+export function rate(period: Period, { since, outages, gaps = [] }: Availability, target: number): RatedPeriod {
   const measuredMs = overlapMs(period, { from: since, to: Infinity });
   const downMs = outages.reduce((sum, outage) => sum + overlapMs(period, outage), 0);
-  if (measuredMs === 0) return { ...period, downMs, rating: 'unknown' };
+  const gapMs = gaps.reduce((sum, gap) => sum + overlapMs(period, gap), 0);
+  const allowedMs = (measuredMs * (100 - target)) / 100;
+  if (measuredMs === 0 || (downMs <= allowedMs && downMs + gapMs > allowedMs))
+    return { ...period, downMs, rating: 'unknown' };
   if (downMs === 0) return { ...period, downMs, rating: 'up' };
   return { ...period, downMs, rating: 100 * (1 - downMs / measuredMs) >= target ? 'met' : 'missed' };
 }

@@ -1,5 +1,6 @@
 /** Availability of each service against a target, as a strip of days. The numbers are those of `systole availability`. */
 import type { Availability as Measured } from '@systole/api';
+import { outageCount, verdictOn } from '@systole/api/availability';
 import { type Availabilities, consoleRoutes, monthOf } from '@systole/api/console';
 import { CalendarCheck, Download } from 'lucide';
 import type { JSX } from 'preact';
@@ -27,9 +28,9 @@ const spans = [
 const defaults = { span: '30d', target: 99.9 };
 const monthName = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric' });
 
-/** The current month and the eleven before it. */
+/** The current month and the thirteen before it. */
 const recentMonths = (today: Date): readonly (readonly [string, string])[] =>
-  Array.from({ length: 12 }, (_, back) => {
+  Array.from({ length: 14 }, (_, back) => {
     const first = new Date(today.getFullYear(), today.getMonth() - back);
     return [`${first.getFullYear()}-${String(first.getMonth() + 1).padStart(2, '0')}`, monthName.format(first)];
   });
@@ -47,7 +48,9 @@ export function Availability({ query }: { readonly query: URLSearchParams }): JS
   const until = Math.min(now, month?.until ?? now);
   const measured = useQuery<Availabilities>(urlOf(consoleRoutes.availability, month ?? { since }));
   const rows = (measured.data?.resources ?? []).toSorted((a, b) => b.downMs - a.downMs);
-  const missed = rows.filter(({ percent }) => percent < target).length;
+  const verdicts = rows.map((row) => verdictOn(row, target, since));
+  const missed = verdicts.filter((one) => one === 'missed').length;
+  const isMet = verdicts.every((one) => one === 'met');
   const unit = span === '1d' ? 'hour' : 'day';
   const periods = periodsOf(
     { from: since ?? Math.min(until - dayMs, ...rows.map((row) => row.since)), to: until },
@@ -59,8 +62,12 @@ export function Availability({ query }: { readonly query: URLSearchParams }): JS
   );
   const option = month !== undefined ? ` --month ${span}` : days === undefined ? '' : ` --since ${span}`;
   const badge = rows.length > 0 && (
-    <Badge tone={missed === 0 ? 'ok' : 'error'}>
-      {missed === 0 ? `All met ${target}%` : `${missed} of ${rows.length} missed ${target}%`}
+    <Badge tone={isMet ? 'ok' : missed === 0 ? 'neutral' : 'error'}>
+      {isMet
+        ? `All met ${target}%`
+        : missed === 0
+          ? `None missed ${target}%, but data is incomplete`
+          : `${missed} of ${rows.length} missed ${target}%`}
     </Badge>
   );
   return (
@@ -98,7 +105,15 @@ export function Availability({ query }: { readonly query: URLSearchParams }): JS
           {shown.length === 0 && <Empty icon={CalendarCheck}>No matching service has run in this period.</Empty>}
           <ul class="strips">
             {shown.map((row) => (
-              <Strip key={row.resource} row={row} periods={periods} unit={unit} target={target} until={until} />
+              <Strip
+                key={row.resource}
+                row={row}
+                verdict={verdictOn(row, target, since)}
+                periods={periods}
+                unit={unit}
+                target={target}
+                until={until}
+              />
             ))}
           </ul>
           <div class="card-footer">
@@ -136,6 +151,7 @@ export function Availability({ query }: { readonly query: URLSearchParams }): JS
 
 interface StripProps {
   readonly row: Measured;
+  readonly verdict: keyof typeof verdictViews;
   readonly periods: readonly Period[];
   readonly unit: 'hour' | 'day';
   readonly target: number;
@@ -144,9 +160,17 @@ interface StripProps {
 
 const ratingTones = { unknown: 'unknown', up: 'ok', met: 'warning', missed: 'error' } as const;
 
-function Strip({ row, periods, unit, target, until }: StripProps): JSX.Element {
+const verdictViews = {
+  met: ['ok', 'Target met'],
+  missed: ['error', 'Target missed'],
+  partial: ['neutral', 'Partial data'],
+  unknown: ['neutral', 'Not enough data'],
+} as const;
+
+function Strip({ row, verdict, periods, unit, target, until }: StripProps): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
   const { resource, percent, downMs, outages, since } = row;
+  const [tone, label] = verdictViews[verdict];
   const allowedMs = (Math.max(0, until - since) * (100 - target)) / 100;
   const format = unit === 'hour' ? clockOf : dateOf;
   return (
@@ -154,9 +178,8 @@ function Strip({ row, periods, unit, target, until }: StripProps): JSX.Element {
       <div class="split">
         <a href={pathTo('resource', resource)}>{resource}</a>
         <strong>
-          <StatusIcon tone={percent < target ? 'error' : 'ok'} />
-          <span class="visually-hidden">{percent < target ? 'Target missed: ' : 'Target met: '}</span>{' '}
-          {percentOf(percent)}
+          <StatusIcon tone={tone} />
+          <span class="visually-hidden">{label}: </span> {row.measuredMs === 0 ? 'No data' : percentOf(percent)}
         </strong>
       </div>
       <div class="strip" aria-hidden="true">
@@ -172,7 +195,7 @@ function Strip({ row, periods, unit, target, until }: StripProps): JSX.Element {
           <span>No outages</span>
         ) : (
           <button type="button" class="link" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
-            {countOf(outages.length, 'outage')}, {durationOf(downMs)} of {durationOf(allowedMs)} allowed
+            {countOf(outageCount(outages), 'outage')}, {durationOf(downMs)} of {durationOf(allowedMs)} allowed
           </button>
         )}
         <span>{format(until - 1)}</span>

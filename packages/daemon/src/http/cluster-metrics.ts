@@ -5,7 +5,7 @@
  */
 import { resourceIdOf } from '@systole/cib';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
-import { silenceOf } from '@systole/diagnostics/history/availability';
+import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
 import { isMeantToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';

@@ -175,6 +175,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   }
   // Arm the watchdog before any resource can start. If that fails, the node must not start.
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
+  daemon.afterTurn(() => started.availability.update());
   const done = daemon.run();
   const health = new HealthReporter({
     self,
@@ -243,7 +244,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       .catch((error: unknown) => log.error({ event: 'console.failed', err: error }, 'cannot stop the console'));
   consoleHost.close();
   consolePeers.close();
-  await daemon.finishSaves(history.close());
+  await daemon.finishSaves(history.close().then(() => started.availability.close()));
   await daemon.close();
   return exitCode;
 }

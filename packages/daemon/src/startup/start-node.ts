@@ -17,6 +17,8 @@ import { strongRandom } from '@systole/linux/system/random';
 import type { ConsolePeers } from '../host/console/console-peers.ts';
 import { openConsolePeers } from '../host/console/open-console-peers.ts';
 import { Daemon } from '../host/daemon.ts';
+import { AvailabilityRecorder } from '../host/availability-recorder.ts';
+import { AvailabilityFile } from '../host/storage/availability-file.ts';
 import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import type { ClusterNames } from '../host/names/cluster-names.ts';
@@ -78,6 +80,7 @@ export interface StartedNode {
   readonly messaging: MessagingClient;
   readonly networkFile: NetworkFile;
   readonly selfFencing: SelfFencing;
+  readonly availability: AvailabilityRecorder;
   readonly history: NodeHistory;
   readonly isQuorum: Backend['isQuorum'];
   readonly metrics: Registry;
@@ -103,6 +106,9 @@ export async function startNode(
   const { resources, survivors, hasBooted, history } = storage;
   // The daemon is created last, so earlier callbacks reach it through this holder.
   const later: { daemon?: Daemon } = {};
+  const availabilityProblem = (err: Error): void =>
+    log.error({ event: 'availability.failed', err }, 'cannot update the availability record');
+  const availabilityFile = await AvailabilityFile.open(configuration.state, availabilityProblem);
   const selfFencing = await SelfFencing.prepare({
     node: self,
     ...(configuration.watchdog === undefined ? {} : { watchdog: configuration.watchdog }),
@@ -226,6 +232,10 @@ export async function startNode(
     key: async () => fileDigestKey((await readKeys(configuration.key))[0] as ClusterKey),
     launch,
   });
+  const availability = new AvailabilityRecorder(
+    { node, timeZone, wall: () => systemClock.wall(), events: history.events, problem: availabilityProblem },
+    availabilityFile,
+  );
   const daemon = new Daemon({
     node,
     clock: systemClock,
@@ -235,6 +245,7 @@ export async function startNode(
       collect(question, {
         node,
         events: history.events,
+        availability: () => availability.current(),
         inputs: inputDirectory(configuration.state),
         profile: { version, path, places },
         now: systemClock.now,
@@ -303,6 +314,7 @@ export async function startNode(
     networkFile,
     selfFencing,
     history,
+    availability,
     isQuorum,
     metrics,
     log,

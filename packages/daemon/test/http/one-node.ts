@@ -218,6 +218,7 @@ export class OneNode {
           now: () => this.#instant(),
           metrics: () => Promise.resolve('systole_quorate 1\n'),
           inputs: this.inputs,
+          availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },
           answerConsole: (notice) => Promise.resolve(notice),
           probeRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),

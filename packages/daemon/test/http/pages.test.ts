@@ -269,12 +269,12 @@ describe('a page', () => {
     happened(60_000, 'operation.done', 'start');
     happened(40_000, 'resource.failed', 'monitor');
     happened(30_000, 'operation.done', 'start');
-    const { resources } = await page.get<Availabilities>(consoleRoutes.availability);
+    const { resources, at = 0 } = await page.get<Availabilities>(consoleRoutes.availability);
     const { parts } = await page.one.client('root').gather('events', 0);
     const events = mergeTimelines(parts).filter(({ level }) => level !== 'debug');
     const status = await page.one.client('root').status();
     expect(resources).toMatchObject([{ resource: 'web', downMs: 10_000, outages: [{ cause: 'monitor of web' }] }]);
-    expect(resources).toEqual(measure({ events, resources: status.resources, now: page.one.backend.wall() }));
+    expect(resources).toEqual(measure({ events, resources: status.resources, now: at }));
   });
 
   test('shares the response with concurrent identical queries', async () => {

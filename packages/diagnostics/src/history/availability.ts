@@ -1,15 +1,18 @@
 /**
- * Calculates resource availability from the cluster's events. A resource is up while any instance of it runs, and goes
- * down when the last instance stops, fails or is on a lost node. Planned stops count as downtime too, because clients
- * see no difference. The time before the oldest event is not counted.
+ * Calculates availability from the members' records. Each moment is judged by one member: the one that kept quorum for
+ * the longest time afterwards. So the view of a node that was about to be fenced or isolated never counts against that
+ * of the survivors. Planned stops are downtime too, because clients see no difference.
  */
-import type { Availability, EventRow, Outage, ResourceRow } from '@systole/api';
+import type { Availability, AvailabilityRecord, EventRow, Outage, Period } from '@systole/api';
+import { outageCount } from '@systole/api/availability';
 import { resourceIdOf } from '@systole/cib';
-import { withoutOneSidedLosses } from './one-sided-losses.ts';
+import { recordFromEvents } from './logged-outages.ts';
 
 export interface MeasureInput {
+  readonly records?: readonly AvailabilityRecord[];
+  /** Used only for the time before the first record, when the cluster ran an earlier release. */
   readonly events: readonly EventRow[];
-  readonly resources: readonly Pick<ResourceRow, 'id'>[];
+  readonly resources: readonly { readonly id: string }[];
   /** Unix time in milliseconds. */
   readonly now: number;
   readonly since?: number;
@@ -17,106 +20,89 @@ export interface MeasureInput {
   readonly until?: number;
 }
 
-const word = (field: unknown): string => (typeof field === 'string' ? field : '');
+/** A period, and the services in the record that covers it, if any does. */
+interface Segment extends Period {
+  readonly services?: ReadonlyMap<string, AvailabilityRecord['services'][number]>;
+}
 
-export function measure({ events, resources, now, since, until = Infinity }: MeasureInput): readonly Availability[] {
+export function measure(input: MeasureInput): readonly Availability[] {
+  const { records = [], events, resources, now, since = 0, until = Infinity } = input;
   const names = [...new Set(resources.map(({ id }) => resourceIdOf(id)))];
-  const all = withUnreportedLosses(withoutOneSidedLosses(events)).filter(({ at }) => at < until);
-  // Index the events by resource: a large cluster has many events, and few concern any one resource.
-  const places = Map.groupBy(all.keys(), (place) => {
-    const row = all[place] as EventRow;
-    return isOfNode(row) ? nodes : resourceIdOf(word(row.fields['resource']));
-  });
+  const recordedSince = Math.min(now, ...records.flatMap(({ observed }) => observed[0]?.from ?? []));
+  const segments = segmentsOf([...records, recordFromEvents(events, names, recordedSince)], now);
   return names.flatMap((name) => {
-    const own = [...(places.get(nodes) ?? []), ...(places.get(name) ?? [])].toSorted((a, b) => a - b);
-    const concerned = own.map((place) => all[place] as EventRow);
-    const measured = measureOne(name, concerned, Math.min(now, until), since);
-    // Omit resources that first started after the period ended.
-    return measured.since < until ? [measured] : [];
+    // Members see the first start at slightly different times, so only the one that judges that moment counts.
+    const [firstUp = now] = segments.flatMap(({ from, to, services }) => {
+      const at = services?.get(name)?.firstUp ?? Infinity;
+      return at < to ? Math.max(at, from) : [];
+    });
+    // Omit services that first started after the period ended.
+    if (firstUp >= until) return [];
+    return measureOne(name, segments, { from: Math.max(firstUp, since), to: Math.min(now, until) });
   });
 }
 
-/** The index key for node events, which affect all resources. As a symbol, it cannot collide with a resource name. */
-const nodes = Symbol('nodes');
-
-const isOfNode = ({ event }: EventRow): boolean =>
-  event === 'node.lost' || event === 'node.left' || event === 'node.fenced';
-
-function measureOne(name: string, events: readonly EventRow[], now: number, since: number | undefined): Availability {
-  const up = new Set<string>();
-  let first: number | undefined;
-  let downSince: number | undefined;
-  let cause = '';
-  const outages: Outage[] = [];
-  const settle = (at: number, why: string): void => {
-    if (up.size > 0) {
-      first ??= at;
-      if (downSince !== undefined) outages.push({ from: downSince, to: at, cause });
-      downSince = undefined;
-    } else if (first !== undefined && downSince === undefined) [downSince, cause] = [at, why];
-  };
-  for (const event of events) {
-    change(up, event);
-    settle(event.at - silenceOf(event), event.text);
+/** Divides all time up to `now` into consecutive segments, oldest first. */
+function segmentsOf(records: readonly AvailabilityRecord[], now: number): readonly Segment[] {
+  const candidates = records
+    .flatMap((record) => {
+      const services = new Map(record.services.map((service) => [service.name, service]));
+      return record.observed.map(({ from, to = now }) => ({ from, to: Math.min(to, now), services }));
+    })
+    .toSorted((a, b) => b.to - a.to || a.from - b.from);
+  const segments: Segment[] = [];
+  let covered = now;
+  for (const { from, to, services } of candidates) {
+    if (from >= Math.min(to, covered)) continue;
+    if (to < covered) segments.push({ from: to, to: covered });
+    segments.push({ from, to: Math.min(to, covered), services });
+    covered = from;
   }
-  if (downSince !== undefined) outages.push({ from: downSince, to: now, cause });
-  const from = Math.max(first ?? now, since ?? 0);
-  const counted = outages
-    .filter(({ to }) => to > from)
-    .map((outage) => ({ ...outage, from: Math.max(outage.from, from) }));
-  const downMs = counted.reduce((sum, outage) => sum + outage.to - outage.from, 0);
-  const total = now - from;
-  const repaired = counted.filter(({ to }) => to < now);
+  return [{ from: 0, to: covered }, ...segments.toReversed()];
+}
+
+function measureOne(name: string, segments: readonly Segment[], period: Period): Availability {
+  const outagesIn = (segment: Segment): readonly Outage[] =>
+    within(segment, segment.services?.get(name)?.outages.map((one) => ({ ...one, to: one.to ?? Infinity })) ?? []);
+  const found: Outage[] = [];
+  const unobserved: Period[] = [];
+  for (const [index, segment] of segments.entries()) {
+    const next = segments[index + 1];
+    if (segment.services !== undefined) found.push(...outagesIn(segment));
+    // A service that had to be started when the cluster came back was not running without it.
+    else if (index > 0 && next !== undefined && outagesIn(next)[0]?.from === next.from)
+      found.push({ ...segment, cause: 'the cluster was down or had no quorum' });
+    else unobserved.push(segment);
+  }
+  const [outages, gaps] = [within(period, joined(found)), within(period, unobserved)];
+  const [downMs, measuredMs] = [lengthOf(outages), Math.max(0, period.to - period.from - lengthOf(gaps))];
+  const repaired = outages.filter(({ to }) => to < period.to);
   return {
     resource: name,
-    since: from,
-    percent: total <= 0 ? 100 : (100 * (total - downMs)) / total,
+    since: period.from,
+    percent: measuredMs === 0 ? 0 : (100 * (measuredMs - downMs)) / measuredMs,
     downMs,
-    outages: counted,
-    ...(repaired.length === 0
-      ? {}
-      : { meanRepairMs: repaired.reduce((sum, { from: a, to }) => sum + to - a, 0) / repaired.length }),
+    measuredMs,
+    outages,
+    ...(gaps.length > 0 && { gaps }),
+    ...(repaired.length > 0 && { meanRepairMs: lengthOf(repaired) / outageCount(repaired) }),
   };
 }
 
-/**
- * How long a lost node had been silent. An outage starts at the last heartbeat, not when the other nodes agreed on the
- * loss.
- */
-export const silenceOf = ({ event, fields }: EventRow): number =>
-  event === 'node.lost' && typeof fields['silentMs'] === 'number' ? fields['silentMs'] : 0;
+const lengthOf = (periods: readonly Period[]): number => periods.reduce((sum, { from, to }) => sum + to - from, 0);
 
-/**
- * Adds a loss event for each reboot that no other node reported, as happens when the whole cluster was down. The outage
- * starts when the node was last known to be alive.
- */
-function withUnreportedLosses(events: readonly EventRow[]): readonly EventRow[] {
-  const reported = events.filter(({ event }) => event === 'node.lost');
-  const losses = events.flatMap((row): readonly EventRow[] => {
-    const { lastAlive, hasRebooted } = row.fields;
-    if (row.event !== 'daemon.started' || hasRebooted !== true || typeof lastAlive !== 'number') return [];
-    // Prefer a peer's report, which is more precise: a node records its own liveness only periodically.
-    if (reported.some(({ at, fields }) => fields['node'] === row.fields['node'] && at >= lastAlive && at <= row.at))
-      return [];
-    const text = `${word(row.fields['node'])} was lost without shutting down`;
-    return [{ ...row, at: lastAlive, event: 'node.lost', text }];
-  });
-  return losses.length === 0 ? events : [...events, ...losses].toSorted((a, b) => a.at - b.at);
-}
+const within = <Item extends Period>({ from, to }: Period, items: readonly Item[]): readonly Item[] =>
+  items
+    .map((item) => ({ ...item, from: Math.max(item.from, from), to: Math.min(item.to, to) }))
+    .filter((item) => item.from < item.to);
 
-/** Applies an event to `up`, the set of nodes on which an instance is running. */
-function change(up: Set<string>, row: EventRow): void {
-  const { event, fields } = row;
-  const node = word(fields['node']);
-  if (isOfNode(row)) {
-    up.delete(node);
-    return;
+/** Joins the parts of an outage that spans several segments. */
+function joined(parts: readonly Outage[]): readonly Outage[] {
+  const outages: Outage[] = [];
+  for (const part of parts) {
+    const last = outages.at(-1);
+    if (last === undefined || part.from > last.to) outages.push(part);
+    else outages[outages.length - 1] = { ...last, to: Math.max(last.to, part.to) };
   }
-  const operation = word(fields['operation']);
-  if (event === 'resource.failed') up.delete(node);
-  else if (event === 'resource.found') up.add(node);
-  else if (event === 'operation.done' && Number(fields['exitCode'] ?? 1) === 0) {
-    if (operation === 'start' || operation === 'promote' || operation === 'migrate_from') up.add(node);
-    else if (operation === 'stop' || operation === 'migrate_to') up.delete(node);
-  }
+  return outages;
 }

@@ -2,22 +2,27 @@
  * Extracts failovers and their phases from the timeline. A failover starts at a lost node's last heartbeat or at a
  * resource failure, and ends when the last resource has started or the cluster is idle.
  */
-import type { Failover, FailoverPhase, Outage, ResourceRow, TimelineRow } from '@systole/api';
+import type { AvailabilityRecord, Failover, FailoverPhase, Outage, ResourceRow, TimelineRow } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
-import { measure, silenceOf } from './availability.ts';
+import { measure } from './availability.ts';
+import { silenceOf } from './logged-outages.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 const triggers: ReadonlySet<string> = new Set(['node.lost', 'resource.failed']);
 
+/** An outage and the events of its failover may have been timed by different nodes. */
+const skewMs = 250;
+
 /** Returns the failovers, newest first. `now` is Unix time in milliseconds. */
 export function failoversIn(
   rows: readonly TimelineRow[],
   resources: readonly Pick<ResourceRow, 'id'>[],
   now: number,
+  records: readonly AvailabilityRecord[] = [],
 ): readonly Failover[] {
-  const outages = measure({ events: rows, resources, now }).flatMap(({ resource, outages: own }) =>
+  const outages = measure({ records, events: rows, resources, now }).flatMap(({ resource, outages: own }) =>
     own.map((outage) => ({ ...outage, resource })),
   );
   return groups(withoutOneSidedLosses(rows))
@@ -36,7 +41,12 @@ export function failoversIn(
         cause: first.event === 'node.lost' ? first.text.replace(/\): .*/, ')') : first.text,
         phases: phasesOf(group, from, to),
         outages: totals(
-          outages.filter((outage) => outage.from >= from && outage.from <= to),
+          outages.filter(
+            (outage) =>
+              outage.from <= to + skewMs &&
+              outage.to > from &&
+              (outage.from >= from - skewMs || outage.resource === first.fields['resource']),
+          ),
           now,
         ),
       };

@@ -1,6 +1,6 @@
 /** When each node was out of the cluster, from the events of all nodes. */
 import type { EventRow, NodeOutages, Outage } from '@systole/api';
-import { silenceOf } from './availability.ts';
+import { silenceOf } from './logged-outages.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 const changes: ReadonlySet<string> = new Set(['node.lost', 'node.left', 'node.joined', 'daemon.started']);

@@ -2,7 +2,7 @@
  * Console queries about the event history. They run in a separate process, because the combined history of all nodes is
  * large.
  */
-import type { Availabilities, EventRow, Failovers, Timeline, TimelineRow } from '@systole/api';
+import type { Availabilities, AvailabilityRecord, EventRow, Failovers, Timeline, TimelineRow } from '@systole/api';
 import { measure } from '../history/availability.ts';
 import { failoversIn } from '../history/failovers.ts';
 import { nodeOutagesIn } from '../history/node-outages.ts';
@@ -25,6 +25,7 @@ export type TimelineQuestion =
 export interface MergedHistory {
   /** Oldest first. */
   readonly rows: readonly TimelineRow[];
+  readonly records: readonly AvailabilityRecord[];
   /** Members that did not respond in time. */
   readonly missing: readonly string[];
   /** The IDs of all resources. */
@@ -44,22 +45,22 @@ export function answerTimelineQuestion(
   question: TimelineQuestion,
   history: MergedHistory,
 ): TimelineAnswers[TimelineQuestion['type']] {
-  const { now } = history;
+  const { now, records } = history;
   const resources = history.resources.map((id) => ({ id }));
   switch (question.type) {
     case 'timeline': {
       const { rows, hasEarlier } = lastOf(history.rows, question);
-      const failovers = failoversIn(history.rows, resources, now).filter(({ from, to }) =>
+      const failovers = failoversIn(history.rows, resources, now, records).filter(({ from, to }) =>
         rows.some(({ at }) => at >= from && at <= to),
       );
       return { rows, missing: history.missing, hasEarlier, failovers };
     }
     case 'failovers':
-      return { failovers: failoversIn(history.rows, resources, now).filter(({ to }) => to >= question.since) };
+      return { failovers: failoversIn(history.rows, resources, now, records).filter(({ to }) => to >= question.since) };
     case 'availability': {
       const { type: _type, ...period } = question;
       return {
-        resources: measure({ events: history.rows, resources, now, ...period }),
+        resources: measure({ records, events: history.rows, resources, now, ...period }),
         nodes: nodeOutagesIn(history.rows, now),
         at: now,
       };

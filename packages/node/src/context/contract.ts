@@ -7,7 +7,7 @@
  * to peers must survive a crash. Other saves do not block later effects; the parts that need them wait for `saved`.
  */
 import type { QuorumSettings } from '@systole/quorum';
-import type { ConsoleNotice, NetworkChange, Override, SharedSettings, TakeoverOrder } from '@systole/api';
+import type { ConsoleNotice, HistoryTopic, NetworkChange, Override, SharedSettings, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, Report, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
@@ -115,7 +115,7 @@ export type ClusterQuery =
   | { readonly what: 'likeness' | 'directors' | 'standby' }
   | { readonly what: 'console'; readonly notice: ConsoleNotice }
   | { readonly what: 'remote'; readonly node: string; readonly server: string; readonly port: number }
-  | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number }
+  | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number; readonly topic?: HistoryTopic }
   | { readonly what: 'input'; readonly transition: string }
   | { readonly what: 'takeover'; readonly orders: readonly TakeoverOrder[] };
 

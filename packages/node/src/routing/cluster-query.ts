@@ -12,7 +12,7 @@ import type { Envelope } from './submissions.ts';
 
 /** Validates a query. Returns undefined if it is malformed or comes from a release with queries that this one lacks. */
 export function readClusterQuery(question: unknown): ClusterQuery | undefined {
-  const { what, since, transition, orders, notice, node, server, port } = (question ?? {}) as Partial<
+  const { what, since, topic, transition, orders, notice, node, server, port } = (question ?? {}) as Partial<
     Record<string, unknown>
   >;
   if (what === 'input')
@@ -31,7 +31,9 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
     return checked.ok ? { what, notice: checked.value } : undefined;
   }
   const isKnown = what === 'events' || what === 'files' || what === 'inputs';
-  return isKnown && typeof since === 'number' ? { what, since } : undefined;
+  // Without a topic that it knows, a member sends all events, as earlier releases do.
+  const known = (['timeline', 'transitions', 'failovers', 'availability'] as const).find((one) => one === topic);
+  return isKnown && typeof since === 'number' ? { what, since, ...(known && { topic: known }) } : undefined;
 }
 
 /** A busy machine needs a second or two to read and compress several megabytes. */

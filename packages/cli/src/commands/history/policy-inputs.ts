@@ -55,7 +55,7 @@ export async function peinputs(context: Context, args: readonly string[]): Promi
   const isAsked = ({ number }: InputRow): boolean =>
     ranges.length === 0 || ranges.some(([from, to]) => number >= from && number <= to);
   const rows = (await savedInputs(context, filter)).filter(isAsked);
-  const recorded = isVerbose ? transitionsIn(await timeline(context, 0)) : [];
+  const recorded = isVerbose ? transitionsIn(await timeline(context, 0, {}, 'transitions')) : [];
   const facts = rows.map((row) => ({ ...row, ...whyOf(recorded, row) }));
   context.answer(facts, () =>
     rows.length === 0

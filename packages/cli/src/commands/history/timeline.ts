@@ -1,4 +1,5 @@
 /** `systole history events`, `transitions` and `info`: the merged event history of all nodes. */
+import type { HistoryTopic } from '@systole/api';
 import { counted } from '@systole/kernel';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
@@ -18,8 +19,9 @@ export async function timeline(
   context: Context,
   since = 0,
   filter: HistoryFilter = {},
+  topic?: HistoryTopic,
 ): Promise<readonly TimelineRow[]> {
-  const { parts, missing } = await context.client.gather('events', since);
+  const { parts, missing } = await context.client.gather('events', Math.max(since, filter.from ?? 0), topic);
   if (missing.length > 0)
     context.remark(`no response from ${missing.join(', ')}; events recorded only there are missing`);
   return mergeTimelines(applyFilter(filter, parts)).filter(({ level }) => level !== 'debug');
@@ -52,7 +54,7 @@ export const eventCells = (row: TimelineRow, all: number): readonly string[] => 
 // --- transitions -----------------------------------------------------------------------------------------------
 
 export async function transitions(context: Context): Promise<void> {
-  const rows = transitionsIn(await timeline(context, 0, context.filter));
+  const rows = transitionsIn(await timeline(context, 0, context.filter, 'transitions'));
   context.answer(rows, rows.length === 0 ? 'there have been no transitions yet' : table(rows.map(transitionCells)));
 }
 

@@ -22,7 +22,13 @@ export class MemberHistory {
     const { parts, missing } = await this.#gathered;
     const number = newer.at(-1)?.number ?? 0;
     if (this.#last?.number !== number) this.#last = { number, rows: merge(parts, self, newer) };
-    return { rows: this.#last.rows, missing, now, resources };
+    return {
+      rows: this.#last.rows,
+      records: parts.flatMap(({ availability }) => availability ?? []),
+      missing,
+      now,
+      resources,
+    };
   }
 }
 

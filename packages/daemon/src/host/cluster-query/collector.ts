@@ -7,7 +7,16 @@ import { execFile } from 'node:child_process';
 import { hostname, release } from 'node:os';
 import { promisify } from 'node:util';
 import { zstdCompress } from 'node:zlib';
-import type { ConsoleNotice, GatheredPart, RemoteReach, TakeoverAct, TakeoverOrder } from '@systole/api';
+import type {
+  AvailabilityRecord,
+  ConsoleNotice,
+  HistoryTopic,
+  GatheredPart,
+  RemoteReach,
+  TakeoverAct,
+  TakeoverOrder,
+} from '@systole/api';
+import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
 import type { EventLog } from '../storage/event-log.ts';
@@ -35,6 +44,7 @@ type Collected = Omit<GatheredPart, 'node'>;
 interface CollectorParts {
   readonly node: ClusterNode;
   readonly events: EventLog;
+  readonly availability: () => Promise<AvailabilityRecord>;
   readonly now: () => Instant;
   readonly metrics: () => Promise<string>;
   /** The directory of stored policy engine inputs. */
@@ -53,7 +63,7 @@ const ordersFor = (self: string, orders: readonly TakeoverOrder[]): readonly Tak
 export async function collect(question: ClusterQuery, parts: CollectorParts): Promise<string> {
   switch (question.what) {
     case 'events':
-      return await packNewest(await parts.events.since(question.since, eventsMax), (events) => ({ events }));
+      return await packEvents(question.since, question.topic, parts);
     case 'inputs': {
       const rows = (await listInputs(parts.inputs)).filter(({ at }) => at >= question.since);
       return await packNewest(rows.slice(-inputsMax), (inputs) => ({ inputs }));
@@ -86,6 +96,24 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       }
     }
   }
+}
+
+async function packEvents(since: number, topic: HistoryTopic | undefined, parts: CollectorParts): Promise<string> {
+  const record = topic === undefined || topic === 'transitions' ? undefined : await parts.availability();
+  const rows = await parts.events.since(
+    since,
+    eventsMax,
+    topic && eventFilter(topic, record?.observed[0]?.from ?? Infinity),
+  );
+  const oldest = topic === 'availability' ? since : (rows[0]?.at ?? since);
+  const availability = record && {
+    ...record,
+    services: record.services.map((one) => ({
+      ...one,
+      outages: one.outages.filter(({ to = oldest }) => to >= oldest),
+    })),
+  };
+  return await packNewest(rows, (events) => ({ events, ...defined({ availability }) }));
 }
 
 /** Packs as many of the newest rows as fit. */

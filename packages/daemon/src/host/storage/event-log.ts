@@ -44,11 +44,12 @@ export class EventLog {
   }
 
   /** The newest `max` events since a time in milliseconds since the Unix epoch, as far back as the journal reaches. */
-  async since(time: number, max: number): Promise<readonly EventRow[]> {
+  async since(time: number, max: number, isWanted?: (row: EventRow) => boolean): Promise<readonly EventRow[]> {
     const [oldest] = this.#rows;
     const isInMemory = oldest === undefined || oldest.number === 1 || oldest.at < time;
-    if (isInMemory || this.#journal === undefined) return this.#rows.filter(({ at }) => at >= time).slice(-max);
-    return await this.#journal.read(time, max);
+    if (isInMemory || this.#journal === undefined)
+      return this.#rows.filter((row) => row.at >= time && isWanted?.(row) !== false).slice(-max);
+    return await this.#journal.read(time, max, isWanted);
   }
 
   /** Subscribes to new events. Returns a function that unsubscribes. */

@@ -1,6 +1,6 @@
 /**
  * The event journal on disk: one JSON line per event, in two files of bounded size. When the newer file is full, it
- * replaces the older. `history` and `availability` thus survive restarts, and a long-running node does not fill its
+ * replaces the older. `history` thus survives restarts, and a long-running node does not fill its
  * disk.
  *
  * Writes are not flushed or awaited. A power failure may lose the last few events, which the node's peers usually also
@@ -54,10 +54,12 @@ export class Journal {
   }
 
   /** The newest `max` events since a time in milliseconds since the Unix epoch, oldest first. */
-  async read(since: number, max: number): Promise<readonly EventRow[]> {
+  async read(since: number, max: number, isWanted?: (row: EventRow) => boolean): Promise<readonly EventRow[]> {
     const lines: string[] = [];
     for (const name of names) {
       for await (const line of linesOf(join(this.#directory, name))) {
+        const row = isWanted && readRow(line);
+        if (row !== undefined && (row.at < since || isWanted?.(row) === false)) continue;
         lines.push(line);
         // Trim in large steps, so that the array is not copied for every line.
         if (lines.length > 2 * max) lines.splice(0, lines.length - max);

@@ -1,16 +1,20 @@
-/** The history of all members, fetched once for all clients and extended with this node's newer events. */
-import { isFenceDevice } from '@systole/api/resource-rows';
+/** The history of all members, fetched once for each kind of query, and extended with this node's newer events. */
 import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { TimelineAnswerTo, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
-import type { EventRow } from '@systole/api';
+import type { EventRow, HistoryTopic, Timeline } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
+import { servicesOf } from '@systole/pe/services';
 import type { PackedHistory } from '../../host/answers/messages.ts';
 import type { Backend } from './backend.ts';
 
 /** How long the members' replies are cached. */
 const cacheMs = 10_000;
+/** Most pages of the timeline are filled by the events of this much time. */
+const recentMs = 6 * 3_600_000;
 
 interface Gathering {
+  readonly since: number;
+  isComplete: boolean;
   readonly at: number;
   /** The number of this node's last event before the members were queried. */
   readonly number: number;
@@ -21,7 +25,7 @@ interface Gathering {
 
 export class SharedTimeline {
   readonly #backend: Backend;
-  #gathering: Gathering | undefined;
+  readonly #gatherings = new Map<HistoryTopic, Gathering>();
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -32,7 +36,19 @@ export class SharedTimeline {
     question: Question,
     shell: string,
   ): Promise<TimelineAnswerTo<Question>> {
-    const gathering = this.#gather();
+    if (question.type === 'timeline') {
+      const recent = this.#gather('timeline', (question.before ?? this.#backend.wall()) - recentMs);
+      const page = await this.#answerFrom(recent, question, shell);
+      if (recent.since <= 0 || (page as Timeline).hasEarlier) return page;
+    }
+    return await this.#answerFrom(this.#gather(question.type, 0), question, shell);
+  }
+
+  async #answerFrom<Question extends TimelineQuestion>(
+    gathering: Gathering,
+    question: Question,
+    shell: string,
+  ): Promise<TimelineAnswerTo<Question>> {
     const history = await gathering.history;
     const newer = this.#backend.events.from(gathering.number + 1).filter(({ level }) => level !== 'debug');
     const key = JSON.stringify([question, newer.at(-1)?.number]);
@@ -53,36 +69,52 @@ export class SharedTimeline {
   ): Promise<QuestionOutcome> {
     const { answers, node, status, wall } = this.#backend;
     // A stopped fence device is no outage.
-    const services = (await status.current()).resources.filter((row) => !isFenceDevice(row));
-    const resources = [...new Set(services.map(({ id }) => id))];
+    const services = [...servicesOf(await status.current()).values()];
+    const resources = services.filter(({ isFenceDevice }) => !isFenceDevice).map(({ name }) => name);
     return await answers.askHistory(question, history, { self: node.self, newer, now: wall(), resources }, shell);
   }
 
-  #gather(): Gathering {
+  #gather(topic: HistoryTopic, since: number): Gathering {
     const now = this.#backend.now();
-    if (this.#gathering === undefined || now - this.#gathering.at > cacheMs || this.#hasNewMember(this.#gathering)) {
-      const number = this.#backend.events.from(0).at(-1)?.number ?? 0;
-      const gathering: Gathering = { at: now, number, history: this.#ask(), answers: new Map() };
-      this.#gathering = gathering;
-      // Do not cache a failure.
-      gathering.history.catch(() => {
-        if (this.#gathering === gathering) this.#gathering = undefined;
-      });
-    }
-    return this.#gathering;
+    const known = this.#gatherings.get(topic);
+    if (known !== undefined && known.since <= since && now - known.at <= cacheMs && !this.#isOutdated(known))
+      return known;
+    const number = this.#backend.events.from(0).at(-1)?.number ?? 0;
+    const gathering: Gathering = {
+      at: now,
+      since,
+      number,
+      isComplete: false,
+      history: this.#ask(topic, since),
+      answers: new Map(),
+    };
+    this.#gatherings.set(topic, gathering);
+    // Do not cache a failure.
+    gathering.history.then(
+      () => (gathering.isComplete = true),
+      () => this.#gatherings.delete(topic),
+    );
+    return gathering;
   }
 
-  /** A member that has joined since has events that are not in the cache, such as its side of a partition. */
-  #hasNewMember({ number }: Gathering): boolean {
+  /**
+   * A member that has joined since has events that are not in the cache, such as its side of a partition. An operation or
+   * a lost node may have changed the availability records.
+   */
+  #isOutdated({ isComplete, number }: Gathering): boolean {
     const { events, node } = this.#backend;
     const { members } = node.controller.state;
     return events
       .from(number + 1)
-      .some(({ event, fields }) => event === 'node.joined' && members.some(({ name }) => name === fields['node']));
+      .some(({ event, fields }) =>
+        event === 'node.joined'
+          ? members.some(({ name }) => name === fields['node'])
+          : isComplete && (event === 'node.lost' || 'resource' in fields),
+      );
   }
 
-  async #ask(): Promise<PackedHistory> {
-    const answer = await this.#backend.request({ type: 'gather', question: { what: 'events', since: 0 } });
+  async #ask(topic: HistoryTopic, since: number): Promise<PackedHistory> {
+    const answer = await this.#backend.request({ type: 'gather', question: { what: 'events', since, topic } });
     if (answer.ok) return answer.value as PackedHistory;
     throw new SystoleError(answer.code, answer.message);
   }

@@ -1,0 +1,62 @@
+/** Availability records and figures, and how the shell and the console compare them with a target. */
+
+export interface Period {
+  /** Milliseconds since the Unix epoch. */
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface Outage extends Period {
+  readonly cause: string;
+  /** Set if this entry sums up several old outages of one day. */
+  readonly count?: number;
+}
+
+/** `to` is absent while the outage continues. */
+export type RecordedOutage = Omit<Outage, 'to'> & { readonly to?: number };
+
+/** One member's record of when each service was down. Lists are oldest first. */
+export interface AvailabilityRecord {
+  /** When the member was part of a quorate cluster. The record says nothing about other times. */
+  readonly observed: readonly { readonly from: number; readonly to?: number }[];
+  readonly services: readonly {
+    readonly name: string;
+    readonly firstUp?: number;
+    readonly deletedAt?: number;
+    readonly outages: readonly RecordedOutage[];
+  }[];
+}
+
+export interface Availability {
+  readonly resource: string;
+  readonly since: number;
+  /** Of the measured time; 0 if there is none. */
+  readonly percent: number;
+  /** The time after `since` for which there is data. Absent in earlier releases. */
+  readonly measuredMs?: number;
+  /** The periods after `since` without data. */
+  readonly gaps?: readonly Period[];
+  readonly downMs: number;
+  readonly outages: readonly Outage[];
+  readonly meanRepairMs?: number;
+}
+
+export const outageCount = (outages: readonly Pick<Outage, 'count'>[]): number =>
+  outages.reduce((sum, { count = 1 }) => sum + count, 0);
+
+/**
+ * `partial`: there was no miss, but the measurements begin after `since`, the start of the requested period.
+ * `unknown`: nothing was measured, or the gaps in the data could hide a miss.
+ */
+export function verdictOn(
+  row: Availability,
+  target: number,
+  since = row.since,
+): 'met' | 'missed' | 'partial' | 'unknown' {
+  const { percent, downMs, measuredMs, gaps = [] } = row;
+  if (measuredMs === 0) return 'unknown';
+  if (percent < target) return 'missed';
+  const gapMs = gaps.reduce((sum, { from, to }) => sum + to - from, 0);
+  if (measuredMs !== undefined && (100 * (measuredMs - downMs)) / (measuredMs + gapMs) < target) return 'unknown';
+  return row.since > since ? 'partial' : 'met';
+}

@@ -1,0 +1,165 @@
+/** Maintains one node's availability record from successive observations of the services. */
+import type { AvailabilityRecord, EventRow, RecordedOutage } from '@systole/api';
+import { outageCount } from '@systole/api/availability';
+import { resourceIdOf } from '@systole/cib';
+import type { Service } from '@systole/pe/services';
+import { silenceOf } from './logged-outages.ts';
+
+const dayMs = 86_400_000;
+/** Thirteen whole months, and the current one. */
+const retentionMs = 430 * dayMs;
+/** A deleted service keeps its history for this long, in case the deletion is undone. */
+const deletedRetentionMs = 7 * dayMs;
+/** Above this many outages of one service, all but the newest are summed up by day. */
+const outagesMax = 600;
+const detailedOutages = 100;
+const causeLengthMax = 160;
+/** The runs that lead up to a crash loop are this short, or about as long as the last one. */
+const shortRunMs = 10_000;
+const loopRunMaxMs = 120_000;
+
+type Observed = Pick<Service, 'name' | 'state' | 'servers'>;
+
+interface Entry {
+  readonly name: string;
+  firstUp?: number;
+  deletedAt?: number;
+  outages: RecordedOutage[];
+}
+
+export class OutageLedger {
+  #observed: AvailabilityRecord['observed'];
+  readonly #entries: Map<string, Entry>;
+  #before: ReadonlyMap<string, Observed> = new Map();
+  /** The events that reported the loss of the nodes that have not rejoined. */
+  readonly #losses = new Map<unknown, EventRow>();
+  /** For each service whose current outage includes a crash loop, when it was last started. */
+  readonly #loops = new Map<string, number | undefined>();
+  #revision = 0;
+
+  constructor(record?: AvailabilityRecord) {
+    this.#observed = record?.observed ?? [];
+    this.#entries = new Map(record?.services.map((one) => [one.name, { ...one, outages: [...one.outages] }]));
+  }
+
+  /** Increases whenever the record changes. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get record(): AvailabilityRecord {
+    const services = [...this.#entries.values()].map((entry) => ({ ...entry, outages: [...entry.outages] }));
+    return { observed: this.#observed, services };
+  }
+
+  /** This node no longer knows the state of the cluster, because it has lost quorum or has stopped. */
+  suspend(at: number): void {
+    const last = this.#observed.at(-1);
+    if (last === undefined || last.to !== undefined) return;
+    this.#observed = [...this.#observed.slice(0, -1), { ...last, to: Math.max(last.from, at) }];
+    this.#before = new Map();
+    this.#losses.clear();
+    this.#loops.clear();
+    this.#revision += 1;
+  }
+
+  /** `events` are those since the previous observation. They supply causes, and never decide the state. */
+  observe(at: number, services: ReadonlyMap<string, Observed>, events: readonly EventRow[]): void {
+    const last = this.#observed.at(-1);
+    if (last === undefined || last.to !== undefined) {
+      this.#observed = [...this.#observed, { from: at }];
+      this.#revision += 1;
+    }
+    for (const row of events) {
+      if (row.event === 'node.lost') this.#losses.set(row.fields['node'], row);
+      if (row.event === 'node.joined') this.#losses.delete(row.fields['node']);
+    }
+    const byService = Map.groupBy(events, ({ fields }) => resourceIdOf(String(fields['resource'])));
+    for (const service of services.values()) this.#update(service, at, byService.get(service.name) ?? []);
+    for (const entry of this.#entries.values()) {
+      if (services.has(entry.name)) continue;
+      entry.deletedAt ??= at;
+      this.#begin(entry, at, `${entry.name} was deleted`);
+    }
+    this.#before = services;
+  }
+
+  /** Drops what has expired, and bounds the size of the rest. */
+  compact(now: number): void {
+    const oldest = now - retentionMs;
+    const isKept = ({ to = now }: { readonly to?: number }): boolean => to > oldest;
+    this.#observed = this.#observed.filter(isKept).map((one) => ({ ...one, from: Math.max(one.from, oldest) }));
+    for (const entry of this.#entries.values()) {
+      if (now - (entry.deletedAt ?? now) > deletedRetentionMs) this.#entries.delete(entry.name);
+      if (entry.firstUp !== undefined) entry.firstUp = Math.max(entry.firstUp, oldest);
+      const kept = entry.outages.filter(isKept);
+      entry.outages =
+        kept.length <= outagesMax
+          ? kept
+          : [...dailyTotals(kept.slice(0, -detailedOutages)), ...kept.slice(-detailedOutages)];
+    }
+  }
+
+  #update({ name, state }: Observed, at: number, events: readonly EventRow[]): void {
+    const entry = this.#entries.get(name) ?? { name, outages: [] };
+    this.#entries.set(name, entry);
+    delete entry.deletedAt;
+    const before = this.#before.get(name);
+    const startedAt = events.findLast(isStart)?.at ?? this.#loops.get(name);
+    if (state === 'up') {
+      // A crash loop is known to be over only some time after the start that ended it.
+      this.#end(entry, before?.state === 'crash-loop' ? (startedAt ?? at) : at);
+      this.#loops.delete(name);
+      return;
+    }
+    const cause =
+      events.find(({ event }) => event === 'resource.failed') ??
+      before?.servers.map((node) => this.#losses.get(node)).find((loss) => loss !== undefined);
+    if (cause !== undefined) this.#begin(entry, Math.min(at, cause.at - silenceOf(cause)), cause.text);
+    else if (state === 'unwanted') this.#begin(entry, at, `${name} was stopped on request`);
+    else this.#begin(entry, at, `${name} was ${before === undefined ? 'not running' : 'stopped, moved or demoted'}`);
+    if (state !== 'crash-loop') return;
+    if (!this.#loops.has(name)) this.#joinCrashes(entry);
+    this.#loops.set(name, startedAt);
+  }
+
+  #begin({ outages }: Entry, from: number, cause: string): void {
+    const last = outages.at(-1);
+    if (last !== undefined && last.to === undefined) return;
+    outages.push({
+      from: Math.max(Math.round(from), last?.to ?? 0),
+      cause: cause.slice(0, causeLengthMax).toWellFormed(),
+    });
+    this.#revision += 1;
+  }
+
+  #end(entry: Entry, at: number): void {
+    const last = entry.outages.at(-1);
+    const isOpen = last !== undefined && last.to === undefined;
+    if (isOpen) entry.outages.splice(-1, 1, { ...last, to: Math.max(last.from, at) });
+    if (isOpen || entry.firstUp === undefined) this.#revision += 1;
+    entry.firstUp ??= at;
+  }
+
+  /** The crashes that led up to a crash loop become part of its outage. */
+  #joinCrashes({ outages }: Entry): void {
+    const runBefore = (index: number): number => (outages[index]?.from ?? 0) - (outages[index - 1]?.to ?? -Infinity);
+    let index = outages.length - 1;
+    const limit = Math.min(loopRunMaxMs, Math.max(shortRunMs, 1.5 * runBefore(index)));
+    const cause = outages[index]?.cause ?? '';
+    while (runBefore(index) <= limit) index -= 1;
+    outages.splice(index, Infinity, { from: outages[index]?.from ?? 0, cause });
+    this.#revision += 1;
+  }
+}
+
+const isStart = ({ event, fields: { operation } }: EventRow): boolean =>
+  event === 'operation.done' && (operation === 'start' || operation === 'promote');
+
+/** Keeps the downtime and the number of outages, but not their exact times. */
+const dailyTotals = (outages: readonly RecordedOutage[]): readonly RecordedOutage[] =>
+  [...Map.groupBy(outages, ({ from }) => Math.floor(from / dayMs)).values()].map((day) => {
+    const [first] = day as [RecordedOutage];
+    const downMs = day.reduce((sum, { from, to = from }) => sum + to - from, 0);
+    return day.length === 1 ? first : { ...first, to: first.from + downMs, count: outageCount(day) };
+  });

@@ -1,0 +1,122 @@
+import type { EventRow } from '@systole/api';
+import { type Availability, outageCount, verdictOn } from '@systole/api/availability';
+import type { ServiceState } from '@systole/pe/services';
+import { expect, test } from 'vitest';
+import { measure } from '../../src/history/availability.ts';
+import { OutageLedger } from '../../src/history/outage-ledger.ts';
+import { eventFilter } from '../../src/history/topics.ts';
+
+type Step = readonly [seconds: number, state: ServiceState | 'no quorum', event?: string, fields?: object];
+
+const row = (at: number, event: string, fields = {}): EventRow => ({
+  number: 1,
+  at,
+  level: 'info',
+  subsystem: 'crm',
+  event,
+  text: event,
+  fields,
+});
+
+function ledger(...steps: readonly Step[]): OutageLedger {
+  const result = new OutageLedger();
+  for (const [seconds, state, event, fields] of steps) {
+    const at = seconds * 1000;
+    if (state === 'no quorum') result.suspend(at);
+    else
+      result.observe(
+        at,
+        new Map([['web', { name: 'web', state, servers: ['n1'] }]]),
+        event === undefined ? [] : [row(at, event, fields)],
+      );
+  }
+  return result;
+}
+
+const measured = (seconds: number, ...ledgers: readonly OutageLedger[]) =>
+  measure({
+    records: ledgers.map(({ record }) => record),
+    events: [],
+    resources: [{ id: 'web' }],
+    now: seconds * 1000,
+  })[0] as Availability;
+
+test("an outage lasts from a lost node's last heartbeat until there is a primary again", () => {
+  const one = ledger(
+    [0, 'up'],
+    [52, 'unknown', 'node.lost', { node: 'n1', silentMs: 2000 }],
+    [53, 'no-primary'],
+    [60, 'up'],
+  );
+  expect(measured(100, one)).toMatchObject({ percent: 90, outages: [{ from: 50_000, cause: 'node.lost' }] });
+});
+
+test('a crash loop is one outage, from its first crash to the start that lasted', () => {
+  const start = { resource: 'web', operation: 'start' };
+  const one = ledger(
+    [0, 'up'],
+    [50, 'down'],
+    [51, 'up'],
+    [54, 'down'],
+    [55, 'up'],
+    [58, 'crash-loop'],
+    [59, 'down'],
+    [70, 'crash-loop', 'operation.done', start],
+    [83, 'up'],
+  );
+  expect(measured(100, one).outages).toMatchObject([{ from: 50_000, to: 70_000 }]);
+});
+
+test('the node that kept quorum decides, whether the other saw more or less', () => {
+  const isolated = ledger([0, 'up'], [50, 'unknown'], [55, 'no quorum'], [70, 'up']);
+  expect(measured(100, isolated, ledger([1, 'up']))).toMatchObject({ percent: 100, measuredMs: 100_000 });
+  const paused = ledger([0, 'up'], [65, 'no quorum'], [70, 'up']);
+  expect(measured(100, paused, ledger([1, 'up'], [50, 'unknown'], [60, 'up'])).percent).toBe(90);
+});
+
+test('a first start that members see at different times is no outage', () => {
+  const early = ledger([0, 'down'], [10, 'up'], [50, 'no quorum']);
+  expect(measured(100, early, ledger([1, 'down'], [11, 'up'])).outages).toEqual([]);
+});
+
+test('time without a cluster is downtime if the service had to be started afterwards', () => {
+  const one = ledger([0, 'up'], [50, 'no quorum'], [70, 'down'], [75, 'up']);
+  expect(measured(100, one).outages).toMatchObject([{ from: 50_000, to: 75_000 }]);
+});
+
+test('a target is never met by missing data', () => {
+  const withGap = measured(100, ledger([0, 'up'], [50, 'no quorum'], [70, 'up']));
+  expect([99, 80].map((target) => verdictOn(withGap, target))).toEqual(['unknown', 'met']);
+  expect(verdictOn(measured(100, ledger([0, 'up'], [50, 'no quorum'])), 99)).toBe('unknown');
+  expect(verdictOn(measured(100, ledger([0, 'down'])), 1)).toBe('unknown');
+  expect(verdictOn(measured(100, ledger([50, 'up'])), 99, 0)).toBe('partial');
+});
+
+test('outages from before the record come from the events', () => {
+  const done = (at: number, operation: string) =>
+    row(at, 'operation.done', { resource: 'web', node: 'n1', operation, exitCode: 0 });
+  const events = [done(0, 'start'), done(10_000, 'stop'), done(20_000, 'start'), done(60_000, 'stop')];
+  const records = [ledger([50, 'up']).record];
+  expect(measure({ records, events, resources: [{ id: 'web' }], now: 100_000 })).toMatchObject([{ percent: 90 }]);
+});
+
+test('hourly outages for 500 days leave a small record with exact totals for 430', () => {
+  const hours = 500 * 24;
+  const one = ledger(
+    [0, 'up'],
+    ...Array.from({ length: hours }, (_, hour): Step[] => [
+      [hour * 3600 + 1, 'down'],
+      [hour * 3600 + 37, 'up'],
+    ]).flat(),
+  );
+  one.compact(hours * 3_600_000);
+  const { percent, outages } = measured(hours * 3600, one);
+  expect([percent, outageCount(outages)]).toEqual([99, 430 * 24]);
+  expect(JSON.stringify(one.record).length).toBeLessThan(60_000);
+});
+
+test('a query for failovers leaves out the events between them', () => {
+  const failover = ['resource.failed', 'operation.done', 'cluster.settled'];
+  const events = ['cluster.settled', ...failover, 'cluster.settled', 'operation.done'].map((event) => row(1, event));
+  expect(events.filter(eventFilter('failovers', 0)).map(({ event }) => event)).toEqual(failover);
+});

@@ -1,0 +1,86 @@
+/** Each state of a service, from the CIB to each consumer. */
+import { type Cib, importCib, type OperationRecord, withCrashCount } from '@systole/cib';
+import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { healthOf } from '@systole/diagnostics/incidents/simple-status';
+import { epoch } from '@systole/kernel';
+import { expect, test } from 'vitest';
+import { classify, isProblem } from '../../console/page/model/states.ts';
+import { outagesIn } from '../../crm/src/status/outages.ts';
+import { report } from '../../diagnostics/test/status-report.ts';
+import { withCurrentOutages } from '../src/resilience/current-outages.ts';
+import { summarizeLosses } from '../src/resilience/summary.ts';
+import { readCib } from '../src/status-report.ts';
+
+const now = 1_800_000_000;
+const agent = 'class="ocf" provider="systole" type="dummy"';
+const plain = `<primitive id="db" ${agent}/>`;
+const clone = (name = 'notify', value = 'false') =>
+  `<clone id="dbs"><meta_attributes id="m"><nvpair id="a" name="promotable" value="true"/><nvpair id="b" name="${name}" value="${value}"/></meta_attributes>${plain}</clone>`;
+const ticket = '<rsc_ticket id="t" rsc="dbs" rsc-role="Promoted" ticket="T" loss-policy="demote"/>';
+
+const done = (operation: string, ago = 100, callId = 1): OperationRecord => ({
+  id: 'db_last_0',
+  operation,
+  intervalMs: 0,
+  callId,
+  exitCode: 0,
+  status: 0,
+  lastChange: now - ago,
+  transitionKey: '1:1:0:x',
+});
+
+/** The history of a service that crashed this many seconds ago, and was restarted each time. */
+function crashed(...times: readonly number[]): readonly OperationRecord[] {
+  let operation = done('start', 9999);
+  let failure: OperationRecord | undefined;
+  for (const ago of times) {
+    const record = {
+      ...done('monitor', ago, operation.callId + 1),
+      id: 'db_last_failure_0',
+      intervalMs: 10_000,
+      exitCode: 7,
+    };
+    failure = withCrashCount(record, { operation, failure });
+    operation = done('start', ago, failure.callId + 1);
+  }
+  return [operation, failure as OperationRecord];
+}
+
+function cibOf(resource: string, operations: readonly OperationRecord[], constraints = ''): Cib {
+  const imported = importCib(`<cib validate-with="pacemaker-3.9"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="o-1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="n1"/></nodes><resources>${resource}</resources><constraints>${constraints}</constraints></configuration>
+<status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`);
+  if (!imported.ok) throw new Error(imported.error.message);
+  const { cib } = imported.value;
+  const history = [{ id: 'db', agent: { class: 'ocf', provider: 'systole', type: 'dummy' }, operations }];
+  return { ...cib, status: { ...cib.status, nodes: cib.status.nodes.map((node) => ({ ...node, history })) } };
+}
+
+test.for([
+  ['running', 'up', cibOf(plain, [done('start')])],
+  ['stopped', 'down', cibOf(plain, [done('stop')])],
+  ['disabled', 'unwanted', cibOf(clone('target-role', 'Stopped'), [done('stop')])],
+  ['promoted', 'up', cibOf(clone(), [done('promote')])],
+  ['unpromoted', 'no-primary', cibOf(clone(), [done('start')])],
+  ['demoted on request', 'up', cibOf(clone('target-role', 'Unpromoted'), [done('start')])],
+  ['limited to replicas', 'up', cibOf(clone('promoted-max', '0'), [done('start')])],
+  ['at a passive site', 'up', cibOf(clone(), [done('start')], ticket)],
+  ['back after two crashes', 'up', cibOf(plain, crashed(4, 1))],
+  ['back after three rapid crashes', 'crash-loop', cibOf(plain, crashed(7, 4, 1))],
+  ['back after three separate crashes', 'up', cibOf(plain, crashed(900, 400, 1))],
+  ['stable after a crash loop', 'up', cibOf(plain, crashed(26, 23, 20))],
+] as const)('a service that is %s is %s everywhere', ([, state, cib]) => {
+  const at = epoch(now * 1000);
+  const { resources } = readCib(cib, { isQuorate: true, dc: 'n1', at, timeZone: 'UTC' });
+  const status = report({ resources });
+  const isDown = state !== 'up' && state !== 'unwanted';
+  expect(resources).toMatchObject([{ serviceState: state }]);
+  expect({
+    incident: incidentsOf(status, at).some(({ level }) => level === 'down'),
+    plugin: healthOf(status, at) === 'CRITICAL',
+    alert: outagesIn(cib, [], at, 'UTC') !== undefined,
+    console: classify(resources).some(isProblem),
+    resilience: withCurrentOutages(summarizeLosses([], []), status).state === 'degraded',
+  }).toEqual({ incident: isDown, plugin: isDown, alert: isDown, console: isDown, resilience: isDown });
+});
