@@ -61,6 +61,7 @@ const dependents: Waiters = (operation, steps, decisions) =>
   assumed(operation, decisions).flatMap((verb) =>
     lineage(operation.instance).flatMap((resource) => [
       ...steps.of(resource, ...verbs.slice(verbs.indexOf(verb) + 1)),
+      ...steps.of(resource, 'notify').filter(({ notice }) => notice?.timing === 'post' && notice.verb === verb),
       ...operation.instance.launched.flatMap((inner) => (inner.replica === undefined ? [] : steps.of(inner, 'probe'))),
       ...laterTurns(resource, verb).flatMap((sibling) => performing(steps, sibling, verb)),
       ...(decisions.dependencies.after[verb].get(resource) ?? [])

@@ -44,7 +44,8 @@ const isInterleaved = (instance: Instance): boolean =>
 
 function fromOrder(situation: Situation, order: OrderRelation): readonly Dependency[] {
   const { first, firstAction, then, thenAction, isInverse, quorum } = order;
-  const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), 'configured'), quorum };
+  const firmness = order.kind === 'mandatory' ? 'configured' : 'optional';
+  const whole = { ...dependency([first, firstAction], [then, thenAction], strengthOf(order), firmness), quorum };
   if (first[0] !== undefined && (quorum ?? 0) > first.length)
     return [{ ...whole, defect: { type: 'lacks', other: topOf(first[0], false), verb: firstAction } }];
   // Existing clusters rely on the dependents of a cloned group starting and running below its `clone-min`.
@@ -74,7 +75,9 @@ function perNode(situation: Situation, pair: Dependency, first: Instance, then: 
     if (!isActivation(firstVerb)) return [];
     // An asymmetric constraint does not tie an instance to a partner, so any instance of the other clone will do.
     if (pair.strength === 'precondition') return [{ ...pair, then: [unit] }];
-    return [{ ...pair, first: [], then: [unit], defect: { type: 'partnerless', other: first } }];
+    // An instance that could never be promoted for lack of a partner is not started either.
+    const verb = thenVerb === 'promote' ? 'start' : thenVerb;
+    return [{ ...pair, first: [], then: [unit], thenVerb: verb, defect: { type: 'partnerless', other: first } }];
   });
 }
 

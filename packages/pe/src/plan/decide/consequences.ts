@@ -11,7 +11,7 @@ import type { Cause } from './cause.ts';
 import { hostOf, isReplicated } from './configured-dependencies.ts';
 import type { Dependencies, Dependency } from './dependency.ts';
 import type { Intent } from './intents.ts';
-import { lineage } from './lists.ts';
+import { isReplicaAddress, lineage } from './lists.ts';
 import type { Obstacle } from './obstacles.ts';
 import type { Situation } from './situation.ts';
 import { isActivation, opposite, type VerbTable, verbTable } from './verbs.ts';
@@ -116,7 +116,8 @@ class Derivation {
   /** One active instance is enough for a clone or bundle to be active. Everything else takes all parts. */
   #countUnmetPart(part: Instance, verb: Action, cause: Cause | undefined): void {
     const { parent } = part;
-    if (parent === undefined) return;
+    // One instance that cannot stop must not pin the prerequisites of the whole clone.
+    if (parent === undefined || (parent.kind === 'clone' && verb === 'stop')) return;
     const needsAll = !isReplicated(parent) || !isActivation(verb) || (part.kind === 'clone' && verb === 'promote');
     if (!needsAll && parent.kind === 'bundle' && (part.kind !== 'primitive' || part.replica?.container !== part))
       return;
@@ -180,9 +181,6 @@ class Derivation {
     });
   }
 }
-
-/** A replica's address is not part of the service, so it stays up when the bundle's prerequisites change. */
-const isReplicaAddress = (instance: PrimitiveInstance): boolean => instance.replica?.ip === instance;
 
 function isApplicable({ copies, role, isPromotable }: PrimitiveInstance, verb: Action): boolean {
   if (verb === 'stop') return copies.length > 0;

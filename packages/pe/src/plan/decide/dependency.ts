@@ -22,6 +22,8 @@ export type Firmness =
   | 'essential'
   /** It is dropped, with an error for the operator. */
   | 'configured'
+  /** The same for a constraint that is not mandatory, which gives way first. */
+  | 'optional'
   /** It only avoids needless work or a temporary overlap, and is dropped silently. */
   | 'advisory';
 

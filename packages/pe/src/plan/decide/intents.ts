@@ -121,10 +121,11 @@ function roleChange({ instance, wantsPromotion }: Intent): Intent['need'] {
   return wantsPromotion ? undefined : { verb: 'demote', cause: { type: 'unpromoted' } };
 }
 
-function canMigrate({ state, accessOf }: Survey, { instance, target }: Intent, source: Node): boolean {
+function canMigrate({ state, accessOf, targetOf }: Survey, { instance, target }: Intent, source: Node): boolean {
   if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
   if (instance.leftovers.some((node) => node === target)) return false;
   if (instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
+  if (source.connection !== undefined && targetOf(source.connection) === undefined) return false;
   // Another machine may answer to the name of a node whose disk was copied.
   if (!instance.isConnection && target?.attributes.has(copiedMachineAttribute) === true) return false;
   // A migration that has failed is likely to fail again, and each failure costs a restart anyway.

@@ -1,5 +1,5 @@
 /** List helpers for the planning stage. */
-import type { Instance } from '../../observe/cluster-state.ts';
+import type { Instance, PrimitiveInstance } from '../../observe/cluster-state.ts';
 
 export function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
   const list = lists.get(key);
@@ -10,6 +10,9 @@ export function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Va
 /** Each element paired with the next one. */
 export const neighbors = <Item>(items: readonly Item[]): readonly (readonly [Item, Item])[] =>
   items.slice(1).map((item, index) => [items[index] as Item, item]);
+
+/** A replica's address is not part of the service, so the bundle's dependencies do not apply to it. */
+export const isReplicaAddress = (instance: PrimitiveInstance): boolean => instance.replica?.ip === instance;
 
 /** The instance, followed by the group, clone and bundle that contain it. */
 export function lineage(instance: Instance): readonly Instance[] {

@@ -1,9 +1,10 @@
 /** The order of steps of different resources: dependencies, mutual exclusion and capacity. */
-import { INFINITY, startCallsName } from '@systole/cib';
+import { type Action, INFINITY, startCallsName } from '@systole/cib';
 import { by, byNumber } from '@systole/kernel';
 import type { RoleFilter } from '../../constraints/relations.ts';
 import type { Instance } from '../../observe/cluster-state.ts';
-import { isReplicated } from '../decide/configured-dependencies.ts';
+import { siteOf } from '../../placement/primaries.ts';
+import { hostOf, isReplicated } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
 import { isActivation } from '../decide/verbs.ts';
@@ -16,7 +17,7 @@ export const orderDependencies: Rule = (sequencer, steps, { dependencies }) => {
     const { first, firstVerb, then, thenVerb, order, strength } = dependency;
     if (order === undefined || !first.some((one) => steps.of(one, firstVerb).length > 0)) continue;
     // The stop after a migration only cleans up, so an optional constraint does not wait for it.
-    const skipsCleanup = firstVerb === 'stop' && strength === 'none' && order === 'configured';
+    const skipsCleanup = firstVerb === 'stop' && strength === 'none' && order !== 'essential';
     const awaited = skipsCleanup ? first.filter((one) => !migrates(steps, one)) : first;
     const ends = awaited.flatMap((one) => sequencer.end(one, firstVerb));
     const beginnings = then.flatMap((one) => sequencer.beginning(one, thenVerb));
@@ -57,27 +58,31 @@ function orderMigrations(
   sequencer.order(awaited, migrations, order);
 }
 
-/** A primitive's probe counts too, because it may find a copy that has to leave. */
+/** A probe counts too, because it may find a copy that has to leave. */
 const leaving = (role: RoleFilter): readonly Task[] =>
   role === 'Promoted' ? ['demote'] : role === 'Unpromoted' ? ['probe', 'stop', 'promote'] : ['probe', 'stop'];
 
 const entering = (role: RoleFilter): readonly Task[] =>
   role === 'Promoted' ? ['promote'] : role === 'Unpromoted' ? ['start', 'demote'] : ['start'];
 
-/** Resources that must not share a node do not overlap there while they trade places. */
-export const orderExclusions: Rule = (sequencer, steps, { constraints }) => {
-  const makeRoom = (one: Instance, role: RoleFilter, other: Instance, otherRole: RoleFilter): void => {
-    const departures = Map.groupBy(
-      steps.of(one, ...leaving(role)).filter(({ task }) => task !== 'probe' || one.kind === 'primitive'),
-      ({ node }) => node,
-    );
-    for (const arrival of steps.of(other, ...entering(otherRole)))
-      sequencer.order(departures.get(arrival.node) ?? [], [arrival], 'advisory');
-  };
-  for (const { score, primary, primaryRole, dependent, dependentRole } of constraints.colocations) {
-    if (score > -INFINITY) continue;
-    makeRoom(primary, primaryRole, dependent, dependentRole);
-    makeRoom(dependent, dependentRole, primary, primaryRole);
+/** Resources that must not share a node or site do not overlap there while they trade places. */
+export const orderExclusions: Rule = (sequencer, steps, decisions) => {
+  for (const link of decisions.constraints.colocations) {
+    if (link.score > -INFINITY) continue;
+    const siteOfStep = ({ instance, node }: ResourceStep, verb: Action): ReturnType<typeof siteOf> =>
+      siteOf(link, instance.replica?.child === instance ? (hostOf(decisions, instance, verb) ?? node) : node);
+    const makeRoom = (one: Instance, role: RoleFilter, other: Instance, otherRole: RoleFilter): void => {
+      const departures = Map.groupBy(steps.of(one, ...leaving(role)), (step) => siteOfStep(step, 'stop'));
+      const notices = sequencer.notices(one, 'post', role === 'Promoted' ? 'demote' : 'stop');
+      for (const [site, arrivals] of Map.groupBy(steps.of(other, ...entering(otherRole)), (step) =>
+        siteOfStep(step, 'start'),
+      )) {
+        const local = departures.get(site);
+        if (local !== undefined) sequencer.order([...local, ...notices], arrivals, 'advisory');
+      }
+    };
+    makeRoom(link.primary, link.primaryRole, link.dependent, link.dependentRole);
+    makeRoom(link.dependent, link.dependentRole, link.primary, link.primaryRole);
   }
 };
 

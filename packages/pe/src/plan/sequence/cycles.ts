@@ -14,21 +14,22 @@ export interface Untangled {
 
 export function untangle(
   count: number,
-  { essential, configured, advisory }: Readonly<Record<Firmness, readonly Edge[]>>,
+  { essential, configured, optional, advisory }: Readonly<Record<Firmness, readonly Edge[]>>,
 ): Untangled {
-  const all = essential.concat(configured, advisory);
+  const all = essential.concat(configured, optional, advisory);
   if (isAcyclic(count, all)) return { edges: all, deadlocks: [], omitted: new Set(), conflicts: [] };
   const deadlocks = cycles(count, successorsIn(essential));
   const omitted = new Set(deadlocks.flat());
-  const after = successorsIn(essential.concat(configured));
+  const after = successorsIn(essential.concat(configured, optional));
   for (const vertex of omitted) for (const next of after(vertex)) omitted.add(next);
   const remains = ([first, then]: Edge): boolean => !omitted.has(first) && !omitted.has(then);
   const required = merge(count, essential.filter(remains), configured.filter(remains));
+  const requested = merge(count, required.edges, optional.filter(remains));
   return {
-    edges: merge(count, required.edges, advisory.filter(remains)).edges,
+    edges: merge(count, requested.edges, advisory.filter(remains)).edges,
     deadlocks,
     omitted,
-    conflicts: required.broken,
+    conflicts: required.broken.concat(requested.broken),
   };
 }
 

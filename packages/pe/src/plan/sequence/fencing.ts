@@ -36,7 +36,8 @@ export const fenceInPlaceOfStop: Rule = (sequencer, steps) => {
       if (!requiresFencing(instance) && node.kind !== 'guest') continue;
       sequencer.order([fence], [step]);
       // The other parts may be unable to stop while they wait for the lost one, as with a cluster file system.
-      if (task === 'stop' && top !== instance && instance.replica === undefined)
+      // A removed resource may have been such a clone.
+      if (task === 'stop' && (top !== instance || instance.isRemoved))
         sequencer.order([fence], sequencer.beginning(top, 'stop'), 'advisory');
     }
   }

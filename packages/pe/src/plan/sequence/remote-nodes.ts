@@ -36,9 +36,11 @@ export const orderConnections: Rule = (sequencer, steps, decisions) => {
     sequencer.order(connected, [step]);
     if (task !== 'start') continue;
     // A resource that moves to the node keeps running until the node is known to be reachable.
-    const stops = steps
-      .of(instance, 'stop', 'migrate_to')
-      .filter((stop) => stop.node !== node && stop.isImplied !== true);
+    // In a promotable clone, that would delay the promotion until a guest has booted.
+    const isUrgent = instance.isPromotable && node.kind === 'guest';
+    const stops = (isUrgent ? steps.of(instance, 'migrate_to') : steps.of(instance, 'stop', 'migrate_to')).filter(
+      (stop) => stop.node !== node && stop.isImplied !== true,
+    );
     sequencer.order(connected, stops, 'advisory');
   }
 };

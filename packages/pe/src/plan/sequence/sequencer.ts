@@ -3,6 +3,7 @@ import type { Action } from '@systole/cib';
 import type { Instance } from '../../observe/cluster-state.ts';
 import { isReplicated } from '../decide/configured-dependencies.ts';
 import type { Firmness } from '../decide/dependency.ts';
+import { isReplicaAddress } from '../decide/lists.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import { verbTable } from '../decide/verbs.ts';
 import type { Steps } from '../steps/list-steps.ts';
@@ -16,7 +17,7 @@ export type Rule = (sequencer: Sequencer, steps: Steps, decisions: Decisions) =>
 
 export class Sequencer {
   readonly vertices: Step[] = [];
-  readonly edges: Readonly<Record<Firmness, Edge[]>> = { essential: [], configured: [], advisory: [] };
+  readonly edges: Readonly<Record<Firmness, Edge[]>> = { essential: [], configured: [], optional: [], advisory: [] };
   readonly #steps: Steps;
   readonly #indexes = new Map<Step, number>();
   readonly #beginnings = verbTable<readonly Step[]>();
@@ -55,9 +56,15 @@ export class Sequencer {
     return joined;
   }
 
+  /** The steps that make up an operation of the resource as a whole. */
+  operations(resource: Instance, verb: Action): readonly ResourceStep[] {
+    const parts = this.#steps.of(resource, verb);
+    return resource.kind === 'bundle' ? parts.filter(({ instance }) => !isReplicaAddress(instance)) : parts;
+  }
+
   /** At most one step, before which no part of the resource begins the operation. */
   beginning(resource: Instance, verb: Action): readonly Step[] {
-    const parts = this.#steps.of(resource, verb);
+    const parts = this.operations(resource, verb);
     if (parts.length <= 1) return parts;
     const known = this.#beginnings[verb].get(resource);
     if (known !== undefined) return known;
@@ -69,7 +76,7 @@ export class Sequencer {
 
   /** At most one step, after which all parts of the resource have finished the operation and its notifications. */
   end(resource: Instance, verb: Action): readonly Step[] {
-    const parts = this.#steps.of(resource, verb);
+    const parts = this.operations(resource, verb);
     if (parts.length === 0 || (parts.length === 1 && !isReplicated(resource))) return parts;
     const known = this.#ends[verb].get(resource);
     if (known !== undefined) return known;
