@@ -1,6 +1,6 @@
 /** Dependencies hold for every kind of resource, and a node that cannot be fenced affects only what it must. */
 import { describe, expect, test } from 'vitest';
-import { next, running } from '../support/running.ts';
+import { basics, next, running } from '../support/running.ts';
 
 const pair = 'primitive db ocf:test:db\nprimitive web ocf:test:web';
 
@@ -72,4 +72,40 @@ test('the migration of a connection is not resumed from a node that is being fen
   const cluster = running('primitive r1 ocf:pacemaker:remote').configure('location moved r1 inf: n2');
   cluster.complete(next(cluster).find('migrate_to r1 n1')).inject({ nodesFailed: ['n1'] });
   expect(next(cluster).changes).toEqual(['reboot n1', 'start r1 n2', 'stop r1 n2']);
+});
+
+test('a resource leaves a site before one that excludes it starts on any node there', () => {
+  const cluster = running('primitive web ocf:test:web')
+    .setAttribute('n1', 'site', 'east')
+    .setAttribute('n2', 'site', 'east')
+    .setAttribute('n3', 'site', 'west')
+    .configure('primitive db ocf:test:db\nlocation here db inf: n2\ncolocation apart -inf: web db node-attribute=site');
+  expect(next(cluster).isBefore('stop web n1', 'start db n2')).toBe(true);
+});
+
+test.for([
+  ['db n1', 'web n2'],
+  ['web n2', 'db n1'],
+] as const)('in a cycle, an optional ordering gives way to the mandatory start of %s before %s', ([first, then]) => {
+  const ids = [first, then].map((text) => text.split(' ')[0]);
+  const cluster = running('').configure(
+    `${pair}\norder must Mandatory: ${ids.join(' ')}\norder may Optional: ${ids.toReversed().join(' ')}`,
+  );
+  expect(next(cluster).isBefore(`start ${first}`, `start ${then}`)).toBe(true);
+});
+
+test('a removed clone stops only after its lost instance has been fenced', () => {
+  const cluster = running('primitive db ocf:test:db\nclone all db')
+    .replace(basics)
+    .inject({ nodesFailed: ['n3'] });
+  expect(next(cluster).isBefore('reboot n3', 'stop db n1')).toBe(true);
+});
+
+test('a remote node is fenced if its connection is lost with a ticket', () => {
+  const cluster = running(
+    'primitive r1 ocf:pacemaker:remote\nrsc_ticket held site: r1 loss-policy=fence\nprimitive db ocf:test:db\nlocation inside db inf: r1',
+  )
+    .inject({ ticketsGranted: ['site'] })
+    .settle();
+  expect(next(cluster.inject({ ticketsRevoked: ['site'] })).changes).toContain('reboot r1');
 });

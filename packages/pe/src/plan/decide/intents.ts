@@ -123,7 +123,7 @@ function roleChange({ instance, wantsPromotion }: Intent): Intent['need'] {
 
 function canMigrate({ state, accessOf, targetOf }: Survey, { instance, target }: Intent, source: Node): boolean {
   if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
-  if (instance.leftovers.some((node) => node === target)) return false;
+  if (instance.leftovers.length > 0) return false;
   if (instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
   if (source.connection !== undefined && targetOf(source.connection) === undefined) return false;
   // Another machine may answer to the name of a node whose disk was copied.

@@ -58,7 +58,7 @@ function orderMigrations(
   sequencer.order(awaited, migrations, order);
 }
 
-/** A probe counts too, because it may find a copy that has to leave. */
+/** A primitive's probe counts too, because it may find a copy that has to leave. */
 const leaving = (role: RoleFilter): readonly Task[] =>
   role === 'Promoted' ? ['demote'] : role === 'Unpromoted' ? ['probe', 'stop', 'promote'] : ['probe', 'stop'];
 
@@ -72,7 +72,10 @@ export const orderExclusions: Rule = (sequencer, steps, decisions) => {
     const siteOfStep = ({ instance, node }: ResourceStep, verb: Action): ReturnType<typeof siteOf> =>
       siteOf(link, instance.replica?.child === instance ? (hostOf(decisions, instance, verb) ?? node) : node);
     const makeRoom = (one: Instance, role: RoleFilter, other: Instance, otherRole: RoleFilter): void => {
-      const departures = Map.groupBy(steps.of(one, ...leaving(role)), (step) => siteOfStep(step, 'stop'));
+      const departures = Map.groupBy(
+        steps.of(one, ...leaving(role)).filter(({ task }) => task !== 'probe' || one.kind === 'primitive'),
+        (step) => siteOfStep(step, 'stop'),
+      );
       const notices = sequencer.notices(one, 'post', role === 'Promoted' ? 'demote' : 'stop');
       for (const [site, arrivals] of Map.groupBy(steps.of(other, ...entering(otherRole)), (step) =>
         siteOfStep(step, 'start'),
