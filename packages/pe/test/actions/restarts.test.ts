@@ -1,9 +1,13 @@
 /** When an active resource is restarted, only stopped, or left alone. */
 import { describe, expect, test } from 'vitest';
 import { basics, next, running } from '../support/running.ts';
+import type { Scenario } from '../support/scenario.ts';
 
 const db = 'primitive db ocf:test:db params port=1 op monitor interval=10s';
 const pair = `${db}\nprimitive web ocf:test:web`;
+
+const recoveryOf = (cluster: Scenario): readonly string[] =>
+  next(cluster).changes.filter((change) => !change.startsWith('clear_failcount'));
 
 describe('without quorum, under no-quorum-policy=freeze', () => {
   const script = `property no-quorum-policy=freeze\n${db}`;
@@ -13,10 +17,7 @@ describe('without quorum, under no-quorum-policy=freeze', () => {
       .inject({ nodesFailed: ['n3'], hasQuorum: false });
 
   test('a failed resource restarts in place', () => {
-    expect(next(frozen().inject({ results: ['db_monitor_10000@n1=7'] })).changes).toEqual([
-      'start db n1',
-      'stop db n1',
-    ]);
+    expect(recoveryOf(frozen().inject({ results: ['db_monitor_10000@n1=7'] }))).toEqual(['start db n1', 'stop db n1']);
   });
 
   test('a resource does not start with new parameters', () => {
@@ -49,9 +50,17 @@ test('an unmanaged group member keeps its predecessors running, but only with qu
 });
 
 test('the dependent of a bundle restarts with a container, but not with a connection', () => {
-  const cluster = () => running(`${pair}\nbundle box podman image=test primitive db\norder stack Mandatory: box web`);
+  const cluster = () =>
+    running(
+      `${pair}\nbundle box podman image=test primitive db\nlocation host box inf: n1\norder stack Mandatory: box web`,
+    );
   expect(next(cluster().erase('n1', 'box-0')).changes).toEqual(['start box-0 n1']);
   expect(next(cluster().inject({ results: ['box-podman-0_monitor_60000@n1=7'] })).changes.join()).toContain('stop web');
+});
+
+test('a remote node stays connected while a blocked resource may be running there', () => {
+  const cluster = running(`primitive r1 ocf:pacemaker:remote\n${db} on-fail=block\nlocation inside db inf: r1`);
+  expect(recoveryOf(cluster.inject({ results: ['db_monitor_10000@r1=1'], hasQuorum: false }))).toEqual([]);
 });
 
 describe('a guest node', () => {
@@ -61,11 +70,11 @@ describe('a guest node', () => {
     const cluster = running(guest.replace(' meta remote-node=g1', ''))
       .replace(`${basics}${guest} is-managed=false\nprimitive web ocf:test:web`)
       .inject({ results: ['db_monitor_10000@n2=7'] });
-    expect(next(cluster).changes).toEqual(['start db n2', 'stop db n2']);
+    expect(recoveryOf(cluster)).toEqual(['start db n2', 'stop db n2']);
   });
 
   test('that runs nothing is restarted without fencing when its connection fails', () => {
-    const { changes } = next(running(guest).inject({ results: ['g1_monitor_30000@n1=1'] }));
+    const changes = recoveryOf(running(guest).inject({ results: ['g1_monitor_30000@n1=1'] }));
     expect(changes).toEqual(['start g1 n1', 'start vm n1', 'stop g1 n1', 'stop vm n1']);
   });
 

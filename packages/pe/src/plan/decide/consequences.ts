@@ -104,7 +104,7 @@ class Derivation {
       for (const one of this.#premises.dependencies.after[verb].get(instance) ?? []) {
         if (isLost && !isActivation(one.thenVerb)) continue;
         // A blocked resource is still on its node, which is all that a colocation asks.
-        if (cause?.type === 'blocked' && one.strength === 'presence' && one.order === undefined) continue;
+        if (cause?.type === 'blocked' && isColocation(one)) continue;
         const tolerated = one.first.length - (one.quorum ?? one.first.length);
         if (increment(this.#unmetFirsts, one) !== tolerated + 1) continue;
         const isInherited = one.isLocal === true && cause?.type === 'partnerless';
@@ -127,7 +127,7 @@ class Derivation {
     this.#newlyUnmet.push([parent, verb]);
   }
 
-  #breach({ first, firstVerb, then, thenVerb, strength, quorum }: Dependency, cause: Cause): void {
+  #breach({ first, firstVerb, then, thenVerb, strength, quorum, order }: Dependency, cause: Cause): void {
     if (strength === 'none') return;
     // A promotion is undone when its prerequisite goes away, but not if it has been working without it.
     const goesAway = first.some(({ role, activeNodes }) =>
@@ -141,7 +141,12 @@ class Derivation {
     const evicts =
       strength !== 'precondition' && isActivation(thenVerb) && (goesAway || (thenVerb === 'start' && !isPostponed));
     for (const instance of then.flatMap(primitivesOf))
-      if (thenVerb !== 'start' || !isReplicaAddress(instance) || then.includes(instance))
+      if (
+        thenVerb !== 'start' ||
+        !isReplicaAddress(instance) ||
+        then.includes(instance) ||
+        isColocation({ strength, order })
+      )
         this.#prevent({ instance, verb: thenVerb, cause, evicts });
   }
 
@@ -181,6 +186,9 @@ class Derivation {
     });
   }
 }
+
+const isColocation = ({ strength, order }: Pick<Dependency, 'strength' | 'order'>): boolean =>
+  strength === 'presence' && order === undefined;
 
 function isApplicable({ copies, role, isPromotable }: PrimitiveInstance, verb: Action): boolean {
   if (verb === 'stop') return copies.length > 0;

@@ -98,8 +98,20 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
   if (survey.accessOf(node).type === 'connecting')
     for (const verb of ['stop', 'demote'] as const)
       found.push(dependency([connection, 'start'], [running, verb], 'precondition'));
+  const target = survey.targetOf(connection);
+  const moves = target !== undefined && !connection.activeNodes.includes(target);
+  // Without the connection, nobody could stop a blocked resource once its cause has been fixed.
+  if (launcher === undefined && survey.accessOf(node).type === 'ready' && !connection.isFailed && !moves)
+    found.push(
+      dependency([running.filter(({ isBlocked }) => isBlocked), 'stop'], [connection, 'stop'], 'precondition'),
+    );
+  return [...found, ...ofUnknownGuest(survey, node, connection)];
+}
+
+/** A guest that has never been connected may be running anything. */
+function ofUnknownGuest(survey: Survey, node: Node, connection: PrimitiveInstance): readonly Dependency[] {
   const proof = proofOfAbsence(survey, node, connection);
-  if (proof === undefined) return found;
+  if (proof === undefined) return [];
   const unprobed = representedBy(survey.unknowns.get(node) ?? []);
   // Replacing a copy that is active or promoted adds none.
   const held = {
@@ -108,19 +120,18 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
   };
   const explanation = { type: 'unprobed', node } as const;
   const isHopeless = proof[0] === connection && survey.accessOf(node).type === 'unreachable';
-  for (const verb of ['start', 'promote'] as const)
-    found.push({
-      ...dependency(proof, [held[verb], verb], 'precondition'),
-      explanation,
-      ...(isHopeless && { defect: explanation }),
-    });
-  return found;
+  return (['start', 'promote'] as const).map((verb) => ({
+    ...dependency(proof, [held[verb], verb], 'precondition'),
+    explanation,
+    ...(isHopeless && { defect: explanation }),
+  }));
 }
 
+/** In an imported CIB, a missing status entry is weak evidence, so it holds back only what must not run twice. */
 const isSingleton = ({ isUnique, replica, requires }: PrimitiveInstance): boolean =>
   isUnique && replica === undefined && requires !== 'nothing';
 
-/** The operation without which the cluster cannot rule out that a disconnected node runs an unprobed resource. */
+/** The operation without which the cluster cannot rule out that a disconnected guest runs an unprobed resource. */
 function proofOfAbsence(
   survey: Survey,
   node: Node,
@@ -128,8 +139,7 @@ function proofOfAbsence(
 ): readonly [Instance, Action] | undefined {
   const { type } = survey.accessOf(node);
   const { launcher } = connection;
-  if (type === 'ready' || type === 'fenced') return undefined;
-  if (launcher === undefined) return undefined;
+  if (type === 'ready' || type === 'fenced' || launcher === undefined) return undefined;
   if (node.whyUnsupported !== undefined || node.status?.inCluster !== undefined) return undefined;
   // A managed machine that a probe finds running aborts the transition before anything starts.
   if (launcher.copies.length === 0) return undefined;

@@ -81,11 +81,12 @@ export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
 
 /** With `requires=quorum`, a start waits only for the fencing of the nodes on which the resource's state is unknown. */
 export function awaitsFencingOf({ state, placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
-  const { requires, probedNodes, launched, replica, connectedNode } = instance;
+  const { requires, probedNodes, replica, connectedNode } = instance;
   if (requires !== 'quorum' || probedNodes.has(node) || !placement.isAllowed(instance, node)) return false;
-  // No machine runs in a guest, and fencing a guest on a remote node needs the connection to that node.
+  // No machine runs in its own guest, and fencing a guest on a remote node needs the connection to that node.
   const ignoresGuests =
-    (launched.length > 0 && replica === undefined) || (state.options.isLive && connectedNode?.kind === 'remote');
+    (node.connection?.launcher === instance && replica === undefined) ||
+    (state.options.isLive && connectedNode?.kind === 'remote');
   return node.kind !== 'guest' || !ignoresGuests;
 }
 
