@@ -69,7 +69,7 @@ function ofGroup(
     found.push(...stacked(lower, upper, 'start', 'configured'));
     if (isPromotable) found.push(...stacked(lower, upper, 'promote', 'configured'));
     // An unmanaged member keeps its predecessors running, unless another partition may start them.
-    if (isQuorate && !upper.isManaged && upper.copies.length > 0)
+    if (isQuorate && lower.isManaged && !upper.isManaged && upper.copies.length > 0)
       found.push({
         ...dependency([upper, 'stop'], [lower, 'stop'], 'precondition'),
         defect: { type: 'lacks', other: upper, verb: 'stop' },

@@ -125,7 +125,9 @@ function canMigrate({ state, accessOf, targetOf }: Survey, { instance, target }:
   if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
   if (instance.leftovers.length > 0) return false;
   if (instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
-  if (source.connection !== undefined && targetOf(source.connection) === undefined) return false;
+  // A remote node that is being disconnected is only emptied.
+  if (source.kind === 'remote' && source.connection !== undefined && targetOf(source.connection) === undefined)
+    return false;
   // Another machine may answer to the name of a node whose disk was copied.
   if (!instance.isConnection && target?.attributes.has(copiedMachineAttribute) === true) return false;
   // A migration that has failed is likely to fail again, and each failure costs a restart anyway.

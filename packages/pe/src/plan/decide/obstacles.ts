@@ -53,8 +53,9 @@ function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undef
   return isGone ? { type: 'unreachable', node: target } : undefined;
 }
 
-/** With other parameters, a restart could claim an address or a disk that the other partition is using. */
+/** A frozen partition may only keep what it has. With other parameters, a restart could claim more. */
 const isRedefined = (survey: Survey, instance: PrimitiveInstance): boolean =>
+  survey.state.options.noQuorumPolicy === 'freeze' &&
   instance.activeNodes.some((node) => definitionChange(survey, instance, node) === 'restart');
 
 /** The instance needs a recovery that the cluster may not perform, so nothing can rely on it. */
