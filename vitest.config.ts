@@ -1,4 +1,5 @@
 // One project for each kind of test. CONTRIBUTING.md describes them.
+import './test/support/require-linux.ts';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 

@@ -11,21 +11,26 @@ import type { LogLine, NodeStatus } from '../../test/lab/cluster.ts';
 import { run, tryRun, until } from '../../test/lab/command.ts';
 import { PowerSwitch } from '../../test/lab/power-switch.ts';
 import { root } from '../../test/support/repository.ts';
+import { Relay } from './relay.ts';
 
 export const nodes = ['n1', 'n2', 'n3'] as const;
 
 const binaries = join(root, 'node_modules', '.bin');
-const environment = { ...process.env, PATH: `${binaries}:${process.env['PATH'] ?? ''}` };
+const path = `${join(import.meta.dirname, 'bin')}:${binaries}:${process.env['PATH'] ?? ''}`;
+const consolePort = 15_417;
 const timeoutMs = 120_000;
 
 interface Options {
   readonly onLog: (line: LogLine) => void;
-  /** The address on which a node serves the console. Without it, no consoles are started. */
-  readonly consoleAddressOf?: (node: string) => string;
+  /** The cluster stays up on a busy laptop, so it must not mistake a stall for a failure. */
+  readonly isSandbox?: boolean;
+  readonly hasConsole?: boolean;
 }
 
 export class LoopbackCluster {
+  readonly network = new Relay(nodes);
   readonly #directory: string;
+  readonly #environment: NodeJS.ProcessEnv;
   readonly #options: Options;
   readonly #power: PowerSwitch;
   /** The processes of each node that is powered on. */
@@ -34,6 +39,14 @@ export class LoopbackCluster {
   private constructor(directory: string, options: Options) {
     this.#directory = directory;
     this.#options = options;
+    // The shell keeps its settings and history here, not in the user's home directory.
+    this.#environment = {
+      ...process.env,
+      PATH: path,
+      HOME: directory,
+      XDG_CONFIG_HOME: directory,
+      XDG_STATE_HOME: directory,
+    };
     this.#power = new PowerSwitch(join(directory, 'power.sock'), {
       off: (node) => this.powerOff(node),
       on: (node) => this.powerOn(node),
@@ -49,8 +62,11 @@ export class LoopbackCluster {
 
   /** Starts all nodes, and loads `configuration` together with a fence device. */
   async start(configuration: string): Promise<void> {
-    await run([join(binaries, 'systole'), 'key', 'generate', join(this.#directory, 'key')], { environment });
+    await run([join(binaries, 'systole'), 'key', 'generate', join(this.#directory, 'key')], {
+      environment: this.#environment,
+    });
     await this.#power.open();
+    await this.network.open();
     await Promise.all(nodes.map((node) => this.powerOn(node)));
     await this.waitFor(
       'all nodes are online',
@@ -65,6 +81,7 @@ export class LoopbackCluster {
 
   async close(): Promise<void> {
     await Promise.all(nodes.map((node) => this.powerOff(node)));
+    this.network.close();
     await this.#power.close();
     await rm(this.#directory, { recursive: true, force: true });
   }
@@ -83,7 +100,9 @@ export class LoopbackCluster {
     const processes: ChildProcess[] = [];
     this.#processes.set(node, processes);
     const own = join(this.#directory, node);
-    const listen = this.#options.consoleAddressOf?.(node);
+    const { isSandbox = false, hasConsole = false } = this.#options;
+    // Browsers share cookies between the ports of one host, so each console has its own address.
+    const listen = `${this.network.addressOf(node)}:${consolePort}`;
     await mkdir(this.agentDirectory(node), { recursive: true });
     await writeFile(
       this.configurationFile(node),
@@ -94,16 +113,18 @@ export class LoopbackCluster {
         state: join(own, 'state'),
         run: join(own, 'run'),
         key: join(this.#directory, 'key'),
-        links: [{ address: '127.0.0.1', multicast: '239.255.77.1', port: 15_405, loopback: true }],
+        links: [this.network.linkOf(node)],
         api: { socket: join(own, 'systole.sock') },
         agents: [join(import.meta.dirname, 'resource.d')],
-        // A cluster that stays up on a busy laptop must not mistake a stall for a failure.
-        ...(listen === undefined ? {} : { console: { listen, may: 'configure' }, timing: { profile: 'wan' } }),
+        ...(isSandbox ? { timing: { profile: 'wan' } } : {}),
+        ...(hasConsole ? { console: { listen, may: 'configure' } } : {}),
       }),
     );
-    const env = { ...environment, HA_RSCTMP: this.agentDirectory(node) };
+    const env = { ...this.#environment, HA_RSCTMP: this.agentDirectory(node) };
     const daemon = spawn(join(binaries, 'systoled'), ['--config', this.configurationFile(node)], {
       stdio: ['ignore', 'pipe', 'inherit'],
+      // Ctrl-C at the sandbox's prompt must not reach the nodes.
+      detached: isSandbox,
       env,
     });
     processes.push(daemon);
@@ -111,7 +132,7 @@ export class LoopbackCluster {
       const line = JSON.parse(text) as Omit<LogLine, 'time'> & { readonly time: string };
       this.#options.onLog({ ...line, node, time: Date.parse(line.time) } as LogLine);
     });
-    if (listen === undefined) return;
+    if (!hasConsole) return;
     // The console process reads the settings that the daemon publishes, so it starts when they exist.
     const directory = join(own, 'run', 'console');
     const waitForSettings = setInterval(() => {
@@ -122,6 +143,7 @@ export class LoopbackCluster {
         processes.push(
           spawn(join(binaries, 'systole-console'), ['--folder', directory], {
             stdio: ['ignore', 'ignore', 'inherit'],
+            detached: isSandbox,
             env,
           }),
         );
@@ -146,14 +168,23 @@ export class LoopbackCluster {
 
   /** Runs the shell against a node. @throws Error if the command fails. */
   systole(node: string, ...words: readonly string[]): Promise<string> {
-    return run([join(binaries, 'systole'), '--config', this.configurationFile(node), ...words], { environment });
+    return run([join(binaries, 'systole'), '--config', this.configurationFile(node), ...words], {
+      environment: this.#environment,
+    });
+  }
+
+  /** Runs the shell against a node, on this terminal. `words` is interpreted by `sh`, so quotes and pipes work. */
+  async interactive(node: string, words: string): Promise<void> {
+    const env = { ...this.#environment, SYSTOLE_CONFIG: this.configurationFile(node) };
+    const input = process.stdin.isTTY ? 'inherit' : 'ignore';
+    await once(spawn('sh', ['-c', `systole ${words}`], { stdio: [input, 'inherit', 'inherit'], env }), 'exit');
   }
 
   /** Polls the status on `node` until `select` returns a value. */
   waitFor<T>(what: string, node: string, select: (status: NodeStatus) => T | undefined | false): Promise<T> {
     const command = [join(binaries, 'systole'), '--config', this.configurationFile(node), '--format', 'json', 'status'];
     const poll = async (): Promise<T | undefined | false> => {
-      const { code, stdout } = await tryRun(command, { environment });
+      const { code, stdout } = await tryRun(command, { environment: this.#environment });
       return code === 0 ? select(JSON.parse(stdout) as NodeStatus) : undefined;
     };
     return until(what, poll, timeoutMs, 200);

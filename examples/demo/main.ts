@@ -5,21 +5,21 @@
  * Everything runs in private namespaces, unprivileged ones where the kernel allows that, and disappears when the program
  * exits. Without namespaces the cluster runs on loopback, without the floating IP address.
  *
- * With `--console`, a cluster on loopback keeps running instead, and can be explored in a browser.
+ * With `--sandbox`, or its older name `--console`, a cluster on loopback keeps running instead.
  */
+import '../../test/support/require-linux.ts';
 import { spawn, spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { isDemoInside, namespaceFlags } from './inside.ts';
 import { loopbackDemo } from './loopback.ts';
 import { namespacesDemo } from './namespaces.ts';
 
-const { values } = parseArgs({ options: { console: { type: 'boolean' } } });
+const { values } = parseArgs({ options: { sandbox: { type: 'boolean' }, console: { type: 'boolean' } } });
+const nobody = 65_534;
 
-if (values.console === true) {
-  // `systole-console` refuses to run as root, so root runs the demo as an ordinary user of a private user namespace.
-  if (process.getuid?.() === 0) process.exitCode = await runInside(['--user', '--map-user=65534', '--map-group=65534']);
+if (values.sandbox === true || values.console === true) {
   // Exits explicitly, because standard input may still be open.
-  else process.exit(await (await import('./console.ts')).consoleDemo());
+  process.exit(await sandbox());
 } else if (isDemoInside()) {
   process.exitCode = await namespacesDemo();
 } else {
@@ -35,9 +35,22 @@ if (values.console === true) {
   }
 }
 
+/** `systole-console` refuses to run as root. Root becomes `nobody`, or appears to in a user namespace. */
+async function sandbox(): Promise<number> {
+  const { runSandbox } = await import('./sandbox.ts');
+  if (process.getuid?.() !== 0) return runSandbox(true);
+  if (spawnSync('test', ['-r', import.meta.filename], { uid: nobody, gid: nobody }).status === 0) {
+    process.setgroups?.([]);
+    process.setgid?.(nobody);
+    process.setuid?.(nobody);
+    return runSandbox(true);
+  }
+  const flags = ['--user', `--map-user=${nobody}`, `--map-group=${nobody}`];
+  return spawnSync('unshare', [...flags, 'true']).status === 0 ? runInside(flags) : runSandbox(false);
+}
+
 /** The reason why namespaces cannot be created here, or undefined if they can. */
 function whyNoNamespaces(): string | undefined {
-  if (process.platform !== 'linux') return `this is ${process.platform}, not Linux`;
   if (spawnSync('ip', ['-V']).error !== undefined) return 'the program ip (package iproute2) is not installed';
   const trial = spawnSync(
     'unshare',
