@@ -1,6 +1,13 @@
 /** The choices made so far, and what they leave for the remaining resources. This is the stage's only mutable state. */
 import { INFINITY, type Score } from '@systole/cib';
-import type { ClusterState, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import {
+  type ClusterState,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
+import type { Link } from './links.ts';
 import type { Place } from './placement.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 import type { TicketLoss } from './ticket-loss.ts';
@@ -13,21 +20,35 @@ interface Slot {
   readonly free: Map<string, number>;
 }
 
+/** The outcome for a clone or bundle as a whole. */
+interface Standing {
+  readonly scores: ScoreSheet;
+  /** Its instances or containers, most important first. */
+  readonly ranking: readonly Instance[];
+}
+
 export class Board {
   readonly places: (Place | undefined)[];
   readonly slots: readonly Slot[];
+  readonly collectives = new Map<Instance, Standing>();
+  readonly tolerated = new Map<Link, Set<Node>>();
   readonly promotionScores = new Map<Instance, Score>();
   /** The primitives whose turn has come, with their scores after the first `followed` of their links to primaries. */
-  readonly waiting = new Map<Instance, { followed: number; scores: ScoreSheet }>();
+  readonly waiting = new Map<Instance, { followed: number; hasHeard: boolean; scores: ScoreSheet }>();
   readonly #loss: TicketLoss;
+  readonly #lacksFencing: boolean;
   #available: readonly Node[] | undefined;
 
-  constructor({ nodes, instances }: ClusterState, loss: TicketLoss) {
+  constructor({ nodes, instances, options }: ClusterState, loss: TicketLoss) {
+    // Until its connection has a place, a node that has never reported may still have to be fenced.
+    const hasReported = ({ kind, status }: Node): boolean =>
+      !options.isFencingEnabled || (options.isLive && kind === 'remote' ? status?.inCluster : status) !== undefined;
+    this.#lacksFencing = options.isFencingEnabled && !options.hasFencing;
     this.#loss = loss;
     this.places = instances.map(() => undefined);
     this.slots = nodes.map((node) => ({
       node,
-      isAvailable: node.isOnline && !node.isUnclean && this.#accepts(node),
+      isAvailable: node.isOnline && !node.isUnclean && hasReported(node) && this.#accepts(node),
       load: 0,
       free: new Map(node.utilization),
     }));
@@ -57,25 +78,51 @@ export class Board {
 
   /** The cluster may not start, stop or move the instance. */
   isPinned(instance: Instance): boolean {
-    return !instance.isManaged || this.#loss.frozen.has(instance);
+    return !instance.isManaged || this.#lacksFencing || this.isFrozen(instance);
+  }
+
+  isFrozen(instance: Instance): boolean {
+    return this.#loss.frozen.has(instance);
+  }
+
+  /** Some part of the instance is stuck in a state that nothing should rely on. */
+  isBlocked(instance: Instance): boolean {
+    return instance.isBlocked || this.isFrozen(instance) || instance.children.some((part) => this.isBlocked(part));
   }
 
   placeOf(instance: Instance): Place | undefined {
     return this.places[instance.index];
   }
 
+  /** Replaces any earlier choice for the instance. */
   record(instance: PrimitiveInstance, node: Node | undefined, scores: ScoreSheet): void {
+    this.#charge(instance, this.placeOf(instance)?.node, -1);
+    this.#charge(instance, node, 1);
     this.waiting.delete(instance);
     const activeRole = instance.isPromotable ? 'Unpromoted' : 'Started';
     this.places[instance.index] = { instance, node, nextRole: node === undefined ? 'Stopped' : activeRole, scores };
     if (instance.connectedNode !== undefined) this.#connect(instance.connectedNode, node !== undefined);
+  }
+
+  #charge(instance: PrimitiveInstance, node: Node | undefined, count: 1 | -1): void {
     if (node === undefined) return;
     const slot = this.slot(node);
-    slot.load += 1;
+    slot.load += count;
     for (const [name, amount] of instance.utilization) {
       const free = slot.free.get(name);
-      if (free !== undefined) slot.free.set(name, free - amount);
+      if (free !== undefined) slot.free.set(name, free - count * amount);
     }
+  }
+
+  /** Gives each of two instances of a clone the place of the other. */
+  exchange(a: Instance, b: Instance): void {
+    const places = [b, a].flatMap(primitivesOf).map((part) => this.placeOf(part));
+    for (const [at, instance] of [a, b].flatMap(primitivesOf).entries())
+      this.places[instance.index] = places[at] && { ...places[at], instance };
+  }
+
+  tolerate(link: Link, node: Node): void {
+    this.tolerated.set(link, (this.tolerated.get(link) ?? new Set<Node>()).add(node));
   }
 
   promote(instance: PrimitiveInstance): void {

@@ -1,6 +1,6 @@
 /** Utilization: keeps a resource off the nodes that lack the capacity for it and for what must run with it. */
 import { INFINITY } from '@systole/cib';
-import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+import { type Instance, type Node, type PrimitiveInstance, primitivesOf, cloneOf } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Context } from './context.ts';
 import { affectsNodes, leadOf } from './links.ts';
@@ -14,25 +14,20 @@ export interface Fit {
   readonly roomiest?: Node | undefined;
 }
 
-export function fitCapacity(
-  context: Context,
-  instance: PrimitiveInstance,
-  scores: ScoreSheet,
-  collective: Instance | undefined,
-): Fit {
+export function fitCapacity(context: Context, instance: PrimitiveInstance, scores: ScoreSheet): Fit {
   const { state, board } = context;
   if (state.options.placementStrategy === 'default') return { scores };
   const candidates = board.candidates(scores);
   const requiring = (needed: Amounts): ScoreSheet => withRoomFor(board, needed, scores);
   if (candidates.length <= 1) return { scores: requiring(instance.utilization) };
-  const together = requiring(jointNeeds(context, instance, collective));
+  const together = requiring(jointNeeds(context, instance));
   if (board.hasCandidate(together)) return { scores: together };
   const roomiest = candidates.reduce((best, node) => (compareCapacity(board, node, best) < 0 ? node : best));
   return { scores: requiring(instance.utilization), roomiest };
 }
 
 /** Bans the nodes that have less free capacity than is needed. */
-export function withRoomFor(board: Board, needed: Amounts, scores: ScoreSheet): ScoreSheet {
+function withRoomFor(board: Board, needed: Amounts, scores: ScoreSheet): ScoreSheet {
   const lacking = new Map<Node, readonly Shortage[]>();
   for (const node of board.unbanned(scores)) {
     const found = shortages(needed, board.slot(node).free);
@@ -54,16 +49,17 @@ function shortages(needs: Amounts, capacity: Amounts): readonly Shortage[] {
 }
 
 /** The utilization of everything that is not placed yet and must share a node with the instance. */
-function jointNeeds({ links, board }: Context, instance: PrimitiveInstance, collective: Instance | undefined): Amounts {
+function jointNeeds({ links, board }: Context, instance: PrimitiveInstance): Amounts {
   const total = new Map<string, number>();
-  const companions = new Set<Instance>(collective?.kind === 'clone' ? [instance, collective] : [instance]);
+  const companions = new Set<Instance>([instance]);
   for (const companion of companions) {
-    const oneCopy = companion === collective ? [] : oneCopyOf(companion);
+    if (companion === cloneOf(instance)) continue;
+    const oneCopy = oneCopyOf(companion);
     if (oneCopy.some((part) => board.placeOf(part) !== undefined)) continue;
     for (const { utilization } of oneCopy)
       for (const [name, amount] of utilization) total.set(name, (total.get(name) ?? 0) + amount);
     for (const link of [...links.fromDependents(companion), ...links.toPrimaries(companion)]) {
-      if (link.score < INFINITY || !affectsNodes(link)) continue;
+      if (link.score < INFINITY || !affectsNodes(link) || link.primaryRole !== undefined) continue;
       companions.add(leadOf(link.primary));
       companions.add(leadOf(link.dependent));
     }
@@ -77,10 +73,23 @@ function oneCopyOf(resource: Instance): readonly PrimitiveInstance[] {
 }
 
 /** Negative if `a` has more free capacity than `b`, that is, if it is ahead in more attributes. */
-export function compareCapacity(board: Board, a: Node, b: Node): number {
+function compareCapacity(board: Board, a: Node, b: Node): number {
   const [ours, theirs] = [board.slot(a).free, board.slot(b).free];
   let balance = 0;
   for (const [name, amount] of ours) balance += Math.sign((theirs.get(name) ?? 0) - amount);
   for (const [name, amount] of theirs) if (!ours.has(name)) balance += Math.sign(amount);
   return balance;
+}
+
+/** Orders nodes with equal scores according to `placement-strategy`. */
+export function compareEquals({ state, board }: Context, a: Node, b: Node, current: Node | undefined): number {
+  const strategy = state.options.placementStrategy;
+  const byName = a.name < b.name ? -1 : 1;
+  if (strategy === 'minimal') return byName;
+  return (
+    (strategy === 'balanced' ? compareCapacity(board, a, b) : 0) ||
+    board.slot(a).load - board.slot(b).load ||
+    Number(b === current) - Number(a === current) ||
+    byName
+  );
 }

@@ -2,10 +2,12 @@
 import { addScores, INFINITY, type Score } from '@systole/cib';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { followerOf, affectsNodes, type Link } from './links.ts';
+import { affectsNodes, isMandatory, leadOf, type Link } from './links.ts';
 import { followPrimaries, primaryCopies, siteOf } from './primaries.ts';
 import { isReplicaConnection } from './scope.ts';
-import type { ScoreSheet } from './score-sheet.ts';
+import { usesHostAttributes } from '../constraints/locations.ts';
+import type { Board } from './board.ts';
+import { ScoreSheet } from './score-sheet.ts';
 
 /** How many links in a row, other than "must share the node", can carry a preference. This keeps long chains linear. */
 const looseLinksMax = 16;
@@ -35,6 +37,7 @@ export function considerDependents(
   primary: Instance,
   given: ScoreSheet,
   links: readonly Link[],
+  grant = unlessStranded,
 ): ScoreSheet {
   if (links.length === 0) return given;
   let scores = given;
@@ -50,14 +53,14 @@ export function considerDependents(
       addInto(path.at(-1)?.granted ?? [], step.granted);
       continue;
     }
-    const resource = followerOf(link);
+    const resource = leadOf(link.dependent);
     const earlier = heard.get(resource) ?? [];
     if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
     const weight = (step.weight * link.score) / INFINITY;
     const repeated = earlier.find((one) => one.weight === weight);
-    const wish = repeated?.granted ?? wishOf(context, link, weight);
-    const next = withWish(scores, link, wish);
-    if (!context.board.hasCandidate(next)) continue;
+    const wish = repeated?.granted ?? wishOf(context, link, scoresSoFar(context, resource, link), weight);
+    const next = grant(context, scores, link, wish);
+    if (next === undefined) continue;
     scores = next;
     const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
     const further = repeated === undefined && looseLinks < looseLinksMax ? context.links.fromDependents(resource) : [];
@@ -70,6 +73,25 @@ export function considerDependents(
   }
   return scores;
 }
+
+/** Adds a wish to the scores, or returns undefined to disregard it. */
+type Grant = (context: Context, scores: ScoreSheet, link: Link, wish: readonly Score[]) => ScoreSheet | undefined;
+
+const unlessStranded: Grant = ({ board }, scores, link, wish) => {
+  const next = withWish(scores, link, wish);
+  return board.hasCandidate(next) ? next : undefined;
+};
+
+/** The wish can reorder the eligible nodes, but rules none out. A preferred node stays just ahead of a neutral one. */
+export const asRanking: Grant = ({ state, board }, scores, link, wish) => {
+  const isRejected = (node: Node): boolean => addScores(scores.on(node), wish[node.index] ?? 0) < 0;
+  if (board.available.every((node) => scores.on(node) !== 0 && isRejected(node))) return undefined;
+  const limited = state.nodes.map((node) => {
+    const before = scores.on(node);
+    return before >= 0 && isRejected(node) ? Math.sign(before) - before : (wish[node.index] ?? 0);
+  });
+  return withWish(scores, link, limited);
+};
 
 function addInto(totals: Score[], scores: readonly Score[]): void {
   for (let at = 0; at < totals.length; at++) totals[at] = addScores(totals[at] ?? 0, scores[at] ?? 0);
@@ -88,52 +110,72 @@ function hasInfluence(link: Link, primary: Instance): boolean {
 }
 
 /** A dependent that is waiting for several primaries draws the later ones to where the earlier ones have gone. */
-function scoresSoFar({ board, links, ownScores }: Context, through: Link): ScoreSheet {
-  const dependent = followerOf(through);
+function scoresSoFar(context: Context, dependent: Instance, through: Link): ScoreSheet {
+  const { board, links } = context;
   const waiting = board.waiting.get(dependent);
-  if (waiting === undefined) return board.placeOf(dependent)?.scores ?? ownScores(dependent);
+  if (waiting === undefined) return latestScores(context, dependent);
   const primaries = links.toPrimaries(dependent);
   for (let link = primaries[waiting.followed]; link !== undefined; link = primaries[++waiting.followed]) {
+    // As in its own choice, the resources that must follow it count before any advisory link.
+    if (!isMandatory(link) && !waiting.hasHeard) {
+      waiting.hasHeard = true;
+      waiting.scores = considerDependents(
+        context,
+        dependent,
+        waiting.scores,
+        links.fromDependents(dependent).filter(isMandatory),
+      );
+    }
     if (link === through || primaryCopies(board, link) === undefined) break;
-    if (affectsNodes(link)) waiting.scores = followPrimaries(board, waiting.scores, [link]);
+    if (affectsNodes(link)) waiting.scores = followPrimaries(context, waiting.scores, [link]);
   }
   return waiting.scores;
 }
 
-/** The dependent's scores, weighted by the links that lead to it. */
-function wishOf(context: Context, link: Link, weight: number): readonly Score[] {
+/** Another resource's scores, weighted by the links that lead to it. */
+export function wishOf(context: Context, link: Link, theirs: ScoreSheet, weight: number): readonly Score[] {
   const { state, board } = context;
-  const theirs = scoresSoFar(context, link);
-  const theirScore = bestBySite(link, theirs, board.available);
+  const theirScore = bestBySite(board, link, theirs);
   // A node that an anti-colocated dependent dislikes is no reason to move, unless that frees its only node.
   const makesRoom =
     weight < 0 &&
     state.nodes.filter((node) => theirs.on(node) >= 0).length === 1 &&
-    link.primary.stickiness < -weight * INFINITY;
+    link.primary.stickiness < (link.score < 0 ? -link.score : -weight * INFINITY);
   return state.nodes.map((node) => {
-    if (!board.slot(node).isAvailable) return 0;
     const score = theirScore(node);
     return weight < 0 && score < 0 && !makesRoom ? 0 : weighted(score, weight);
   });
 }
 
-function bestBySite(link: Link, scores: ScoreSheet, nodes: readonly Node[]): (node: Node) => Score {
-  if (link.nodeAttribute === '#uname') return (node) => scores.on(node);
-  const sites = Map.groupBy(nodes, (node) => siteOf(link, node));
-  return (node) => Math.max(-INFINITY, ...(sites.get(siteOf(link, node)) ?? []).map((peer) => scores.on(peer)));
+function bestBySite(board: Board, { nodeAttribute, dependent }: Link, scores: ScoreSheet): (node: Node) => Score {
+  if (nodeAttribute === '#uname' && !usesHostAttributes(dependent))
+    return (node) => (board.slot(node).isAvailable ? scores.on(node) : -INFINITY);
+  const site = (node: Node) => siteOf(board, nodeAttribute, dependent, node);
+  const peers = Map.groupBy(board.available, site);
+  return (node) => Math.max(-INFINITY, ...(peers.get(site(node)) ?? []).map((peer) => scores.on(peer)));
 }
 
-/** How much the resource's primaries like a node. It breaks ties, because they are likely to keep running there. */
-export const likingOfPrimaries = ({ links, ownScores }: Context, resource: Instance, node: Node): Score =>
-  links
-    .toPrimaries(resource)
-    .reduce((sum, { primary, score }) => addScores(sum, weighted(ownScores(primary).on(node), score / INFINITY)), 0);
+/** How much a clone's primaries, and everything that follows them or it, like each node. */
+export function likingAround(context: Context, collective: Instance): ScoreSheet {
+  const { state, links } = context;
+  const inverted = links
+    .toPrimaries(collective)
+    .map((link) => ({ ...link, dependent: link.primary, hasInfluence: true }));
+  const always: Grant = (_, scores, link, wish) => withWish(scores, link, wish);
+  // The question is asked on behalf of an instance, so the clone itself counts among the followers of its primaries.
+  const [asker = collective] = collective.children;
+  const liking = considerDependents(context, asker, ScoreSheet.blank(state.nodes), inverted, always);
+  return considerDependents(context, collective, liking, links.fromDependents(collective), asRanking);
+}
+
+const latestScores = ({ board, ownScores }: Context, resource: Instance): ScoreSheet =>
+  (board.placeOf(resource) ?? board.collectives.get(resource))?.scores ?? ownScores(resource);
 
 /**
  * However weak the link, it still breaks a tie. It does so in the link's own direction, even for a dislike, because
  * earlier releases did, and a tie that fell the other way would move resources during an upgrade.
  */
-export function weighted(score: Score, weight: number): Score {
+function weighted(score: Score, weight: number): Score {
   if (score === 0) return 0;
   const exact = score * weight;
   return Math.sign(exact) * Math.round(Math.abs(exact)) || Math.sign(weight);

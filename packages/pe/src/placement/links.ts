@@ -1,5 +1,5 @@
 /** Indexes the colocations, both the configured ones and those that groups, bundles and guests imply. */
-import { INFINITY, type Score } from '@systole/cib';
+import { INFINITY, metaAttribute, type Score } from '@systole/cib';
 import { adjacentPairs } from '../constraints/references.ts';
 import type { ColocationRelation } from '../constraints/relations.ts';
 import {
@@ -22,35 +22,37 @@ const constrainsRole = ({ dependent, dependentRole }: Link): boolean =>
   dependentRole !== undefined && rolesHolder(dependent).isPromotable;
 
 /**
- * Whether the link has a say in where the dependent's instances run. A requirement of the promoted role, or one that
- * names a single resource, must not confine all instances to the same node.
+ * Whether the link has a say in where the dependent's instances run. A role's link to a single instance has none,
+ * because it would draw all instances to the same node.
  */
 export function affectsNodes(link: Link): boolean {
   if (lacksPrimaryRole(link)) return false;
-  if (!constrainsRole(link)) return link.dependentRole === undefined;
-  if (!isReplicated(link.primary)) return false;
-  if (!isMandatory(link)) return link.dependentRole === 'Promoted' && link.primaryRole === 'Promoted';
-  if (pairsInstances(link)) return true;
-  return link.dependentRole === 'Unpromoted' && (link.score > 0 || link.primaryRole !== undefined);
+  if (link.dependentRole === undefined) return true;
+  if (!isReplicated(link.primary) || pairsInstances(link)) return false;
+  if (link.primaryRole === undefined) return link.score >= INFINITY;
+  // Two promoted roles that must be together are matched when the instances are promoted.
+  return !constrainsRole(link) || link.dependentRole === 'Unpromoted' || link.score < INFINITY;
 }
 
 /** Whether the link has a say in which instance is promoted. It has none if every instance must satisfy it anyway. */
 export const affectsPromotion = (link: Link): boolean =>
   constrainsRole(link) &&
   !lacksPrimaryRole(link) &&
-  (pairsInstances(link) || !isMandatory(link) || !affectsNodes(link));
+  (link.dependentRole === 'Promoted' || !isMandatory(link) || !affectsNodes(link));
 
-/** Each instance of the dependent needs an instance of the primary as its partner, in whatever role. */
-export const pairsInstances = ({ dependent, primary, primaryRole, score }: Link): boolean =>
-  score >= INFINITY &&
-  primaryRole === undefined &&
-  (primary.kind === 'bundle' ||
-    (primary.kind === 'clone' &&
-      dependent.kind === 'clone' &&
-      dependent.isInterleaved &&
-      dependent.nodeMax === primary.nodeMax));
+/** The link relates each instance of the dependent to one instance of the primary, its partner. */
+export function pairsInstances({ dependent, primary, primaryRole }: Link): boolean {
+  if (dependent.kind !== 'clone' && dependent.kind !== 'bundle') return false;
+  if (primaryRole !== undefined) return false;
+  if (primary.kind !== 'clone') return primary.kind === 'bundle';
+  return metaAttribute(dependent.meta, 'interleave') && dependent.nodeMax === primary.nodeMax;
+}
 
 export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
+
+/** The parts of a clone or bundle that each choose a node. */
+export const unitsIn = (collective: Instance): readonly Instance[] =>
+  collective.kind === 'bundle' ? collective.replicas.map(({ container }) => container) : collective.children;
 
 /** In a bundle, roles belong to the bundled primitive. */
 const rolesHolder = (instance: Instance): Instance =>
@@ -65,31 +67,37 @@ export const tailOf = (instance: Instance): Instance =>
   instance.kind === 'group' && instance.isColocated ? (instance.children.at(-1) ?? instance) : leadOf(instance);
 
 /** Who chooses a node on behalf of the link's dependent. A link from a member to another resource moves its whole group. */
-export function followerOf({ dependent, primary }: Link): Instance {
+function followerOf({ dependent, primary }: Link): Instance {
   const { parent } = dependent;
   return leadOf(parent?.kind === 'group' && parent.isColocated && parent !== primary.parent ? parent : dependent);
 }
 
 const none: readonly Link[] = [];
 
-/** Each list is sorted so that the link which prevails in a conflict comes first. */
+/** Each list is sorted so that the link which prevails in a conflict comes first. Of two equals, the newer one does. */
 export class Links {
   readonly #toPrimaries = new Map<Instance, Link[]>();
   readonly #fromDependents = new Map<Instance, Link[]>();
 
   constructor(state: ClusterState, configured: readonly Link[]) {
     for (const link of [
-      ...configured,
+      ...configured.toReversed(),
       ...state.instances.flatMap((instance) => impliedBy(instance, state.options.isLive)),
     ]) {
       for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
-      append(this.#fromDependents, tailOf(link.primary), link);
+      for (const member of drawnBy(link)) append(this.#fromDependents, member, link);
     }
     for (const list of this.#toPrimaries.values()) if (list.length > 1) list.sort(byPrecedence('primary'));
     for (const list of this.#fromDependents.values()) if (list.length > 1) list.sort(byPrecedence('dependent'));
+    for (const collective of state.instances.filter(isReplicated)) {
+      for (const unit of unitsIn(collective)) {
+        inherit(this.#toPrimaries, collective, leadOf(unit), 'primary');
+        inherit(this.#fromDependents, collective, tailOf(unit), 'dependent');
+      }
+    }
   }
 
-  /** A group's links are listed under its members. */
+  /** A group's links are listed under its members, and those of a clone or bundle under its instances too. */
   toPrimaries(instance: Instance): readonly Link[] {
     return this.#toPrimaries.get(instance) ?? none;
   }
@@ -103,6 +111,19 @@ function append(index: Map<Instance, Link[]>, key: Instance, link: Link): void {
   const list = index.get(key);
   if (list === undefined) index.set(key, [link]);
   else list.push(link);
+}
+
+function inherit(index: Map<Instance, Link[]>, parent: Instance, heir: Instance, side: Side): void {
+  const [inherited, own] = [index.get(parent), index.get(heir)];
+  if (inherited !== undefined)
+    index.set(heir, own === undefined ? inherited : [...own, ...inherited].sort(byPrecedence(side)));
+}
+
+/** A resource that follows one member of a group also follows the group, and has a say in both capacities. */
+function drawnBy({ dependent, primary }: Link): readonly Instance[] {
+  const { parent } = primary;
+  if (parent?.kind !== 'group' || !parent.isColocated || parent === dependent.parent) return [tailOf(primary)];
+  return [...new Set([primary, tailOf(parent)])];
 }
 
 /** Members obey a group's link by following their predecessor, unless that is unmanaged and so obeys nothing. */
@@ -123,7 +144,13 @@ function impliedBy(instance: Instance, isLive: boolean): readonly Link[] {
   if (instance.kind !== 'primitive') return none;
   const { replica, launcher } = instance;
   if (replica?.ip === instance) return [implied('#replica-address', instance, replica.container, INFINITY)];
-  if (launcher === undefined || replica?.child === instance || enclosingNode(instance) !== undefined) return none;
+  if (
+    launcher === undefined ||
+    !instance.isManaged ||
+    replica?.child === instance ||
+    enclosingNode(instance) !== undefined
+  )
+    return none;
   return [
     implied('#launcher', instance, launcher, replica === undefined || isLive ? INFINITY : replicaConnectionScore),
   ];
@@ -156,10 +183,12 @@ function complexity({ kind, isPromotable }: Instance): number {
   return { primitive: 0, group: 1, clone: isPromotable ? 3 : 2, bundle: 4 }[kind];
 }
 
+type Side = 'primary' | 'dependent';
+
 const byPrecedence =
-  (side: 'primary' | 'dependent') =>
+  (side: Side) =>
   (a: Link, b: Link): number =>
-    (side === 'primary' ? Number(isMandatory(b)) - Number(isMandatory(a)) : 0) ||
+    (side === 'primary' && !isReplicated(a.dependent) ? Number(isMandatory(b)) - Number(isMandatory(a)) : 0) ||
     b[side].priority - a[side].priority ||
     complexity(b[side]) - complexity(a[side]) ||
     Number(a[side].id > b[side].id) - Number(a[side].id < b[side].id);

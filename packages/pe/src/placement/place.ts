@@ -26,12 +26,15 @@ export function place(
   const context: Context = { ...inputs, links, isHealing, ownScores: preferences(inputs) };
   for (const { unit, isReady } of placementSequence(context)) {
     if (isReady) placeUnit(context, unit);
-    else if (unit.kind === 'primitive') board.waiting.set(unit, { followed: 0, scores: context.ownScores(unit) });
+    else if (unit.kind === 'primitive')
+      board.waiting.set(unit, { followed: 0, hasHeard: false, scores: context.ownScores(unit) });
   }
   return {
     ...loss,
     places: board.places,
+    collectives: board.collectives,
     nodes: board.slots,
+    tolerated: board.tolerated,
     promotionScores: board.promotionScores,
     isAllowed: (instance, node) => isAllowed(state, constraints, instance, node),
     mayProbe: (instance, node) => mayProbe(constraints, instance, node),
@@ -45,18 +48,14 @@ function placeUnit(context: Context, unit: Unit): void {
 }
 
 function placeClone(context: Context, clone: CloneInstance): void {
-  placeInstances(context, clone, clone.children);
+  placeInstances(context, clone);
   if (clone.isPromotable) promoteInstances(context, clone);
 }
 
 /** The containers are distributed like clone instances, and the other parts of each replica follow. */
 function placeBundle(context: Context, bundle: BundleInstance): void {
   const { replicas, child: clone } = bundle;
-  placeInstances(
-    context,
-    bundle,
-    replicas.map(({ container }) => container),
-  );
+  placeInstances(context, bundle);
   for (const { container, ip, remote } of replicas) {
     if (ip !== undefined) placePrimitive(context, ip);
     if (remote !== undefined) placeReplicaConnection(context, remote, context.board.placeOf(container)?.node);

@@ -1,6 +1,7 @@
 /** The result of the placement stage: the desired node and role of every primitive. */
 import type { Score } from '@systole/cib';
 import type { ActiveRole, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { Link } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
 export interface Place {
@@ -27,6 +28,10 @@ export interface Placement {
   readonly nodes: readonly NodeUse[];
   /** For the instances of promotable clones that have a node. A negative score rules out promotion. */
   readonly promotionScores: ReadonlyMap<Instance, Score>;
+  /** The scores of each clone and bundle as a whole. */
+  readonly collectives: ReadonlyMap<Instance, { readonly scores: ScoreSheet }>;
+  /** Where a dependent violates a mandatory colocation. It may stay as it is, but may not enter that role again. */
+  readonly tolerated: ReadonlyMap<Link, ReadonlySet<Node>>;
   /** The nodes to fence because of `loss-policy=fence`, with the reason. */
   readonly ticketFencing: ReadonlyMap<Node, string>;
   /** The primitives that must be left as they are because of `loss-policy=freeze`. */

@@ -12,7 +12,7 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
-import { promotionPreference } from './promotion-score.ts';
+import { isWrittenOff, promotionPreference } from './promotion-score.ts';
 import {
   inherited,
   isAllowed,
@@ -41,7 +41,10 @@ const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [stickiness, prom
 export function preferences(inputs: Inputs): (instance: Instance) => ScoreSheet {
   const { state, constraints, board } = inputs;
   const base = ScoreSheet.blank(state.nodes).plus({ type: 'node' }, (node) => node.score);
-  const outsideBundles = base.banning({ type: 'notAllowed' }, (node) => node.connection?.replica !== undefined);
+  const outsideBundles = base.banning(
+    { type: 'notAllowed' },
+    (node) => node.connection?.replica !== undefined || node.connection?.isRemoved === true,
+  );
   const known: (ScoreSheet | undefined)[] = state.instances.map(() => undefined);
   const evaluate = (instance: Instance): ScoreSheet => {
     let scores =
@@ -82,7 +85,8 @@ function health(scores: ScoreSheet, instance: Instance, { state }: Inputs): Scor
   return scores.plus({ type: 'health' }, (node) => Math.max(floor, node.healthScore));
 }
 
-function tickets(scores: ScoreSheet, instance: Instance, { constraints }: Inputs): ScoreSheet {
+function tickets(scores: ScoreSheet, instance: Instance, { constraints, board }: Inputs): ScoreSheet {
+  if (instance.kind !== 'primitive' || board.isFrozen(instance)) return scores;
   const missing = inherited(constraints.ticketsOf, instance).find(forbidsRunning);
   return missing === undefined
     ? scores
@@ -106,13 +110,13 @@ function sharingFailures(instance: Instance): readonly PrimitiveInstance[] {
   return primitivesOf(instance.parent?.kind === 'group' ? instance.parent : instance);
 }
 
-function failCounts(given: ScoreSheet, instance: Instance): ScoreSheet {
+function failCounts(given: ScoreSheet, instance: Instance, { state }: Inputs): ScoreSheet {
   let scores = given;
   for (const subject of sharingFailures(instance)) {
     const threshold = subject.migrationThreshold;
-    if (threshold === 0 || (subject.hasIgnoredFailure && subject.isUnique)) continue;
+    if (threshold === 0 || (subject.hasIgnoredFailure && (subject.isUnique || isBundled(subject)))) continue;
     for (const [node, count] of subject.failCounts)
-      if (count >= threshold && count !== subject.setbacks.get(node)?.count)
+      if (count >= threshold && count !== subject.setbacks.get(node)?.count && !isWrittenOff(state, node))
         scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
   }
   return scores;
@@ -130,9 +134,12 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: 
   const { activeNodes, stickiness: score } = instance;
   const [node] = activeNodes;
   if (node === undefined) return scores;
-  if (board.isPinned(instance)) {
+  if (!instance.isManaged || board.isFrozen(instance)) {
+    // A copy that is merely frozen, or blocked as a duplicate, has no claim to its node that others should respect.
+    const isLeftAlone = !instance.definition.settings.isManaged || (instance.isMaintenance && !instance.isFailed);
+    const held = instance.copies.filter(({ failure }) => isLeftAlone || failure?.response === 'block');
     const reason = 'it is unmanaged, so it stays on its current node';
-    return scores.plus({ type: 'status', reason }, (each) => (activeNodes.includes(each) ? INFINITY : 0));
+    return held.reduce((sum, copy) => sum.plusOn(copy.node, { type: 'status', reason }, INFINITY), scores);
   }
   if (activeNodes.length === 1) return score > 0 ? scores.plusOn(node, { type: 'stickiness' }, score) : scores;
   const senior = longestServing(instance);
@@ -156,12 +163,13 @@ function longestServing(instance: PrimitiveInstance): Node | undefined {
 /** If there are fewer instances than nodes, they should run where they can be promoted. */
 function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state, board }: Inputs): ScoreSheet {
   if (!instance.isPromotable || instance.parent?.kind !== 'clone' || isBundled(instance)) return scores;
-  const published = state.nodes.map((node) => promotionPreference(board, instance, node));
+  const published = state.nodes.map((node) => promotionPreference({ state, board }, instance, node));
   return scores.plus({ type: 'promotion' }, (node) => published[node.index] ?? 0);
 }
 
 /** Only cluster members can fence and can connect to other nodes. */
 function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
+  if (!instance.isManaged) return scores;
   const { isConnection, isFenceDevice, launched, replica } = instance;
   const hostsGuest = launched.some((inner) => inner.isConnection) && (replica === undefined || state.options.isLive);
   if (isConnection || isFenceDevice || hostsGuest)

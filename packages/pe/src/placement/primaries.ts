@@ -1,19 +1,24 @@
 /** The first half of colocation: a dependent follows, or avoids, the primaries that have been placed. */
 import { INFINITY } from '@systole/cib';
-
+import { usesHostAttributes } from '../constraints/locations.ts';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
-import { isMandatory, isReplicated, leadOf, type Link } from './links.ts';
+import type { Context } from './context.ts';
+import { isMandatory, isReplicated, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
 import type { Place } from './placement.ts';
-import { descending } from './ranking.ts';
+import { hostOf } from './promotion-score.ts';
+import { compareEquals } from './capacity.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
-export function followPrimaries(board: Board, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
+export function followPrimaries(context: Context, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
+  const { board } = context;
   let scores = given;
   for (const link of links) {
     const copies = primaryCopies(board, link);
-    if (copies !== undefined)
-      scores = isMandatory(link) ? obey(scores, link, copies) : heed(board, scores, link, copies);
+    if (copies === undefined) continue;
+    scores = pairsInstances(link) ? followPartner(context, scores, link, copies) : follow(board, scores, link, copies);
+    if (link.score <= -INFINITY && link.dependentRole === undefined)
+      scores = avoidOtherCopies(board, scores, link, copies);
   }
   return scores;
 }
@@ -25,84 +30,126 @@ export const sourceOf = ({ id, primary }: Link): Source => ({
   direction: 'dependent',
 });
 
-function obey(scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
-  const isNear = nearness(link, copies);
-  if (link.score < 0) return scores.banning(sourceOf(link), isNear);
-  const role = link.primaryRole;
+function follow(board: Board, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  if (isMandatory(link)) {
+    const obeying = obey(board, scores, link, copies);
+    // An instance should run where it could be promoted, but it is still useful elsewhere.
+    return link.dependentRole === 'Promoted' && !board.hasCandidate(obeying) ? scores : obeying;
+  }
+  return targetsOf(link, copies).reduce((sum, target) => heed(board, sum, link, target), scores);
+}
+
+/** An advisory score counts for each copy, but only once for a role, however many instances have it. */
+export const targetsOf = (link: Link, copies: readonly Place[]): readonly (readonly Place[])[] =>
+  isMandatory(link) || link.primaryRole !== undefined ? [copies] : copies.map((copy) => [copy]);
+
+/** An instance's partner is the copy of the primary on the node that the instance would otherwise choose. */
+function followPartner(context: Context, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  const { board } = context;
+  const isBetter = (a: Node, b: Node): boolean =>
+    (scores.on(b) - scores.on(a) || compareEquals(context, a, b, undefined)) < 0;
+  let partner: Place | undefined;
+  for (const copy of copies) {
+    if (copy.node === undefined || !board.slot(copy.node).isAvailable || board.isBlocked(unitOf(copy))) continue;
+    if (partner?.node === undefined || isBetter(copy.node, partner.node)) partner = copy;
+  }
+  return follow(board, scores, link, partner === undefined ? [] : [wholeOf(board, link, partner)]);
+}
+
+/** As a mandatory partner, a cloned group counts only if all its members run. */
+export const wholeOf = (board: Board, { score }: Link, copy: Place): Place =>
+  (score >= INFINITY ? board.placeOf(tailOf(unitOf(copy))) : undefined) ?? copy;
+
+/**
+ * A mandatory anti-colocation also covers the copies other than the partner, and the duplicates of an unmanaged primary.
+ * Releases up to 0.4.0 overlooked both, and an upgrade must not stop what they started.
+ */
+function avoidOtherCopies(board: Board, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  const isShared = (node: Node): boolean =>
+    link.dependent.activeNodes.includes(node) && link.primary.activeNodes.includes(node);
+  const occupied = new Set(
+    copies.flatMap(({ instance, node }) => (board.isPinned(instance) ? instance.activeNodes : (node ?? []))),
+  );
+  for (const node of occupied) if (isShared(node) && scores.on(node) > -INFINITY) board.tolerate(link, node);
+  return scores.banning(sourceOf(link), (node) => occupied.has(node) && scores.on(node) > -INFINITY && !isShared(node));
+}
+
+const unitOf = ({ instance }: Place): Instance => (instance.parent?.kind === 'group' ? instance.parent : instance);
+
+function obey(board: Board, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  if (link.score < 0) return scores.banning(sourceOf(link), nearness(board, link, copies));
   // A clone serves only the nodes that it runs on, whatever `node-attribute` says.
-  const isServed =
-    link.nodeAttribute !== '#uname' && isReplicated(link.primary) && role === undefined
-      ? nearness({ ...link, nodeAttribute: '#uname' }, copies)
-      : isNear;
+  // A replica's address is of use only on the container's own host, but one that is running elsewhere is not disturbed.
+  const isLocal =
+    isReplicated(link.primary) ||
+    (link.id === '#replica-address' && link.dependent.activeNodes.every(({ kind }) => kind !== 'guest'));
+  const isServed = isLocal ? onNodesOf(copies) : nearness(board, link, copies);
   const confined = scores.banning(sourceOf(link), (node) => !isServed(node));
-  if (role === undefined) return confined;
+  if (link.primaryRole === undefined) return confined;
   // Among several instances in the role, the dependent prefers the best one, such as the most recent replica.
   return confined.plus(sourceOf(link), (node) =>
     Math.max(0, copies.find((copy) => copy.node === node)?.scores.on(node) ?? 0),
   );
 }
 
-/** Each copy attracts or repels, and a missing one counts against all nodes, but never against the last candidate. */
-function heed(board: Board, given: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
-  let scores = given;
-  const importanceOf = ({ instance, nextRole }: Place): readonly number[] => [
-    Number(nextRole === 'Promoted'),
-    board.promotionScores.get(instance) ?? -INFINITY,
-    instance.activeNodes.length,
-    Number(!instance.isFailed),
-  ];
-  for (const copy of link.score < 0 ? descending(copies, importanceOf) : copies) {
-    const isNear = nearness(link, [copy]);
-    const next = scores.plus(sourceOf(link), (node) => {
-      if (copy.node === undefined) return Math.min(0, -link.score);
-      return isNear(node) ? link.score : 0;
-    });
-    if (board.hasCandidate(next)) scores = next;
-  }
-  return scores;
+/** A running copy attracts or repels, and a stopped one counts against all nodes, but never against the last candidate. */
+function heed(board: Board, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+  const isNear = nearness(board, link, copies);
+  const elsewhere = copies.some(({ node }) => node === undefined) ? Math.min(0, -link.score) : 0;
+  const next = scores.plus(sourceOf(link), (node) => (isNear(node) ? link.score : elsewhere));
+  return board.hasCandidate(next) ? next : scores;
 }
 
-/** Nodes with the same site count as one location for the link. */
-export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | undefined =>
-  nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
+/** Nodes with the same site count as one location in a colocation of the resource. */
+export function siteOf(board: Board, attribute: string, resource: Instance, node: Node): Node | string | undefined {
+  const holder = node.kind === 'guest' && usesHostAttributes(resource) ? hostOf(board, node) : node;
+  return attribute === '#uname' ? holder : holder.attributes.get(attribute)?.toLowerCase();
+}
 
-export function nearness(link: Link, copies: readonly Place[]): (node: Node) => boolean {
-  const only = copies.length === 1 && link.nodeAttribute === '#uname' ? copies[0] : undefined;
+function onNodesOf(copies: readonly Place[]): (node: Node) => boolean {
+  const only = copies.length === 1 ? copies[0] : undefined;
   if (only !== undefined) return (node) => node === only.node;
-  const sites = new Set<Node | string | undefined>();
-  for (const { node } of copies) if (node !== undefined) sites.add(siteOf(link, node));
-  return (node) => sites.has(siteOf(link, node));
+  const nodes = new Set(copies.map(({ node }) => node));
+  return (node) => nodes.has(node);
+}
+
+export function nearness(board: Board, link: Link, copies: readonly Place[]): (node: Node) => boolean {
+  const { nodeAttribute, primary, dependent } = link;
+  if (nodeAttribute === '#uname' && !usesHostAttributes(primary) && !usesHostAttributes(dependent))
+    return onNodesOf(copies);
+  const sites = new Set(copies.flatMap(({ node }) => (node ? [siteOf(board, nodeAttribute, primary, node)] : [])));
+  const near = board.slots.map(({ node }) => sites.has(siteOf(board, nodeAttribute, dependent, node)));
+  return (node) => near[node.index] === true;
 }
 
 /** The places of the primary's copies in the link's role. Undefined if the primary has not been placed yet. */
 export function primaryCopies(board: Board, link: Link): readonly Place[] | undefined {
-  const role = link.primaryRole;
+  const { primary, primaryRole, score } = link;
   const copies: Place[] = [];
-  for (const { located, served } of witnesses(link.primary, link)) {
-    const place = board.placeOf(located);
+  for (const unit of unitsOf(board, link)) {
+    const place = board.placeOf(leadOf(unit));
     if (place === undefined) return undefined;
     // A blocked instance provides no service, but it may still be running, so it still repels.
-    if (located.isBlocked && isReplicated(link.primary) && link.score > 0) continue;
-    if (role === undefined || board.placeOf(served)?.nextRole === role) copies.push(place);
+    if (isReplicated(primary) && score >= INFINITY && board.isBlocked(unit)) continue;
+    if (isReplicated(primary) && unit.isRemoved && place.node === undefined) continue;
+    const served = place.instance.replica?.child ?? place.instance;
+    if (primaryRole === undefined || board.placeOf(served)?.nextRole === primaryRole) copies.push(place);
   }
   return copies;
 }
 
-/** For each copy of a resource, the primitive that shows its node and the one that shows its role. */
-function witnesses(resource: Instance, link: Link): readonly { located: Instance; served: Instance }[] {
-  switch (resource.kind) {
+/** The parts of the primary that each stand for one copy of it. */
+function unitsOf(board: Board, { primary, score }: Link): readonly Instance[] {
+  switch (primary.kind) {
     case 'primitive':
-      return [{ located: resource, served: resource }];
-    case 'group': {
-      if (!resource.isColocated || resource.children.length === 0)
-        return resource.children.flatMap((member) => witnesses(member, link));
+      return [primary];
+    case 'group':
+      if (!primary.isColocated) return primary.children;
       // The last member runs only if all members do.
-      const last = link.score >= INFINITY ? resource.children.at(-1) : undefined;
-      return witnesses(last ?? leadOf(resource), link);
-    }
+      return [score >= INFINITY ? tailOf(primary) : primary];
     case 'clone':
-      return resource.children.flatMap((child) => witnesses(child, link));
+      return board.collectives.get(primary)?.ranking ?? primary.children;
     case 'bundle':
-      return resource.replicas.map(({ container, child }) => ({ located: container, served: child ?? container }));
+      return unitsIn(primary);
   }
 }

@@ -1,25 +1,13 @@
 /** Chooses the node of one primitive. */
-import {
-  cloneOf,
-  type ClusterState,
-  type Instance,
-  type Node,
-  type PrimitiveInstance,
-} from '../observe/cluster-state.ts';
+import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { currentNode } from '../report/status-report.ts';
 import type { Board } from './board.ts';
-import { compareCapacity, type Fit, fitCapacity, withRoomFor } from './capacity.ts';
+import { compareEquals, type Fit, fitCapacity } from './capacity.ts';
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
 import { affectsNodes, isMandatory, type Link } from './links.ts';
 import { followPrimaries } from './primaries.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
-
-/** What a clone or bundle adds to the choice of one of its instances. */
-export interface Membership {
-  readonly collective: Instance;
-  readonly toPrimaries: readonly Link[];
-  readonly fromDependents: readonly Link[];
-}
 
 export function placePrimitive(context: Context, instance: PrimitiveInstance, own = context.ownScores(instance)): void {
   const fit = assess(context, instance, own);
@@ -27,34 +15,22 @@ export function placePrimitive(context: Context, instance: PrimitiveInstance, ow
 }
 
 /** Completes the instance's own scores with its colocations and the capacity limits. */
-export function assess(context: Context, instance: PrimitiveInstance, own: ScoreSheet, membership?: Membership): Fit {
-  const colocated = withColocations(context, instance, own, membership);
-  const fit = fitCapacity(context, instance, colocated, membership?.collective);
-  if (fit.scores === colocated || instance.activeNodes.length === 0 || context.board.hasCandidate(fit.scores))
-    return fit;
-  // Mere preferences may have ruled out the nodes that have room, which is no reason to stop a running instance.
-  return {
-    scores: withColocations(context, instance, withRoomFor(context.board, instance.utilization, own), membership),
-  };
-}
-
-/** Requirements come before preferences, which must not use up the last node. */
-function withColocations(
+export function assess(
   context: Context,
   instance: PrimitiveInstance,
   own: ScoreSheet,
-  membership?: Membership,
-): ScoreSheet {
+  dependents = context.links.fromDependents(instance),
+): Fit {
   const { state, board, links } = context;
-  const primaries = [...links.toPrimaries(instance), ...(membership?.toPrimaries ?? [])].filter(affectsNodes);
-  const dependents = [...links.fromDependents(instance), ...(membership?.fromDependents ?? [])];
-  let scores = confined(state, instance, own);
+  const primaries = links.toPrimaries(instance).filter(affectsNodes);
+  let scores = own;
+  // Requirements come before preferences, which must not use up the last node.
   for (const isSelected of [isMandatory, isAdvisory]) {
-    scores = followPrimaries(board, scores, primaries.filter(isSelected));
+    scores = followPrimaries(context, scores, primaries.filter(isSelected));
     if (dependents.length > 0 && !(primaries.length > 0 && isSettled(board, scores)))
       scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
   }
-  return scores;
+  return fitCapacity(context, instance, confined(state, instance, scores));
 }
 
 /** Dependents cannot change the outcome. Skipping them means that only the head of a mandatory chain walks it. */
@@ -93,8 +69,8 @@ function isHeldWithoutQuorum({ hasQuorum, options }: ClusterState, instance: Pri
 /** The available node with the highest score that is not negative. */
 export function chooseNode(context: Context, instance: PrimitiveInstance, { scores, roomiest }: Fit): Node | undefined {
   const { board } = context;
-  const { migration, activeNodes } = instance;
-  const current = migration?.source ?? activeNodes.find((node) => node.isOnline && !node.isUnclean) ?? activeNodes[0];
+
+  const current = currentNode(instance);
   if (board.isPinned(instance)) return current;
   const top = board.available.reduce((best, node) => Math.max(best, scores.on(node)), 0);
   const tied = board.available.filter((node) => scores.on(node) === top);
@@ -111,18 +87,5 @@ export function chooseNode(context: Context, instance: PrimitiveInstance, { scor
   return (
     favourites.find((node) => node !== undefined && tied.includes(node)) ??
     tied.reduce((best, node) => (compareEquals(context, node, best, current) < 0 ? node : best))
-  );
-}
-
-/** Orders nodes with equal scores according to `placement-strategy`. */
-export function compareEquals({ state, board }: Context, a: Node, b: Node, current: Node | undefined): number {
-  const strategy = state.options.placementStrategy;
-  const byName = a.name < b.name ? -1 : 1;
-  if (strategy === 'minimal') return byName;
-  return (
-    (strategy === 'balanced' ? compareCapacity(board, a, b) : 0) ||
-    board.slot(a).load - board.slot(b).load ||
-    Number(b === current) - Number(a === current) ||
-    byName
   );
 }

@@ -2,9 +2,10 @@
 import { addScores, INFINITY, type Score } from '@systole/cib';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { considerDependents, likingOfPrimaries } from './dependents.ts';
+import { asRanking, considerDependents } from './dependents.ts';
+import { tenure } from './instances.ts';
 import { affectsPromotion, leadOf, type Link, pairsInstances } from './links.ts';
-import { nearness, primaryCopies } from './primaries.ts';
+import { nearness, primaryCopies, sourceOf, targetsOf, wholeOf } from './primaries.ts';
 import { agentScore, hostOf } from './promotion-score.ts';
 import { descending } from './ranking.ts';
 import { inherited, locationScore } from './scope.ts';
@@ -20,29 +21,34 @@ interface Candidate {
 
 export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
+  withdrawPartnerless(context, clone);
   const candidates = clone.children.flatMap((instance): readonly Candidate[] => {
     const node = board.placeOf(leadOf(instance))?.node;
     return node === undefined
       ? []
       : [{ instance, node, host: clone.parent === undefined ? node : hostOf(board, node) }];
   });
-  scoreCandidates(context, clone, candidates);
+  const appeal = scoreCandidates(context, clone, candidates);
   const scoreOf = ({ instance }: Candidate): Score => board.promotionScores.get(instance) ?? -INFINITY;
   const isPinned = ({ instance }: Candidate): boolean => board.isPinned(leadOf(instance));
-  const pinned = candidates.filter((one) => isPinned(one) && one.instance.role === 'Promoted');
-  const chosen = [...pinned];
-  const ranked = descending(
-    candidates.filter((one) => !isPinned(one) && scoreOf(one) >= 0),
-    (one) => [
-      Number(isIncumbent(one) || !keptFailing(context, one)),
-      scoreOf(one),
-      rank(one.instance.role),
-      Number(one.instance.activeNodes.includes(one.node)),
-      agentScore(board, one.instance, one.node) ?? 0,
-      Number(!one.instance.isFailed),
-      one.instance.activeNodes.length > 0 ? likingOfPrimaries(context, clone, one.host) : 0,
-    ],
+  // This includes surplus instances, which have no place.
+  const pinned = clone.children.flatMap((instance) =>
+    instance.role === 'Promoted' && board.isPinned(leadOf(instance)) ? { instance, node: instance.activeNodes[0] } : [],
   );
+  const chosen: { instance: Instance; node: Node | undefined }[] = [...pinned];
+
+  const tenureOf = tenure(context, clone);
+  const order = descending(candidates, (one) => [
+    Number(isIncumbent(one) || !keptFailing(context, one)),
+    scoreOf(one),
+    rank(one.instance.role),
+    ...tenureOf(one.instance),
+  ]);
+  board.collectives.set(clone, {
+    scores: appeal,
+    ranking: [...new Set([...order.map(({ instance }) => instance), ...clone.children])],
+  });
+  const ranked = order.filter((one) => !isPinned(one) && scoreOf(one) >= 0);
   // An instance that has failed and cannot be demoted prevents new promotions, but is no reason to demote a healthy one.
   const failed = context.state.options.isLive ? pinned.filter(({ instance }) => instance.isFailed).length : 0;
   for (const candidate of ranked) {
@@ -59,6 +65,19 @@ const keptFailing = ({ setbacks }: Context, { instance, node }: Candidate): bool
     .flatMap((member) => member.setbacks.get(node) ?? [])
     .some((setback) => setbacks.has(setback) || (setback.excludesNode && !setback.isForgotten));
 
+/** An interleaved instance needs its partner in any role, even if the link names only one. */
+function withdrawPartnerless({ board, links }: Context, clone: CloneInstance): void {
+  for (const link of links.toPrimaries(clone)) {
+    const copies =
+      link.score >= INFINITY && affectsPromotion(link) && pairsInstances(link) ? primaryCopies(board, link) : undefined;
+    if (copies === undefined) continue;
+    const isNear = nearness(board, link, copies);
+    for (const { instance, node, scores } of primitivesOf(clone).flatMap((part) => board.placeOf(part) ?? []))
+      if (node !== undefined && !isNear(node) && !board.isPinned(instance))
+        board.record(instance, undefined, scores.banning(sourceOf(link)));
+  }
+}
+
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
 
@@ -66,8 +85,8 @@ const isIncumbent = ({ instance, node }: Candidate): boolean =>
 const lastResortScore = 1;
 
 /** A candidate's fitness decides whether it can be promoted. The appeal of its node only ranks those that can. */
-function scoreCandidates(context: Context, clone: CloneInstance, candidates: readonly Candidate[]): void {
-  const { state, board, links, ownScores } = context;
+function scoreCandidates(context: Context, clone: CloneInstance, candidates: readonly Candidate[]): ScoreSheet {
+  const { state, board, links } = context;
   const owner = clone.parent ?? clone;
   const primaries = [...new Set([owner, clone])].flatMap((one) => links.toPrimaries(one)).filter(affectsPromotion);
   const scored = candidates.map((candidate) => ({ ...candidate, fitness: fitnessOf(context, candidate, primaries) }));
@@ -75,7 +94,7 @@ function scoreCandidates(context: Context, clone: CloneInstance, candidates: rea
   for (const { host, fitness } of scored) if (fitness >= (best.get(host) ?? 0)) best.set(host, fitness);
   const dependents = links.fromDependents(owner);
   const blank = ScoreSheet.blank(state.nodes);
-  const forRunning = owner === clone ? considerDependents(context, clone, ownScores(clone), dependents) : blank;
+  const forRunning = board.collectives.get(clone)?.scores ?? blank;
   const start = blank.plus({ type: 'promotion' }, (node) =>
     addScores(Math.max(0, forRunning.on(node)), best.get(node) ?? 0),
   );
@@ -84,12 +103,14 @@ function scoreCandidates(context: Context, clone: CloneInstance, candidates: rea
     owner,
     start,
     dependents.filter(({ primaryRole }) => primaryRole === 'Promoted'),
+    asRanking,
   );
   for (const { instance, host, fitness } of scored) {
     const ranking = addScores(appeal.on(host), fitness - (best.get(host) ?? 0));
     const eligible = ranking < 0 ? lastResortScore : ranking;
     board.promotionScores.set(instance, fitness < 0 ? fitness : eligible);
   }
+  return appeal;
 }
 
 /** An agent has to ask for promotion, so a missing score counts against it. */
@@ -98,8 +119,9 @@ const unpublishedScore = -1;
 function fitnessOf(context: Context, candidate: Candidate, primaries: readonly Link[]): Score {
   const { state, constraints, board } = context;
   const { instance, node, host } = candidate;
+  if (board.isPinned(leadOf(instance)) && instance.role === 'Promoted') return INFINITY;
   if (isBarred(context, candidate)) return -INFINITY;
-  let score = agentScore(board, instance, node) ?? unpublishedScore;
+  let score = (mayPredateCrash(candidate) ? undefined : agentScore(context, instance, node)) ?? unpublishedScore;
   for (const location of inherited(constraints.locationsOf, instance)) {
     if (location.role !== 'Promoted') continue;
     const onHost = state.options.isLive ? locationScore(location, host) : undefined;
@@ -107,12 +129,21 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   }
   for (const link of primaries) {
     const copies = primaryCopies(board, link);
-    if (copies !== undefined) score = addScores(score, linkEffect(link, candidate, nearness(link, copies)(host)));
+    if (copies === undefined) continue;
+    const targets = pairsInstances(link) ? [copies.map((copy) => wholeOf(board, link, copy))] : targetsOf(link, copies);
+    for (const target of targets)
+      score = addScores(score, linkEffect(context, link, candidate, nearness(board, link, target)(host)));
   }
   return score;
 }
 
-function linkEffect(link: Link, candidate: Candidate, isNear: boolean): Score {
+/** The score of a node that has not been probed must not displace a promoted instance. */
+const mayPredateCrash = ({ instance, node }: Candidate): boolean =>
+  node.kind !== 'guest' &&
+  instance.parent?.role === 'Promoted' &&
+  !primitivesOf(instance).some(({ probedNodes, activeNodes }) => probedNodes.has(node) || activeNodes.includes(node));
+
+function linkEffect({ board }: Context, link: Link, candidate: Candidate, isNear: boolean): Score {
   const { dependentRole, primary, primaryRole, score } = link;
   if (dependentRole === 'Unpromoted') return isNear ? -score : 0;
   if (score < INFINITY) return isNear ? score : 0;
@@ -120,7 +151,10 @@ function linkEffect(link: Link, candidate: Candidate, isNear: boolean): Score {
     return isNear ? INFINITY : -INFINITY;
   // A clone may run everywhere, so it only permits a promotion. Releases up to 0.4.0 ignored such a constraint, and an
   // upgrade must not demote what they promoted.
-  return isNear || isIncumbent(candidate) ? 0 : -INFINITY;
+  if (isNear) return 0;
+  if (!isIncumbent(candidate)) return -INFINITY;
+  board.tolerate(link, candidate.node);
+  return 0;
 }
 
 function isBarred({ state, constraints, board }: Context, { instance, node }: Candidate): boolean {

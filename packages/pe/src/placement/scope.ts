@@ -44,7 +44,7 @@ export function locationScore(location: LocationRelation, node: Node): number | 
 export function isAllowed(state: ClusterState, constraints: Constraints, instance: Instance, node: Node): boolean {
   const replica = node.connection?.replica;
   if (replica !== undefined) return replica.child === instance || replica.child?.parent === instance;
-  if (isBundled(instance)) return false;
+  if (isBundled(instance) || node.connection?.isRemoved === true) return false;
   if (state.options.isSymmetric || (instance.kind === 'primitive' && instance.connectedNode?.kind === 'guest'))
     return true;
   return locationsFor(constraints, instance).some((location) => locationScore(location, node) !== undefined);

@@ -2,10 +2,10 @@
 import { INFINITY, type Score } from '@systole/cib';
 import { type GroupInstance, type Instance, topOf } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { weighted } from './dependents.ts';
+import { wishOf } from './dependents.ts';
 import { leadOf, tailOf } from './links.ts';
 import { sourceOf } from './primaries.ts';
-import { compareEquals } from './primitive.ts';
+import { compareEquals } from './capacity.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
 /** What is placed in one step. The members of a group are placed one by one. */
@@ -62,11 +62,8 @@ function unitsOf(instance: Instance): readonly Unit[] {
 }
 
 function primariesOf({ links }: Context, unit: Unit): readonly Unit[] {
-  const primaries: Unit[] = [];
-  for (const part of [unit, ...unit.children]) {
-    for (const { primary } of links.toPrimaries(part)) primaries.push(...unitsOf(primary));
-  }
-  return primaries;
+  const all = new Set([unit, ...unit.children].flatMap((part) => links.toPrimaries(part)));
+  return [...all].flatMap(({ primary }) => unitsOf(primary));
 }
 
 /** Estimates scores before anything is placed: a dependent will go where its primaries want to be. */
@@ -79,10 +76,8 @@ function expectedScores(context: Context): (resource: Instance) => ScoreSheet {
     let scores = ownScores(unit);
     for (const link of links.toPrimaries(unit)) {
       const theirs = scoresOf(leadOf(link.primary));
-      const next = scores.plus(sourceOf(link), (node) => {
-        const score = board.slot(node).isAvailable ? theirs.on(node) : -INFINITY;
-        return link.score < 0 && score < 0 ? 0 : weighted(score, link.score / INFINITY);
-      });
+      const wish = wishOf(context, link, theirs, link.score / INFINITY);
+      const next = scores.plus(sourceOf(link), (node) => wish[node.index] ?? 0);
       if (board.hasCandidate(next)) scores = next;
     }
     known.set(unit, scores);

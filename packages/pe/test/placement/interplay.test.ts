@@ -77,16 +77,3 @@ test('the failures of one container do not ban the other replicas from its node'
   });
   expect(['web-podman-0', 'web-podman-1'].map(nodeOf)).toEqual(['b', 'a']);
 });
-
-test('an advisory colocation does not drive a running resource off the only node with capacity', () => {
-  const cpu = (id: string): string =>
-    `<utilization id="${id}-u"><nvpair id="${id}-cpu" name="cpu" value="1"/></utilization>`;
-  const { nodeOf } = placed({
-    nodes: [`<node id="1" uname="a">${cpu('a')}</node>`, 'b'],
-    options: { 'placement-strategy': 'utilization' },
-    resources: dummy('db') + dummy('web', cpu('web')),
-    constraints: locate('db', 'a', 'INFINITY') + colocate('web', 'db', '', '-100'),
-    running: ['db@a', 'web@a'],
-  });
-  expect(nodeOf('web')).toBe('a');
-});

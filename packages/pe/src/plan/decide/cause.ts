@@ -21,6 +21,7 @@ const texts = {
 export type Cause =
   | { readonly type: keyof typeof texts }
   | { readonly type: 'unreachable' | 'unprobed' | 'unfencing' | 'fencing'; readonly node: Node }
+  | { readonly type: 'violation'; readonly constraint: string }
   | { readonly type: 'partnerless'; readonly other: Instance }
   /** Another resource performs an operation (`follows`), or cannot perform it (`lacks`). */
   | { readonly type: 'follows' | 'lacks'; readonly other: Instance; readonly verb: Action };
@@ -45,6 +46,8 @@ export function describeCause(cause: Cause): string {
       return `${cause.node.name} must be fenced`;
     case 'follows':
       return `it depends on ${cause.other.id}, which is being ${participles[cause.verb]}`;
+    case 'violation':
+      return `it violates colocation ${cause.constraint}`;
     case 'partnerless':
       return `it needs an instance of ${cause.other.id} on the same node`;
     case 'lacks':

@@ -15,7 +15,7 @@ export interface Obstacle {
 }
 
 export function findObstacles(survey: Survey, intents: Iterable<Intent>): readonly Obstacle[] {
-  const found: Obstacle[] = [];
+  const found = [...violations(survey)];
   for (const intent of intents) {
     const { instance, wantsPromotion } = intent;
     const add = (verb: Action, cause: Cause | undefined, evicts: boolean): void => {
@@ -114,3 +114,15 @@ function unfenceable(survey: Survey): readonly Obstacle[] {
 /** The instances whose state these probes establish. A clone's probe stands for the whole clone. */
 export const representedBy = (probed: readonly PrimitiveInstance[]): readonly PrimitiveInstance[] =>
   [...new Set(probed.map((instance) => cloneOf(instance) ?? instance))].flatMap(primitivesOf);
+
+const violations = ({ placement, targetOf }: Survey): readonly Obstacle[] =>
+  [...placement.tolerated].flatMap(([{ id, dependent, dependentRole }, nodes]) =>
+    primitivesOf(dependent)
+      .filter((instance) => nodes.values().some((node) => node === targetOf(instance)))
+      .map((instance): Obstacle => ({
+        instance,
+        verb: dependentRole === 'Promoted' ? 'promote' : 'start',
+        cause: { type: 'violation', constraint: id },
+        evicts: false,
+      })),
+  );
