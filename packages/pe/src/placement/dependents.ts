@@ -4,6 +4,7 @@ import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { affectsNodes, isMandatory, leadOf, type Link } from './links.ts';
 import { followPrimaries, primaryCopies, siteOf } from './primaries.ts';
+import { attributeHolder } from './promotion-score.ts';
 import { isReplicaConnection } from './scope.ts';
 import { usesHostAttributes } from '../constraints/locations.ts';
 import type { Board } from './board.ts';
@@ -147,10 +148,11 @@ export function wishOf(context: Context, link: Link, theirs: ScoreSheet, weight:
   });
 }
 
-function bestBySite(board: Board, { nodeAttribute, dependent }: Link, scores: ScoreSheet): (node: Node) => Score {
+function bestBySite(board: Board, link: Link, scores: ScoreSheet): (node: Node) => Score {
+  const { nodeAttribute, dependent } = link;
   if (nodeAttribute === '#uname' && !usesHostAttributes(dependent))
     return (node) => (board.slot(node).isAvailable ? scores.on(node) : -INFINITY);
-  const site = (node: Node) => siteOf(board, nodeAttribute, dependent, node);
+  const site = (node: Node) => siteOf(link, attributeHolder(board, dependent, node));
   const peers = Map.groupBy(board.available, site);
   return (node) => Math.max(-INFINITY, ...(peers.get(site(node)) ?? []).map((peer) => scores.on(peer)));
 }

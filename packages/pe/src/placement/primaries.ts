@@ -6,7 +6,7 @@ import type { Board } from './board.ts';
 import type { Context } from './context.ts';
 import { isMandatory, isReplicated, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
 import type { Place } from './placement.ts';
-import { hostOf } from './promotion-score.ts';
+import { attributeHolder } from './promotion-score.ts';
 import { compareEquals } from './capacity.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
@@ -100,11 +100,9 @@ function heed(board: Board, scores: ScoreSheet, link: Link, copies: readonly Pla
   return board.hasCandidate(next) ? next : scores;
 }
 
-/** Nodes with the same site count as one location in a colocation of the resource. */
-export function siteOf(board: Board, attribute: string, resource: Instance, node: Node): Node | string | undefined {
-  const holder = node.kind === 'guest' && usesHostAttributes(resource) ? hostOf(board, node) : node;
-  return attribute === '#uname' ? holder : holder.attributes.get(attribute)?.toLowerCase();
-}
+/** Nodes with the same site count as one location for the link. */
+export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | undefined =>
+  nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
 
 function onNodesOf(copies: readonly Place[]): (node: Node) => boolean {
   const only = copies.length === 1 ? copies[0] : undefined;
@@ -117,8 +115,10 @@ export function nearness(board: Board, link: Link, copies: readonly Place[]): (n
   const { nodeAttribute, primary, dependent } = link;
   if (nodeAttribute === '#uname' && !usesHostAttributes(primary) && !usesHostAttributes(dependent))
     return onNodesOf(copies);
-  const sites = new Set(copies.flatMap(({ node }) => (node ? [siteOf(board, nodeAttribute, primary, node)] : [])));
-  const near = board.slots.map(({ node }) => sites.has(siteOf(board, nodeAttribute, dependent, node)));
+  const sites = new Set(
+    copies.flatMap(({ node }) => (node ? [siteOf(link, attributeHolder(board, primary, node))] : [])),
+  );
+  const near = board.slots.map(({ node }) => sites.has(siteOf(link, attributeHolder(board, dependent, node))));
   return (node) => near[node.index] === true;
 }
 

@@ -20,7 +20,7 @@ export function agentScore(
 ): Score | undefined {
   let total: Score | undefined;
   for (const primitive of primitivesOf(instance)) {
-    const holder = usesHostAttributes(primitive) ? hostOf(board, node) : node;
+    const holder = attributeHolder(board, primitive, node);
     if (isWrittenOff(state, holder)) continue;
     const { attributes } = holder;
     const text =
@@ -39,6 +39,10 @@ export const isWrittenOff = ({ options }: ClusterState, { kind, isOnline, runnin
 /** How much a node's promotion score attracts an instance. */
 export const promotionPreference = (context: Pick<Context, 'state' | 'board'>, instance: Instance, node: Node): Score =>
   Math.max(0, agentScore(context, instance, node) ?? 0);
+
+/** The node whose attributes a resource sees when it runs on `node`. */
+export const attributeHolder = (board: Board, resource: Instance, node: Node): Node =>
+  node.kind === 'guest' && usesHostAttributes(resource) ? hostOf(board, node) : node;
 
 /** The node that will host a guest node; any other node is its own host. */
 export function hostOf(board: Board, node: Node): Node {
