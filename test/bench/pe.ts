@@ -23,7 +23,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { isMainThread, Worker, workerData } from 'node:worker_threads';
-import { policyHeap } from '../../packages/daemon/src/host/runtime-settings.ts';
+import { policyHeap } from '../../packages/daemon/src/host/runtime/settings.ts';
 import { median } from '../lab/figures.ts';
 import { releasedEngine } from '../support/released-engine.ts';
 import { shared } from '../support/repository.ts';

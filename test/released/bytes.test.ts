@@ -68,7 +68,9 @@ test("a node's files keep their names and contents", async () => {
     await store.save('cib', 'two');
     const problem = (error: Error): void => expect.unreachable(error.message);
     const note = await openMemberNote(join(folder, 'systole.yaml'), { cluster: 'web', node: 'n1' }, problem);
-    await note.track({ ...firstCibRecord, lineage: 1 }, () => Promise.resolve());
+    // The note is written before the save, which never ends here.
+    void note.track({ ...firstCibRecord, lineage: 1 }, () => Promise.withResolvers<void>().promise);
+    await note.idle();
     const names = (await readdir(folder, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
     const files = names.map(async ({ parentPath, name }) => {
       const path = join(parentPath, name);

@@ -74,6 +74,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/announcer',
     'configuration',
     'host/policy host/replica host/storage',
+    'host/runtime',
   ],
   diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
   language: ['edits', '.'],

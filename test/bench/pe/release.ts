@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { policyHeap } from '../../../packages/daemon/src/host/runtime-settings.ts';
+import { policyHeap } from '../../../packages/daemon/src/host/runtime/settings.ts';
 import { engineModule } from '../../support/released-engine.ts';
 import { root } from '../../support/repository.ts';
 import { fileFor, readCase } from './cases.ts';

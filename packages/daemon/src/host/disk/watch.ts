@@ -14,7 +14,7 @@ import {
 } from '@systole/stonith/disk';
 import type { WatchdogNotes, NotedTimes } from './watchdog-notes.ts';
 import { type FromWatchThread, monotonicMs, type ToWatchThread, type WatchThreadData } from './watch-protocol.ts';
-import { diskWatchHeap } from '../runtime-settings.ts';
+import { diskWatchHeap } from '../runtime/settings.ts';
 
 interface DiskWatchOptions extends Omit<WatchThreadData, 'disk'> {
   readonly disks: readonly string[];

@@ -17,7 +17,7 @@ import type {
   ToThread,
 } from './thread-protocol.ts';
 import type { LinkSockets } from './udp.ts';
-import { messagingHeap, optimizeSooner } from '../runtime-settings.ts';
+import { messagingHeap, optimizeSooner } from '../runtime/settings.ts';
 
 const never = Number.MAX_SAFE_INTEGER as Instant;
 

@@ -24,7 +24,7 @@ import {
   type SentQuestion,
   warming,
 } from './policy-protocol.ts';
-import { allowPolicyHeap, policyHeap } from '../runtime-settings.ts';
+import { allowPolicyHeap, policyHeap } from '../runtime/settings.ts';
 
 /** Far more than the largest supported cluster needs. */
 const decisionDeadlineMs = 30_000;
