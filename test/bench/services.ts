@@ -9,6 +9,9 @@
  *
  * Systole runs all services on one node, where they are killed in turn. Pacemaker waits 5 s on average for its monitor
  * after each crash, so it gets one node per service, and they run concurrently.
+ *
+ * The faults in `services/application-faults.ts` follow, with at most three rounds. `--only` selects them too, and
+ * `--release DIRECTORY` adds the programs of an earlier release to that comparison.
  */
 import os from 'node:os';
 import { join } from 'node:path';
@@ -23,6 +26,7 @@ import { stepsBetween } from '../lab/steps.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { buildPrograms } from '../support/build.ts';
 import { root } from '../support/repository.ts';
+import { applicationFaults, compareApplicationFaults } from './services/application-faults.ts';
 
 interface Service {
   /** The name of the unit and of the init script. Absent for the IP address. */
@@ -86,14 +90,16 @@ export async function run(args: readonly string[]): Promise<void> {
     args: [...args],
     options: {
       rounds: { type: 'string', default: '10' },
+      release: { type: 'string' },
       only: { type: 'string' },
       'init-scripts': { type: 'boolean', default: false },
       alone: { type: 'boolean', default: false },
       steps: { type: 'boolean', default: false },
     },
   });
+  const names = new Set(chosen<unknown>({ ...services, ...applicationFaults }, values.only).map(([name]) => name));
   const plan: Plan = {
-    wanted: chosen(services, values.only),
+    wanted: Object.entries(services).filter(([name]) => names.has(name)),
     rounds: Number(values.rounds),
     restMs: ownRestMs,
     programs: await buildPrograms(),
@@ -102,8 +108,22 @@ export async function run(args: readonly string[]): Promise<void> {
   };
   const load = os.loadavg()[0]?.toFixed(1);
   console.log(`${os.cpus().length} cores, load ${load}; milliseconds away, median (min–max) of ${plan.rounds}`);
+  if (plan.wanted.length > 0) await compareCrashes(plan, values.alone);
+  const faults = Object.entries(applicationFaults).filter(([name]) => names.has(name));
+  const { alone: isAlone, release } = values;
+  if (faults.length > 0)
+    await compareApplicationFaults({
+      faults,
+      rounds: Math.min(plan.rounds, 3),
+      programs: plan.programs,
+      isAlone,
+      release,
+    });
+}
+
+async function compareCrashes(plan: Plan, isAlone: boolean): Promise<void> {
   const found: [string, readonly Death[]][] = [];
-  for (const manager of managers(values.alone)) {
+  for (const manager of managers(isAlone)) {
     const plans =
       manager === systole ? [plan] : plan.wanted.map((one) => ({ ...plan, wanted: [one], restMs: peerRestMs }));
     found.push([manager.name, (await Promise.all(plans.map((one) => measured(one, manager)))).flat()]);

@@ -19,6 +19,8 @@ export interface Resilience {
   readonly fix?: string;
   /** Further weak points, the most serious first. */
   readonly otherWeakPoints?: readonly WeakPoint[];
+  /** Present if the cluster has not decided whether to use self-healing. It does not affect the state. */
+  readonly suggestion?: WeakPoint;
   /** The failed standby checks, which are also among the weak points. Present whatever the state. */
   readonly standbyProblems?: readonly StandbyProblem[];
   /** Files that differ between nodes, but are tolerated because a deployment may be in progress. */

@@ -55,7 +55,7 @@ export interface StatusReport {
   }[];
   /** Resources whose monitor reports that they work, but are degraded (exit code 190 or 191). */
   readonly degraded?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
-  /** Resources that are blocked on a node that was not fenced, because their failure is caused by the configuration. */
+  /** Resources that are blocked on a node that was not fenced, because fencing would not help. */
   readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
   /**
    * Changes made in another partition that were superseded when the partitions merged. Listed until the next change.
@@ -352,6 +352,10 @@ export interface FailureRow {
   readonly reason?: string;
   /** The same result for programs: the OCF exit code, the execution status and the agent's exit reason. */
   readonly result?: { readonly exitCode: number; readonly status: number; readonly exitReason?: string };
+  /** Self-healing handles this failure, so it needs no cleanup. */
+  readonly isSelfHealing?: true;
+  /** When the resource, which is running nowhere, is next tried on any node, in seconds since the Unix epoch. */
+  readonly nextAttempt?: number;
 }
 
 /** An event, as it appears in the log and the event stream. */

@@ -19,6 +19,8 @@ export interface ScheduleOptions {
 
   /** Secrets in the CIB may have been masked, so they must not count as changed. */
   readonly mayBeMasked?: boolean;
+  /** For predictions, which must not count on a node where a self-healing resource has recently failed. */
+  readonly omitsRetries?: boolean;
 }
 
 /** The transition, and the result of each stage that led to it. */
@@ -37,8 +39,12 @@ export function schedule(cib: Cib, options: ScheduleOptions): Decision {
   const state = readClusterState(cib, options.now, options);
   const constraints = readConstraints(state);
   const mayBeMasked = options.mayBeMasked === true;
-  const { plan, recheck: retry } = planWithHealing(state, constraints, (placement, forgotten = []) =>
-    planTransition(situationOf({ state, constraints, placement, forgotten, mayBeMasked })),
+  const { plan, recheck: retry } = planWithHealing(
+    state,
+    constraints,
+    (placement, forgotten = []) =>
+      planTransition(situationOf({ state, constraints, placement, forgotten, mayBeMasked })),
+    options.omitsRetries !== true,
   );
   const other = earliestRecheck(state, constraints);
   const recheck = (retry?.at ?? Infinity) < (other?.at ?? Infinity) ? retry : other;

@@ -1,5 +1,8 @@
-import { nextAttempt, type TransitionAction } from '@systole/pe';
+import { readFileSync } from 'node:fs';
+import { nextAttempt, schedule, selfHealingGroup, type TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
+import { configured } from '../../diagnostics/test/support.ts';
+import { planOf } from './support/decided.ts';
 import { next, running } from './support/running.ts';
 import type { Scenario } from './support/scenario.ts';
 
@@ -146,6 +149,14 @@ describe('retrying', () => {
     expect(starts(run(crash(healing(primitive('app', `on-fail=${response}`))), 1000))).toEqual([]);
   });
 
+  test('a prediction does not count on a retry', () => {
+    const cluster = crash(healing(app + preference));
+    run(cluster, 60, failing('start', 1, 'n1'));
+    const { cib, now } = cluster.configure('location no app rule -inf: #uname ne n1');
+    expect(next(cluster).changes).toContain('start app n1');
+    expect(planOf(schedule(cib, { now, omitsRetries: true })).changes).toEqual(['stop app n2']);
+  });
+
   test('a failed stop is neither retried nor forgotten', () => {
     const cluster = crash(healing(`${app}property fencing-enabled=false`));
     expect(run(cluster, 1000, failing('stop', 1))).toEqual(['stop app n1']);
@@ -217,4 +228,15 @@ describe('forgetting', () => {
     expect(starts(run(cluster, 500, failing('start', 1, 'n1')))).toEqual(['n1', 'n2']);
     expect(starts(run(cluster, 200))).toEqual(['n1']);
   });
+});
+
+test.each([
+  ['postgresql/postgresql', 'pgsql', true],
+  ['postgresql/paf', 'pgsqld', false],
+  ['redis/redis', 'redis', false],
+  ['mariadb/mariadb', 'server', true],
+])('in a new cluster with the example %s, self-healing of %s is %s', (file, id, isEnabled) => {
+  const text = readFileSync(new URL(`../../../examples/${file}.crm`, import.meta.url), 'utf8');
+  const configuration = configured(`node n1\nnode n2\nrsc_defaults self-healing=true\n${text}`);
+  expect(selfHealingGroup(configuration, id) !== undefined).toBe(isEnabled);
 });

@@ -4,7 +4,7 @@
  * the low-priority query process, with one bounded question per node.
  */
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
-import { allPrimitives, applyChange, type Cib, withQuorum } from '@systole/cib';
+import { allPrimitives, applyChange, type Cib, hasSelfHealingDefault, withQuorum } from '@systole/cib';
 import { noneStranded, settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-question';
 import { epoch, SystoleError } from '@systole/kernel';
@@ -26,6 +26,7 @@ import { risksOf } from './resilience/risks.ts';
 import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
+import { enableSelfHealing } from './resilience/risks.ts';
 
 const nextTurn = (): Promise<void> =>
   new Promise((resolve) => {
@@ -91,6 +92,7 @@ export class ResilienceMonitor {
       ...(fencing === undefined ? {} : { fencing }),
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
+      ...(hasSelfHealingDefault(cib.configuration) ? {} : { suggestion: enableSelfHealing }),
     };
   }
 

@@ -1,9 +1,9 @@
 /** The node and failure rows of the status, from the policy engine's evaluation of a CIB. */
 import type { FailureRow, NodeRow, StatusReport } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, resourceIdOf } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
 import { defined, describeOutcome } from '@systole/kernel';
-import { type ClusterState, reportStatus } from '@systole/pe';
+import { type ClusterState, isPrimitive, nextAttempt, type Node, reportStatus } from '@systole/pe';
 
 export const nodeRows = (
   clusterState: ClusterState,
@@ -37,9 +37,22 @@ export const failureRows = (clusterState: ClusterState, { status }: Cib): Status
           count,
           last: lastFailure,
           ...reasonOf(status, { node: node.name, resource, operation, intervalMs }),
+          ...healingOf(clusterState, resource, node),
         })),
     ),
   );
+
+function healingOf(
+  state: ClusterState,
+  resource: string,
+  node: Node,
+): Pick<FailureRow, 'isSelfHealing' | 'nextAttempt'> {
+  const instances = (state.instancesByConfigId.get(resourceIdOf(resource)) ?? []).filter(isPrimitive);
+  const healing = instances.find(({ setbacks, isManaged }) => isManaged && setbacks.has(node));
+  if (healing === undefined) return {};
+  const isStopped = instances.every(({ copies }) => copies.length === 0);
+  return { isSelfHealing: true, ...(isStopped && defined({ nextAttempt: nextAttempt(state, healing) })) };
+}
 
 /** The result of a resource's last failure on a node, unless that was a different operation from the one counted. */
 function reasonOf(

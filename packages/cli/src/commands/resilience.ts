@@ -9,7 +9,12 @@ export async function resilience(context: Context): Promise<void> {
   const result = await context.client.resilience({ wait: true });
   context.answer(result, () => {
     const shown = printableValues(result);
-    return shown.fencing === undefined ? render(shown) : `${render(shown)}\n\n${renderFencing(shown.fencing)}`;
+    const { fencing, suggestion } = shown;
+    return [
+      render(shown),
+      ...(fencing === undefined ? [] : [renderFencing(fencing)]),
+      ...(suggestion === undefined ? [] : [`Note: ${suggestion.text}.\n  → ${suggestion.fix}`]),
+    ].join('\n\n');
   });
 }
 

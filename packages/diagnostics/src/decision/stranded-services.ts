@@ -62,7 +62,7 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
     after = next;
   }
   if (resources.length === 0) return noneStranded;
-  const decision = schedule(failed.value, { ...present });
+  const decision = schedule(failed.value, { ...present, omitsRetries: true });
   // A bundle is placed through its containers, so they have the cause.
   resources = resources.flatMap((name) => {
     const { rows = [], state: after } = services.get(name) ?? {};
@@ -91,7 +91,7 @@ export function settled(given: Cib, present: Present): Cib {
 
 /** Returns the same object if there is nothing to do. */
 function afterTransition(cib: Cib, present: Present): Cib {
-  const { transition, clusterState } = schedule(cib, present);
+  const { transition, clusterState } = schedule(cib, { ...present, omitsRetries: true });
   return transition.actions.length === 0 ? cib : applyTransition(cib, transition, { at: clusterState.now }).cib;
 }
 

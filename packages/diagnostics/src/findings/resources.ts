@@ -152,7 +152,9 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
   const id = resource.parts === undefined ? resource.id : failure.resource;
   const { node, operation, count, reason } = failure;
   const isOver = count >= failCountInfinity;
-  const times = isOver ? 'and will not be retried there' : count === 1 ? 'once' : `${count} times`;
+  const outlook =
+    failure.isSelfHealing === true ? 'and will be retried there if needed' : 'and will not be retried there';
+  const times = isOver ? outlook : count === 1 ? 'once' : `${count} times`;
   // `asyncmon` comes from `crm_resource --fail`; no operation actually failed.
   const what = operation === 'asyncmon' ? `${id} was marked as failed` : `${operation} of ${id} failed`;
   const others = instances.filter(isKnownToRun).flatMap(({ nodes }) => nodes);

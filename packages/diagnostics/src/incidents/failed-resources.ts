@@ -133,6 +133,7 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
       ...(failures.some(({ operation }) => operation !== 'stop') ? [] : probeFailuresOf(service)),
       ...causesOf(failures),
       ...(first === undefined ? [] : hintsFor(first)),
+      ...nextAttemptOf(failures, situation.now),
       ...consequencesOf(service, failures, blocked, situation),
       ...(dependents.length === 0 ? [] : [`As a result, ${are(namesOf(dependents))} stopped too.`]),
     ],
@@ -209,6 +210,11 @@ function hintsFor(failure: Failure): readonly string[] {
   return line === undefined || failure.cause?.includes(line) === true ? [] : [`Last output: ${line}`];
 }
 
+function nextAttemptOf(failures: readonly Failure[], now: number): readonly string[] {
+  const at = Math.min(...failures.map(({ nextAttempt = Infinity }) => nextAttempt));
+  return at === Infinity ? [] : [`Next attempt in ${Math.max(1, Math.ceil(at - now / 1000))} s.`];
+}
+
 function consequencesOf(
   service: Service,
   failures: readonly Failure[],
@@ -249,7 +255,7 @@ interface Circumstances {
 }
 
 function nextStep(
-  { name, top, state, isFenceDevice, rows }: Service,
+  { name, top, state, isFenceDevice, rows, runsOn }: Service,
   { failures, nodes, isBlocked, isOver }: Circumstances,
   [remedy, ...others]: Incident['remedies'],
 ): string {
@@ -258,6 +264,18 @@ function nextStep(
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
   if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
+  if (
+    !isBlocked &&
+    state !== 'unwanted' &&
+    failures.length > 0 &&
+    failures.every((one) => one.isSelfHealing === true)
+  ) {
+    if (state !== 'up') return `Fix it on ${where}; the cluster keeps retrying. To retry now, run: ${command}`;
+    const left = nodes.filter((node) => !runsOn.includes(node));
+    return left.length === 0
+      ? `It has recovered. To clear this warning now, run: ${command}`
+      : `Check that it can run on ${inWords(left)}. To allow it there again, run: ${command}`;
+  }
   if (state === 'crash-loop' && nodes.length === 1)
     return `Fix it on ${where}, or move it away: ${sh`systole resource ban ${top} ${where}`}`;
   if (isOver && !failures.some(isBan)) return `To clear this warning, run: ${command}`;

@@ -18,7 +18,7 @@ export function contributionText(source: Source, node?: Node): string {
         ? `it failed ${there} and its fail count is INFINITY: fix the cause, then clean up the resource`
         : `its fail count ${there} is ${source.count}, and migration-threshold is ${source.threshold}`;
     case 'selfHealing':
-      return `it failed ${there}, and self-healing returns it only if no other node can run it, or after a cleanup`;
+      return `it failed ${there}, so it is retried there only as a last resort`;
     case 'ticket':
       return `ticket ${source.ticket} is not granted (constraint ${source.constraint})`;
     case 'utilization':

@@ -50,11 +50,12 @@ export function planWithHealing(
   state: ClusterState,
   constraints: Constraints,
   planner: Planner,
+  retriesRecent: boolean,
 ): { readonly plan: Plan; readonly recheck: Recheck | undefined } {
   const roots = new Set(state.primitives.filter(({ setbacks }) => setbacks.size > 0).map((one) => topOf(one, true)));
   if (roots.size === 0) return { plan: planner(place(state, constraints, new Set())), recheck: undefined };
   const healer = new Healer(state, constraints, planner, [...roots]);
-  if (healer.retry()) healer.forget();
+  if (healer.retry(retriesRecent)) healer.forget();
   return healer;
 }
 
@@ -120,7 +121,7 @@ class Healer {
   }
 
   /** Waives the setbacks that are due for a retry. Returns false if some have to wait for the next run. */
-  retry(): boolean {
+  retry(includesRecent: boolean): boolean {
     for (let before: Plan | undefined; before !== this.plan;) {
       before = this.plan;
       // A different resource goes first in each run, in case the limit is reached.
@@ -128,21 +129,21 @@ class Healer {
       for (const root of [...this.#roots.slice(first), ...this.#roots.slice(0, first)]) {
         if (this.#work > trialWorkMax)
           return this.#isDue(this.#state.now + postponementSeconds, 'more retries are due');
-        this.#retry(root);
+        this.#retry(root, includesRecent);
       }
     }
     return true;
   }
 
-  #retry(root: Instance): void {
+  #retry(root: Instance, includesRecent: boolean): void {
     const { placement } = this.plan;
     const isMissing = (one: PrimitiveInstance): boolean =>
       one.isManaged && one.targetRole !== 'Stopped' && placement.places[one.index]?.node === undefined;
-    const isIncomplete = primitivesOf(root).some(isMissing);
+    const isUrgent = includesRecent && primitivesOf(root).some(isMissing);
     // For the sake of another resource, a healthy one returns only to a node whose failures are old.
     const options = optionsOf(setbacksIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))
       .filter(({ node }) => placement.nodes[node.index]?.isAvailable === true)
-      .filter((option) => isIncomplete || (this.#isOld(option) && this.#state.primitives.some(isMissing)));
+      .filter((option) => isUrgent || (this.#isOld(option) && this.#state.primitives.some(isMissing)));
     const reason = `${root.id} is due for another attempt`;
     if (options.filter(({ retryAt }) => this.#isDue(retryAt, reason)).length === 0) return;
     const trials = options.flatMap((option) => this.#try(option) ?? []);

@@ -24,6 +24,12 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...disabledDaemons(facts),
 ];
 
+/** Only a suggestion, so that an upgrade changes no cluster's summary or alerts. */
+export const enableSelfHealing: WeakPoint = {
+  text: 'self-healing is not enabled by default, so a service that fails on all nodes may stay down until you clean it up',
+  fix: 'systole configure rsc_defaults self-healing=true',
+};
+
 function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   if (clusterOption(facts.cib.configuration, 'fencing-enabled') || membersIn(facts, 'online').length < 2) return [];
   const text =
