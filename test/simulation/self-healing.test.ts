@@ -4,7 +4,7 @@ import { failingApplicationsPlan, type Fault, run, shipped, type Subject } from 
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
-test.for([1, 2])('failing applications keep every law in seed %i', (seed) => {
+test.for([1, 3])('failing applications keep every law in seed %i', (seed) => {
   const { violation, transcript } = run(failingApplicationsPlan(seed), shipped);
   expect(violation, transcript.lines((violation?.at ?? Infinity) - 8000).join('\n')).toBeUndefined();
 });

@@ -192,6 +192,8 @@ class Healer {
 
   /** Clears old failures. A note replaces them for as long as clearing them would cause a failback. */
   forget(): void {
+    // A start begins a stable period, and the DC does not plan again after a transition that went as planned.
+    if (this.plan.steps.length > 0) this.#isDue(this.#state.now + stableSeconds, 'failures may be due to be forgotten');
     const owners = new Map<Setback, PrimitiveInstance>();
     for (const root of this.#roots) {
       for (const instance of primitivesOf(root).filter(({ isManaged }) => isManaged)) {
