@@ -30,7 +30,9 @@ export function linkOf(observer: Observer, node: Node): Link {
     node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
   const settings = connection?.definition.settings;
   const hosts = copiesOf(observer, connection).map((copy) => copy.node);
-  const mayRunResources = node.status !== undefined && (hosts.length > 0 || observer.options.isFencingEnabled);
+  const mayRunResources =
+    node.status !== undefined &&
+    (hosts.length > 0 || (state === 'detached' && launcher !== undefined) || observer.options.isFencingEnabled);
   const isHandsOff = mayRunResources && (settings?.isManaged === false || hosts.some((host) => host.isMaintenance));
   const isRetired = connection?.isRemoved === true || settings?.targetRole === 'Stopped';
   const condition = {

@@ -63,9 +63,11 @@ function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: 
   } = history;
   // The address of a replica's connection depends on placement, so the observation stage could not compare it.
   if (
-    (isUnconfigured(instance) || instance.replica?.remote === instance) &&
+    (isUnconfigured(instance) || (instance.replica?.remote === instance && !node.isShutdown)) &&
     node.isOnline &&
-    source.operations.some((record) => isOutdatedFailure(context, instance, node, record))
+    source.operations.some(
+      (record) => !history.observation.expired.includes(record) && isOutdatedFailure(context, instance, node, record),
+    )
   )
     return instance.isRemoved ? 'it is no longer configured' : 'its parameters have changed since it failed';
   if (hasOtherAgent(instance, history) && !instance.activeNodes.includes(node)) return clearReason;

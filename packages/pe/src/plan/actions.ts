@@ -136,17 +136,22 @@ function resourceAction(decisions: Decisions, steps: Steps, step: ResourceStep):
       notice.onlyAbout === undefined ? variables : fencedCopyVariables(decisions, notice.onlyAbout),
     );
   if (variables !== undefined && isAnnounced(decisions, step)) action.meta = { ...action.meta, ...variables };
-  else if (task === 'start' && instance.meta.has('notify'))
+  else if ((task === 'start' || task === 'stop') && cloneOf(instance) === undefined && instance.meta.has('notify'))
     Object.assign(action.meta, fencedCopyVariables(decisions, instance));
   return action;
 }
 
 /** A healthy connection that is meant to move is not expected to take its node down. */
 const isHandedOver = (
-  { allowsMigration, isFailed, activeNodes }: PrimitiveInstance,
+  { allowsMigration, isFailed, activeNodes, pending }: PrimitiveInstance,
   target: Node | undefined,
 ): boolean =>
-  allowsMigration && !isFailed && target !== undefined && activeNodes.length > 0 && !activeNodes.includes(target);
+  allowsMigration &&
+  !isFailed &&
+  pending?.operation !== 'start' &&
+  target !== undefined &&
+  activeNodes.length > 0 &&
+  !activeNodes.includes(target);
 
 function notification(
   action: TransitionAction,

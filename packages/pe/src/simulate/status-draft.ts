@@ -52,7 +52,7 @@ export class StatusDraft {
   readonly #byName = new Map<string, Entry>();
   /** Both are kept above those of every existing record, so that a simulated result is always the newest. */
   #callId = 0;
-  readonly #time: number;
+  #time: number;
 
   /** `now` is in seconds since the Unix epoch. */
   constructor(cib: Cib, now: number) {
@@ -89,6 +89,8 @@ export class StatusDraft {
     const hasFailed = exitCode !== expectedExitCode;
     const key = `${resource}_${operation}_${intervalMs}`;
     const callId = ++this.#callId;
+    // Only their times show in which order the steps of a migration ran on its two nodes.
+    if (operation.startsWith('migrate_')) this.#time += 1;
     const transitionKey = `${callId}:-1:${expectedExitCode}:${simulatedDc}`;
     const id = intervalMs > 0 || operation.startsWith('migrate_') ? key : `${resource}_last_0`;
     const record = {
@@ -114,6 +116,17 @@ export class StatusDraft {
     histories.set(resource, { ...history, operations: [...kept, ...added] });
     const isFinding = operation === 'monitor' && intervalMs === 0 && [0, 7, 8].includes(exitCode);
     if (hasFailed && !isFinding) this.#countFailure(node, result);
+  }
+
+  /** Notes on the source of a migration that its target has reported. */
+  closeMigration(source: string, resource: string): void {
+    const { histories } = this.#entry({ id: source, name: source });
+    const history = histories.get(resource);
+    if (history === undefined) return;
+    const operations = history.operations.map((one) =>
+      one.operation === 'migrate_to' ? { ...one, isClosed: true } : one,
+    );
+    histories.set(resource, { ...history, operations });
   }
 
   forgetRecord(node: NodeName, resource: string, id: string): void {

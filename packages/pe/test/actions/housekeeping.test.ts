@@ -57,7 +57,9 @@ describe('notification variables', () => {
   });
 
   test('tell an instance that restarts which peer was fenced', () => {
-    const cluster = running(clone).inject({ nodesFailed: ['n3'], results: ['web_monitor_10000@n1=1'] });
+    const cluster = running(clone)
+      .replace(basics + clone.replace(web, `${web} params port=81`))
+      .inject({ nodesFailed: ['n3'] });
     const report = cluster.nextActions().find(({ key, node }) => node === 'n1' && key === 'web_post_notify_stop_0');
     expect(report?.meta['notify_stop_uname']).toBe('n3');
   });

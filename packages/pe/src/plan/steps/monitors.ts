@@ -22,7 +22,7 @@ function isWorthRunning(decisions: Decisions, outcome: Outcome, { task, node, ro
   if (!isReachable(decisions, node)) return task === 'monitor' && startsThere;
   const isObsolete = callId !== undefined;
   if (isObsolete) return true;
-  if (instance.isRemoved || decisions.placement.frozen.has(instance)) return false;
+  if ((instance.isRemoved && !instance.isManaged) || decisions.placement.frozen.has(instance)) return false;
   if (task === 'monitor') return role === 'Stopped' || !losesQuorum(decisions, instance);
   // A recovery ends the monitors of the previous role immediately. A restart for another resource's sake may have to wait.
   const isRecovered =

@@ -31,7 +31,7 @@ export function notificationSteps(
 ): readonly ResourceStep[] {
   const steps: ResourceStep[] = [];
   let running = copiesOf(clone).filter(({ node }) => isReachable(decisions, node));
-  const fenced = operations.find(({ task, isImplied }) => task === 'stop' && isImplied)?.instance;
+  const fenced = operations.findLast(({ task, isImplied }) => task === 'stop' && isImplied)?.instance;
   const notify = (timing: 'pre' | 'post', verb: Action, recipients = running, onlyAbout?: PrimitiveInstance): void => {
     const reason = `an instance of ${clone.id} ${timing === 'pre' ? 'will be' : 'has been'} ${participles[verb]}`;
     const notice = { timing, verb, isByFencing: verb === 'stop' && fenced !== undefined, onlyAbout };
@@ -45,12 +45,14 @@ export function notificationSteps(
     const others = running.filter((one) => nodesOf.get(one.instance)?.some(({ node }) => node === one.node) !== true);
     if (verb === 'start') running = others;
     notify('pre', verb);
-    // An instance that only restarts must still learn that its peer has been fenced.
+    // A healthy instance that only restarts must still learn that its peer has been fenced.
     if (verb === 'stop' && fenced !== undefined)
       notify(
         'post',
         verb,
-        running.filter(({ instance, node }) => nodesOf.has(instance) && decisions.targetOf(instance) === node),
+        running.filter(
+          ({ instance, node }) => nodesOf.has(instance) && !instance.isFailed && decisions.targetOf(instance) === node,
+        ),
         fenced,
       );
     if (verb === 'stop') running = others;
@@ -60,7 +62,7 @@ export function notificationSteps(
   return steps;
 }
 
-/** Names only the instance's copy on a fenced node. Outside a clone, `notify=true` passes this to the start that replaces it. */
+/** Names only the instance's copy on a fenced node. Outside a clone, `notify=true` passes this to the operations that recover it. */
 export function fencedCopyVariables(
   { accessOf }: Decisions,
   { id, meta, activeNodes }: PrimitiveInstance,
