@@ -10,8 +10,9 @@ export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
   const shadowed = shadowedByOldName(decisions);
   for (const [node, instances] of decisions.unknowns) {
     if (!isReachable(decisions, node) || isPoweredOff(decisions, node)) continue;
-    if (node.connection !== undefined && losesQuorum(decisions, node.connection)) continue;
-    for (const instance of instances)
+    // On a node that is being disconnected for lack of quorum, only what starts without quorum matters.
+    const isAbandoned = node.connection !== undefined && losesQuorum(decisions, node.connection);
+    for (const instance of isAbandoned ? instances.filter((one) => runs(decisions.outcomeOf(one).start)) : instances)
       if (hasAddress(decisions, instance) && shadowed.get(instance)?.includes(node) !== true)
         steps.push({ task: 'probe', instance, node, reason: 'its state on that node is unknown' });
   }
