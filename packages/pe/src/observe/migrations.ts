@@ -57,7 +57,11 @@ export function withMigrations(observer: Observer, subject: Subject): readonly H
   for (const migration of subject.histories.flatMap((history) => migrationsFrom(observer, subject, history))) {
     const { source, target } = corrections[progressOf(observer, subject, migration)];
     if (!migration.isSourceSettled) correct(migration.source.node, source, migration);
-    if (!migration.isTargetSettled && migration.isTargetKnown && mayHold(observer, migration.target))
+    if (
+      !migration.isTargetSettled &&
+      (migration.isTargetKnown || target === 'leftover') &&
+      mayHold(observer, migration.target)
+    )
       correct(migration.target, target, migration);
   }
   return histories;
@@ -125,6 +129,7 @@ function newerByOrder(
       : one.operation === 'start' || one.operation === 'migrate_from',
   );
   const latest = departure.isClosed === true || hasMovedOn ? there.findLast(settles) : undefined;
+
   return there.filter((one) => one === latest || isPending(one));
 }
 

@@ -63,11 +63,9 @@ function whyClear(context: ChangeContext, instance: PrimitiveInstance, history: 
   } = history;
   // The address of a replica's connection depends on placement, so the observation stage could not compare it.
   if (
-    (isUnconfigured(instance) || (instance.replica?.remote === instance && !node.isShutdown)) &&
+    (isUnconfigured(instance) || (instance.replica?.remote === instance && hasOwnFailures(instance, node))) &&
     node.isOnline &&
-    source.operations.some(
-      (record) => !history.observation.expired.includes(record) && isOutdatedFailure(context, instance, node, record),
-    )
+    source.operations.some((record) => isOutdatedFailure(context, instance, node, record))
   )
     return instance.isRemoved ? 'it is no longer configured' : 'its parameters have changed since it failed';
   if (hasOtherAgent(instance, history) && !instance.activeNodes.includes(node)) return clearReason;
@@ -103,6 +101,12 @@ const isOutdatedFailure = (
 
 function whyDelete(instance: PrimitiveInstance, history: History): string | undefined {
   if (!isUnconfigured(instance) && !hasOtherAgent(instance, history)) return undefined;
+  // The history of a machine is the evidence that its guest is off.
+  if (
+    instance.copies.length === 0 &&
+    instance.launched.some(({ connectedNode }) => connectedNode?.needsRecovery === true)
+  )
+    return undefined;
   const { node } = history;
   // Maintenance protects what is running, not the records of a resource that is stopped.
   const isInactive =

@@ -101,7 +101,7 @@ function changeOn(
   if (!covers(operation, role))
     return record !== undefined &&
       isCancellable(record) &&
-      (!instance.isPromotable || operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
+      (context.state.options.isLive || operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
       ? { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' }
       : undefined;
   const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });
@@ -134,8 +134,8 @@ function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: Primitiv
   if (instance.isRemoved) return found;
   for (const { node, observation } of instance.histories.filter(hasRun))
     for (const record of runningRecords(observation)) {
-      // A member that shuts down ends its monitors itself.
-      if ((node.isShutdown && node.kind === 'member') || !standsForMonitor(record, observation)) continue;
+      // A node that shuts down ends its monitors itself, but maintenance takes effect immediately.
+      if ((node.isShutdown && !node.isMaintenance) || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
       const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
       if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');

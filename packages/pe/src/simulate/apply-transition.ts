@@ -70,7 +70,7 @@ function applyAction(
   else if (operation === 'delete' || operation === 'lrm_delete') draft.forgetResource(node, resource);
   else if (operation === 'clear_failcount') draft.clearFailures(node, resource, action.meta['moved_at']);
   else draft.record(node, { ...successOf(action, settings), resource, ...defined({ exitCode }) });
-  if (operation === 'migrate_from' && action.source !== undefined) draft.closeMigration(action.source, resource);
+  if (operation === 'migrate_from' || operation === 'stop') draft.closeMigrations(node, resource);
 }
 
 function successOf(action: TransitionAction, settings: TransitionSettings): Omit<SimulatedResult, 'resource'> {

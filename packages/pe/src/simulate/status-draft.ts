@@ -118,15 +118,18 @@ export class StatusDraft {
     if (hasFailed && !isFinding) this.#countFailure(node, result);
   }
 
-  /** Notes on the source of a migration that its target has reported. */
-  closeMigration(source: string, resource: string): void {
-    const { histories } = this.#entry({ id: source, name: source });
-    const history = histories.get(resource);
-    if (history === undefined) return;
-    const operations = history.operations.map((one) =>
-      one.operation === 'migrate_to' ? { ...one, isClosed: true } : one,
-    );
-    histories.set(resource, { ...history, operations });
+  /** Notes on the sources of migrations that their target has reported the resource's state. */
+  closeMigrations(target: NodeName, resource: string): void {
+    const isOpen = ({ operation, migrateTarget }: OperationRecord): boolean =>
+      operation === 'migrate_to' && migrateTarget === target.name;
+    for (const { histories } of this.#entries) {
+      const history = histories.get(resource);
+      if (history?.operations.some(isOpen) !== true) continue;
+      const operations = history.operations.map((one): OperationRecord =>
+        isOpen(one) ? { ...one, isClosed: true } : one,
+      );
+      histories.set(resource, { ...history, operations });
+    }
   }
 
   forgetRecord(node: NodeName, resource: string, id: string): void {
