@@ -25,11 +25,18 @@ export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
   const hasPurpose = state.primitives.some(manages);
   const table = state.nodes.map((node): Access => {
     const reason = whyFence(situation, node, unknowns);
-    if (reason !== undefined) return hasPurpose && node.isFenceable ? { type: 'fenced', reason } : unreachable;
+    if (reason !== undefined) return hasPurpose && node.isFenceable && !isForeign(situation, node) ? { type: 'fenced', reason } : unreachable;
     if (isConnected(situation, node)) return ready;
     return willConnect(situation, node) && node.connection?.isBlocked !== true ? connecting : unreachable;
   });
   return ({ index }) => table[index] ?? unreachable;
+}
+
+/** A partition without quorum has no claim to a remote node that it has never reached and is not going to connect. */
+function isForeign(situation: Situation, node: Node): boolean {
+  const { hasQuorum, options } = situation.state;
+  const isUnreached = node.kind === 'remote' && node.status === undefined && !node.isOnline;
+  return isUnreached && !hasQuorum && options.noQuorumPolicy !== 'ignore' && !willConnect(situation, node);
 }
 
 function isConnected({ placement }: Situation, { isOnline, isPending, connection }: Node): boolean {
