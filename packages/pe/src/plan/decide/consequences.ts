@@ -98,11 +98,11 @@ class Derivation {
       const later = successor[verb];
       if (instance.kind === 'primitive' && cause !== undefined && later !== undefined)
         this.#prevent({ instance, verb: later, cause, evicts: false });
-      // A lost or frozen copy must not keep its prerequisites running, least of all in a partition without quorum.
-      const isAbandoned = (cause?.type === 'unreachable' || cause?.type === 'frozen') && !isActivation(verb);
+      // A copy on a lost node must not keep its prerequisites running, least of all in a partition without quorum.
+      const isLost = cause?.type === 'unreachable' && !isActivation(verb);
       this.#countUnmetPart(instance, verb, cause);
       for (const one of this.#premises.dependencies.after[verb].get(instance) ?? []) {
-        if (isAbandoned && !isActivation(one.thenVerb)) continue;
+        if (isLost && !isActivation(one.thenVerb)) continue;
         // A blocked resource is still on its node, which is all that a colocation asks.
         if (cause?.type === 'blocked' && isColocation(one)) continue;
         const tolerated = one.first.length - (one.quorum ?? one.first.length);

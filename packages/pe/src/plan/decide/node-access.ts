@@ -25,7 +25,8 @@ export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
   const hasPurpose = state.primitives.some(manages);
   const table = state.nodes.map((node): Access => {
     const reason = whyFence(situation, node, unknowns);
-    if (reason !== undefined) return hasPurpose && node.isFenceable && !isForeign(situation, node) ? { type: 'fenced', reason } : unreachable;
+    if (reason !== undefined)
+      return hasPurpose && node.isFenceable && !isForeign(situation, node) ? { type: 'fenced', reason } : unreachable;
     if (isConnected(situation, node)) return ready;
     return willConnect(situation, node) && node.connection?.isBlocked !== true ? connecting : unreachable;
   });
@@ -48,8 +49,11 @@ function isConnected({ placement }: Situation, { isOnline, isPending, connection
   );
 }
 
-const willConnect = ({ targetOf }: Situation, { connection }: Node): boolean =>
-  connection !== undefined && targetOf(connection) !== undefined;
+/** An unmanaged connection stays where it is, even on a member that is fenced for a lost ticket. */
+function willConnect({ targetOf, placement }: Situation, { connection }: Node): boolean {
+  const host = connection && targetOf(connection);
+  return host !== undefined && !placement.ticketFencing.has(host);
+}
 
 function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string | undefined {
   const ticketLoss = situation.placement.ticketFencing.get(node);

@@ -60,10 +60,8 @@ const isRedefined = (survey: Survey, instance: PrimitiveInstance): boolean =>
 
 /** The instance needs a recovery that the cluster may not perform, so nothing can rely on it. */
 function whyStuck({ placement }: Survey, instance: PrimitiveInstance): Cause | undefined {
-  const { isFailed, isBlocked, isManaged, copies, parent } = instance;
   if (placement.frozen.has(instance)) return { type: 'frozen' };
-  const splitsGroup = !isManaged && copies.length > 1 && parent?.kind === 'group';
-  return isFailed && (isBlocked || splitsGroup) ? { type: 'blocked' } : undefined;
+  return instance.isFailed && instance.isBlocked ? { type: 'blocked' } : undefined;
 }
 
 /** A migration to a node outside this partition may have succeeded, so a restart here could create a second copy. */

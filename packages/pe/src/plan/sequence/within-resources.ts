@@ -49,14 +49,15 @@ export const orderCleanups: Rule = (sequencer, steps, { state }) => {
 
 /** The parts of a group, clone or bundle go through each operation together, between its two notifications. */
 export const orderPhases: Rule = (sequencer, steps, { state, targetOf, outcomeOf }) => {
-  // A start that is already in progress has no turn to wait for. `pending.ts` holds back what follows it.
+  // Starts that are already in progress need no phase of their own. `pending.ts` holds back what follows them.
   const isRepeated = ({ task, instance }: ResourceStep): boolean =>
     task === 'start' && instance.pending?.operation === 'start' && outcomeOf(instance).start === undefined;
   for (const resource of state.instances) {
     if (resource.kind === 'primitive') continue;
     const phase = (verb: Action): readonly (readonly ResourceStep[])[] => {
       const [before, after] = [sequencer.notices(resource, 'pre', verb), sequencer.notices(resource, 'post', verb)];
-      const operations = sequencer.operations(resource, verb).filter((step) => !isRepeated(step));
+      const operations = sequencer.operations(resource, verb);
+      if (operations.every(isRepeated)) return resource.kind === 'bundle' ? [] : [before, after];
       if (resource.kind !== 'bundle' || verb === 'promote') return [before, operations, after];
       // The bundled clone has its own phases. Among the containers, only those that leave a host make room for others.
       const takesPart = ({ instance, node }: ResourceStep): boolean =>
