@@ -104,8 +104,7 @@ const tieBreakers = {
 
 function whyThere(decision: Decision, place: Place, chosen: Node, available: readonly Node[]): string {
   const { instance, scores } = place;
-  if (!instance.isManaged || decision.placement.frozen.has(instance))
-    return ': it is unmanaged, so it stays on its current node';
+  if (!decision.plan.manages(instance)) return ': it is unmanaged, so it stays on its current node';
   const rivals = available.filter((node) => node !== chosen && scores.on(node) >= 0);
   if (rivals.length === 0) {
     const partner = partnerOf(decision, place);
@@ -136,6 +135,10 @@ function whyNowhere(decision: Decision, place: Place, available: readonly Node[]
   const { instance, scores } = place;
   const general = settingThatStops(decision, place) ?? banEverywhere(place, clusterState.nodes);
   if (general !== undefined) return general;
+  // The first member chooses for a cloned group, so only its scores show why the instance has no node.
+  const lead = instance.parent?.parent?.kind === 'clone' ? placement.places[leadOf(instance.parent).index] : undefined;
+  if (lead !== undefined && lead.instance !== instance && lead.node === undefined)
+    return whyNowhere(decision, lead, available);
   if (available.length === 0) return 'no node is available';
   const allowed = available.filter((node) => placement.isAllowed(instance, node));
   if (allowed.length === 0)
@@ -151,10 +154,9 @@ function whyNowhere(decision: Decision, place: Place, available: readonly Node[]
   return `it is not allowed on any available node: ${reasons.join(', ')}${allowed.length > listedNodesMax ? ', …' : ''}`;
 }
 
-function settingThatStops({ clusterState, placement }: Decision, { instance }: Place): string | undefined {
+function settingThatStops({ clusterState }: Decision, { instance }: Place): string | undefined {
   const clone = cloneOf(instance);
-  const placed = clone?.children.filter((child) => placement.places[leadOf(child).index]?.node !== undefined);
-  if (clone !== undefined && instance.isRemoved && placed?.length === clone.max)
+  if (clone !== undefined && instance.isRemoved)
     return `${clone.id} is limited to ${clone.max} instance${clone.max === 1 ? '' : 's'} (clone-max)`;
   if (instance.isRemoved) return 'it is no longer configured';
   if (instance.targetRole === 'Stopped') return 'target-role is Stopped';

@@ -38,7 +38,8 @@ export function explain(decision: Decision, id: string, onlyNode?: string): Expl
   changesByDecision.set(decision, changes);
   const nodes = state.nodes.filter(({ name }) => onlyNode === undefined || name === onlyNode);
   const places = subjects.flatMap(primitivesOf).flatMap(({ index }) => placement.places[index] ?? []);
-  const instances = places.map((place): InstanceExplanation => {
+  const instances = places.map((chosen): InstanceExplanation => {
+    const place = { ...chosen, scores: placement.scoresOf(chosen.instance) };
     const { instance, node, nextRole } = place;
     const change = changes.get(instance.id)?.[0];
     return {

@@ -23,12 +23,16 @@ interface Slot {
 /** The outcome for a clone or bundle as a whole. */
 interface Standing {
   readonly scores: ScoreSheet;
+  /** For a promotable clone: how suitable each node is for the promoted role. */
+  readonly appeal?: ScoreSheet;
   /** Its instances or containers, most important first. */
   readonly ranking: readonly Instance[];
 }
 
 export class Board {
   readonly places: (Place | undefined)[];
+  /** By `instance.index`: whether its scores include those of its dependents. */
+  readonly hasHeardDependents: boolean[];
   readonly slots: readonly Slot[];
   readonly collectives = new Map<Instance, Standing>();
   readonly tolerated = new Map<Link, Set<Node>>();
@@ -46,6 +50,7 @@ export class Board {
     this.#lacksFencing = options.isFencingEnabled && !options.hasFencing;
     this.#loss = loss;
     this.places = instances.map(() => undefined);
+    this.hasHeardDependents = instances.map(() => false);
     this.slots = nodes.map((node) => ({
       node,
       isAvailable: node.isOnline && !node.isUnclean && hasReported(node) && this.#accepts(node),

@@ -2,8 +2,9 @@
 import { addScores, INFINITY, type Score } from '@systole/cib';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { affectsNodes, isMandatory, leadOf, type Link } from './links.ts';
-import { followPrimaries, primaryCopies, siteOf } from './primaries.ts';
+import { affectsNodes, followerOf, isMandatory, leadOf, type Link } from './links.ts';
+import type { Place } from './placement.ts';
+import { followPrimaries, primaryCopies, siteOf, sourceOf } from './primaries.ts';
 import { attributeHolder } from './promotion-score.ts';
 import { isReplicaConnection } from './scope.ts';
 import { usesHostAttributes } from '../constraints/locations.ts';
@@ -14,6 +15,8 @@ import { ScoreSheet } from './score-sheet.ts';
 const looseLinksMax = 16;
 /** With how many different weights one dependent can count. This keeps a lattice of advisory links polynomial. */
 const weightsMax = 8;
+/** How many dependents count in the displayed score of a resource that had no choice. This keeps the table linear. */
+const displayedDependentsMax = 32;
 
 /** A resource on the path from the primary to the dependent that is being heard. */
 interface Step {
@@ -59,7 +62,9 @@ export function considerDependents(
     if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
     const weight = (step.weight * link.score) / INFINITY;
     const repeated = earlier.find((one) => one.weight === weight);
-    const wish = repeated?.granted ?? wishOf(context, link, scoresSoFar(context, resource, link), weight);
+    const wish =
+      repeated?.granted ??
+      wishOf(context, link, withGroupScores(context, link, scoresSoFar(context, resource, link)), weight);
     const next = grant(context, scores, link, wish);
     if (next === undefined) continue;
     scores = next;
@@ -84,28 +89,42 @@ const unlessStranded: Grant = ({ board }, scores, link, wish) => {
 };
 
 /** The wish can reorder the eligible nodes, but rules none out. A preferred node stays just ahead of a neutral one. */
-export const asRanking: Grant = ({ state, board }, scores, link, wish) => {
+export const asRanking: Grant = ({ board }, scores, link, wish) => {
   const isRejected = (node: Node): boolean => addScores(scores.on(node), wish[node.index] ?? 0) < 0;
   if (board.available.every((node) => scores.on(node) !== 0 && isRejected(node))) return undefined;
-  const limited = state.nodes.map((node) => {
-    const before = scores.on(node);
-    return before >= 0 && isRejected(node) ? Math.sign(before) - before : (wish[node.index] ?? 0);
+  return withWish(scores, link, wish, (before, change) => {
+    const after = addScores(before, change);
+    return before >= 0 && after < 0 ? Math.sign(before) : after;
   });
-  return withWish(scores, link, limited);
 };
+
+/** Adds the dependents that placement skipped because they could not change the node. This is only for display. */
+export function withSkippedDependents(context: Context, { instance, node, scores }: Place): ScoreSheet {
+  let left = displayedDependentsMax;
+  return considerDependents(context, instance, scores, context.links.fromDependents(instance), (_, sum, link, wish) => {
+    const next = withWish(sum, link, wish);
+    return left-- > 0 && node !== undefined && next.on(node) >= 0 ? next : undefined;
+  });
+}
 
 function addInto(totals: Score[], scores: readonly Score[]): void {
   for (let at = 0; at < totals.length; at++) totals[at] = addScores(totals[at] ?? 0, scores[at] ?? 0);
 }
 
-const withWish = (scores: ScoreSheet, { id, dependent }: Link, wish: readonly Score[]): ScoreSheet =>
+const withWish = (
+  scores: ScoreSheet,
+  { id, dependent }: Link,
+  wish: readonly Score[],
+  combine = addScores,
+): ScoreSheet =>
   scores.plus(
     { type: 'colocation', constraint: id, other: dependent, direction: 'primary' },
     (node) => wish[node.index] ?? 0,
+    combine,
   );
 
 function hasInfluence(link: Link, primary: Instance): boolean {
-  if (primary.activeNodes.length === 0) return true;
+  if ((link.primary.kind === 'bundle' ? link.primary : primary).activeNodes.length === 0) return true;
   // A connection that can run on any member is no reason to move a healthy container.
   return link.hasInfluence && (primary.isFailed || link.score >= INFINITY || !isReplicaConnection(link.dependent));
 }
@@ -131,6 +150,13 @@ function scoresSoFar(context: Context, dependent: Instance, through: Link): Scor
     if (affectsNodes(link)) waiting.scores = followPrimaries(context, waiting.scores, [link]);
   }
   return waiting.scores;
+}
+
+/** A group's locations are kept with its first member, but they matter to the primary of any member. */
+function withGroupScores({ ownScores }: Context, link: Link, scores: ScoreSheet): ScoreSheet {
+  const { parent } = link.dependent;
+  if (parent === undefined || followerOf(link) === leadOf(link.dependent)) return scores;
+  return scores.plus(sourceOf(link), (node) => ownScores(parent).on(node));
 }
 
 /** Another resource's scores, weighted by the links that lead to it. */
@@ -170,8 +196,10 @@ export function likingAround(context: Context, collective: Instance): ScoreSheet
   return considerDependents(context, collective, liking, links.fromDependents(collective), asRanking);
 }
 
-const latestScores = ({ board, ownScores }: Context, resource: Instance): ScoreSheet =>
-  (board.placeOf(resource) ?? board.collectives.get(resource))?.scores ?? ownScores(resource);
+function latestScores({ board, ownScores }: Context, resource: Instance): ScoreSheet {
+  const standing = board.collectives.get(resource);
+  return board.placeOf(resource)?.scores ?? standing?.appeal ?? standing?.scores ?? ownScores(resource);
+}
 
 /**
  * However weak the link, it still breaks a tie. It does so in the link's own direction, even for a dislike, because

@@ -68,8 +68,9 @@ export function tenure(context: Context, collective: Collective): (instance: Ins
     return [
       1,
       -duplicates.length,
-      Number(canStay) + Number(canStay || isUp),
+      Number(canStay),
       Number(isHealthy(instance)),
+      Number(canStay || isUp),
       liking.on(home),
     ];
   };
@@ -116,12 +117,12 @@ class Seating {
   offerHome(applicant: Applicant): Reply {
     const { board } = this.#context;
     const { instance, lead, home } = applicant;
-    if (home === undefined || instance.isFailed) return 'moves';
+    if (home === undefined || instance.isFailed || !board.slot(home).isAvailable) return 'moves';
     if (board.isPinned(lead)) {
       this.seatAnywhere(applicant);
       return 'stays';
     }
-    if (instance.isRemoved || !board.slot(home).isAvailable || this.#takenOn(home) >= this.#evenShare) return 'moves';
+    if (instance.isRemoved || this.#takenOn(home) >= this.#evenShare) return 'moves';
     const scores = this.#ifHomeIsNeeded(applicant, home) ?? this.#ifHomeIsAmongBest(applicant, home);
     if (typeof scores === 'string') return scores;
     this.#seat(applicant, home, scores);
@@ -141,13 +142,14 @@ class Seating {
   /** Dependents may object to a node only while better ones are free, so those are ceded to other instances in turn. */
   #ifHomeIsAmongBest({ instance, lead }: Applicant, home: Node): ScoreSheet | Reply {
     const ceded: Node[] = [];
+    let acceptable: ScoreSheet | undefined;
     for (;;) {
       const { scores } = assess(this.#context, lead, this.#withinLimits(lead, ceded));
       const better = this.#context.board.candidates(scores).filter((node) => scores.on(node) > scores.on(home));
       ceded.push(...better);
       if (this.#freeSeats(ceded) >= this.#left) return 'moves';
-      if (scores.on(home) >= 0) return scores;
-      if (better.length === 0) return instance.kind === 'group' ? 'yields' : 'moves';
+      if (scores.on(home) >= 0) acceptable ??= scores;
+      if (better.length === 0) return acceptable ?? (instance.kind === 'group' ? 'yields' : 'moves');
     }
   }
 

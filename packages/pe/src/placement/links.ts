@@ -67,7 +67,7 @@ export const tailOf = (instance: Instance): Instance =>
   instance.kind === 'group' && instance.isColocated ? (instance.children.at(-1) ?? instance) : leadOf(instance);
 
 /** Who chooses a node on behalf of the link's dependent. A link from a member to another resource moves its whole group. */
-function followerOf({ dependent, primary }: Link): Instance {
+export function followerOf({ dependent, primary }: Link): Instance {
   const { parent } = dependent;
   return leadOf(parent?.kind === 'group' && parent.isColocated && parent !== primary.parent ? parent : dependent);
 }

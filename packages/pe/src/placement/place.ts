@@ -3,6 +3,7 @@ import type { Constraints } from '../constraints/relations.ts';
 import type { BundleInstance, CloneInstance, ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { Board } from './board.ts';
 import type { Context } from './context.ts';
+import { withSkippedDependents } from './dependents.ts';
 import { placeInstances } from './instances.ts';
 import { Links } from './links.ts';
 import type { Placement } from './placement.ts';
@@ -32,7 +33,7 @@ export function place(
   return {
     ...loss,
     places: board.places,
-    collectives: board.collectives,
+    scoresOf: displayedScores(context, new Board(state, loss)),
     nodes: board.slots,
     tolerated: board.tolerated,
     promotionScores: board.promotionScores,
@@ -40,6 +41,18 @@ export function place(
     mayProbe: (instance, node) => mayProbe(constraints, instance, node),
   };
 }
+
+/** Dependents are heard on an empty board, because their final scores merely reflect their primary's choice. */
+const displayedScores =
+  (context: Context, empty: Board): Placement['scoresOf'] =>
+  (instance) => {
+    const { board, ownScores } = context;
+    const chosen = board.placeOf(instance);
+    if (chosen === undefined) return board.collectives.get(instance)?.scores ?? ownScores(instance);
+    return board.hasHeardDependents[instance.index] === true
+      ? chosen.scores
+      : withSkippedDependents({ ...context, board: empty }, chosen);
+  };
 
 function placeUnit(context: Context, unit: Unit): void {
   if (unit.kind === 'primitive') placePrimitive(context, unit);

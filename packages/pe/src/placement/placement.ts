@@ -28,8 +28,8 @@ export interface Placement {
   readonly nodes: readonly NodeUse[];
   /** For the instances of promotable clones that have a node. A negative score rules out promotion. */
   readonly promotionScores: ReadonlyMap<Instance, Score>;
-  /** The scores of each clone and bundle as a whole. */
-  readonly collectives: ReadonlyMap<Instance, { readonly scores: ScoreSheet }>;
+  /** The scores to show an operator, for a resource of any kind. */
+  readonly scoresOf: (instance: Instance) => ScoreSheet;
   /** Where a dependent violates a mandatory colocation. It may stay as it is, but may not enter that role again. */
   readonly tolerated: ReadonlyMap<Link, ReadonlySet<Node>>;
   /** The nodes to fence because of `loss-policy=fence`, with the reason. */

@@ -24,12 +24,15 @@ export function assess(
   const { state, board, links } = context;
   const primaries = links.toPrimaries(instance).filter(affectsNodes);
   let scores = own;
+  let isHeard = false;
   // Requirements come before preferences, which must not use up the last node.
   for (const isSelected of [isMandatory, isAdvisory]) {
     scores = followPrimaries(context, scores, primaries.filter(isSelected));
-    if (dependents.length > 0 && !(primaries.length > 0 && isSettled(board, scores)))
-      scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
+    if (dependents.length === 0 || (primaries.length > 0 && isSettled(board, scores))) continue;
+    scores = considerDependents(context, instance, scores, dependents.filter(isSelected));
+    isHeard = true;
   }
+  board.hasHeardDependents[instance.index] = isHeard;
   return fitCapacity(context, instance, confined(state, instance, scores));
 }
 

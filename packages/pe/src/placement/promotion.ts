@@ -28,7 +28,12 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
       ? []
       : [{ instance, node, host: clone.parent === undefined ? node : hostOf(board, node) }];
   });
-  const appeal = scoreCandidates(context, clone, candidates);
+  const primaries = [clone.parent ?? [], clone]
+    .flat()
+    .flatMap((one) => context.links.toPrimaries(one))
+    .filter(affectsPromotion);
+  const scored = candidates.map((candidate) => ({ ...candidate, fitness: fitnessOf(context, candidate, primaries) }));
+  const appeal = scoreCandidates(context, clone, scored);
   const scoreOf = ({ instance }: Candidate): Score => board.promotionScores.get(instance) ?? -INFINITY;
   const isPinned = ({ instance }: Candidate): boolean => board.isPinned(leadOf(instance));
   // This includes surplus instances, which have no place.
@@ -38,14 +43,16 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const chosen: { instance: Instance; node: Node | undefined }[] = [...pinned];
 
   const tenureOf = tenure(context, clone);
-  const order = descending(candidates, (one) => [
+  const order = descending(scored, (one) => [
     Number(isIncumbent(one) || !keptFailing(context, one)),
     scoreOf(one),
     rank(one.instance.role),
+    one.fitness,
     ...tenureOf(one.instance),
   ]);
   board.collectives.set(clone, {
-    scores: appeal,
+    scores: board.collectives.get(clone)?.scores ?? context.ownScores(clone),
+    appeal,
     ranking: [...new Set([...order.map(({ instance }) => instance), ...clone.children])],
   });
   const ranked = order.filter((one) => !isPinned(one) && scoreOf(one) >= 0);
@@ -85,11 +92,13 @@ const isIncumbent = ({ instance, node }: Candidate): boolean =>
 const lastResortScore = 1;
 
 /** A candidate's fitness decides whether it can be promoted. The appeal of its node only ranks those that can. */
-function scoreCandidates(context: Context, clone: CloneInstance, candidates: readonly Candidate[]): ScoreSheet {
+function scoreCandidates(
+  context: Context,
+  clone: CloneInstance,
+  scored: readonly (Candidate & { fitness: Score })[],
+): ScoreSheet {
   const { state, board, links } = context;
   const owner = clone.parent ?? clone;
-  const primaries = [...new Set([owner, clone])].flatMap((one) => links.toPrimaries(one)).filter(affectsPromotion);
-  const scored = candidates.map((candidate) => ({ ...candidate, fitness: fitnessOf(context, candidate, primaries) }));
   const best = new Map<Node, Score>();
   for (const { host, fitness } of scored) if (fitness >= (best.get(host) ?? 0)) best.set(host, fitness);
   const dependents = links.fromDependents(owner);

@@ -64,13 +64,13 @@ export class ScoreSheet {
     return this.#totals[node.index] ?? -INFINITY;
   }
 
-  plus(source: Term['source'], scoreOn: Term['scoreOn']): ScoreSheet {
+  plus(source: Term['source'], scoreOn: Term['scoreOn'], combine = addScores): ScoreSheet {
     let totals: Score[] | undefined;
     for (const node of this.#nodes) {
       const score = scoreOn(node);
       if (score === 0) continue;
       totals ??= this.#totals.slice();
-      totals[node.index] = addScores(this.on(node), score);
+      totals[node.index] = combine(this.on(node), score);
     }
     return totals === undefined
       ? this

@@ -95,7 +95,7 @@ function byClaimToCapacity(context: Context): readonly Instance[] {
   ];
   const claims = state.roots.map((root) => {
     const scores = scoresOf(root);
-    const [current] = root.activeNodes;
+    const [current] = root.kind === 'group' ? root.activeNodes.toSorted((a, b) => a.index - b.index) : root.activeNodes;
     const atHome: Score = current === undefined ? -INFINITY : scores.on(current);
     return { root, scores, atHome };
   });
