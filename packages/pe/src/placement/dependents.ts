@@ -62,9 +62,7 @@ export function considerDependents(
     if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
     const weight = (step.weight * link.score) / INFINITY;
     const repeated = earlier.find((one) => one.weight === weight);
-    const wish =
-      repeated?.granted ??
-      wishOf(context, link, withGroupScores(context, link, scoresSoFar(context, resource, link)), weight);
+    const wish = repeated?.granted ?? wishOfDependent(context, link, weight);
     const next = grant(context, scores, link, wish);
     if (next === undefined) continue;
     scores = next;
@@ -152,22 +150,35 @@ function scoresSoFar(context: Context, dependent: Instance, through: Link): Scor
   return waiting.scores;
 }
 
-/** A group's locations are kept with its first member, but they matter to the primary of any member. */
-function withGroupScores({ ownScores }: Context, link: Link, scores: ScoreSheet): ScoreSheet {
-  const { parent } = link.dependent;
-  if (parent === undefined || followerOf(link) === leadOf(link.dependent)) return scores;
-  return scores.plus(sourceOf(link), (node) => ownScores(parent).on(node));
-}
-
-/** Another resource's scores, weighted by the links that lead to it. */
-export function wishOf(context: Context, link: Link, theirs: ScoreSheet, weight: number): readonly Score[] {
-  const { state, board } = context;
-  const theirScore = bestBySite(board, link, theirs);
-  // A node that an anti-colocated dependent dislikes is no reason to move, unless that frees its only node.
+function wishOfDependent(context: Context, link: Link, weight: number): readonly Score[] {
+  const { state, ownScores } = context;
+  const { dependent, primary, score } = link;
+  let theirs = scoresSoFar(context, leadOf(dependent), link);
+  // A group's locations are kept with its first member, but they matter to the primary of any member.
+  if (dependent.parent !== undefined && followerOf(link) !== leadOf(dependent)) {
+    const group = ownScores(dependent.parent);
+    theirs = theirs.plus(sourceOf(link), (node) => group.on(node));
+  }
+  const options = dependent.kind === 'group' ? ownScores(dependent) : theirs;
   const makesRoom =
     weight < 0 &&
-    state.nodes.filter((node) => theirs.on(node) >= 0).length === 1 &&
-    link.primary.stickiness < (link.score < 0 ? -link.score : -weight * INFINITY);
+    state.nodes.filter((node) => options.on(node) >= 0).length === 1 &&
+    primary.stickiness < (score < 0 ? -score : -weight * INFINITY);
+  return wishOf(context, link, theirs, weight, makesRoom);
+}
+
+/**
+ * Another resource's scores, weighted by the links that lead to it. A node that an anti-colocated resource dislikes is
+ * no reason to move, unless that `makesRoom` on its only node.
+ */
+export function wishOf(
+  { state, board }: Context,
+  link: Link,
+  theirs: ScoreSheet,
+  weight: number,
+  makesRoom = false,
+): readonly Score[] {
+  const theirScore = bestBySite(board, link, theirs);
   return state.nodes.map((node) => {
     const score = theirScore(node);
     return weight < 0 && score < 0 && !makesRoom ? 0 : weighted(score, weight);
@@ -175,11 +186,11 @@ export function wishOf(context: Context, link: Link, theirs: ScoreSheet, weight:
 }
 
 function bestBySite(board: Board, link: Link, scores: ScoreSheet): (node: Node) => Score {
-  const { nodeAttribute, dependent } = link;
-  if (nodeAttribute === '#uname' && !usesHostAttributes(dependent))
+  const { nodeAttribute, dependent, primary } = link;
+  if (nodeAttribute === '#uname' && !usesHostAttributes(dependent) && !usesHostAttributes(primary))
     return (node) => (board.slot(node).isAvailable ? scores.on(node) : -INFINITY);
-  const site = (node: Node) => siteOf(link, attributeHolder(board, dependent, node));
-  const peers = Map.groupBy(board.available, site);
+  const site = (node: Node) => siteOf(link, attributeHolder(board, primary, node));
+  const peers = Map.groupBy(board.available, (node) => siteOf(link, attributeHolder(board, dependent, node)));
   return (node) => Math.max(-INFINITY, ...(peers.get(site(node)) ?? []).map((peer) => scores.on(peer)));
 }
 

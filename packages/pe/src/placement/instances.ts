@@ -51,7 +51,7 @@ function prospects(context: Context, { instance, home }: Applicant): readonly nu
   const nodes = instance.isPromotable ? context.board.candidates(own) : [];
   return [
     Number(home === undefined || own.on(home) >= 0),
-    Math.max(0, ...nodes.map((node) => promotionPreference(context, instance, node))),
+    Math.max(0, instance.priority, ...nodes.map((node) => promotionPreference(context, instance, node))),
   ];
 }
 

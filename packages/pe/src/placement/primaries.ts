@@ -78,10 +78,10 @@ const unitOf = ({ instance }: Place): Instance => (instance.parent?.kind === 'gr
 
 function obey(board: Board, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
   if (link.score < 0) return scores.banning(sourceOf(link), nearness(board, link, copies));
-  // A clone serves only the nodes that it runs on, whatever `node-attribute` says.
+  // Unless it is interleaved with the dependent, a clone serves only the nodes that it runs on.
   // A replica's address is of use only on the container's own host, but one that is running elsewhere is not disturbed.
   const isLocal =
-    isReplicated(link.primary) ||
+    (isReplicated(link.primary) && !pairsInstances(link)) ||
     (link.id === '#replica-address' && link.dependent.activeNodes.every(({ kind }) => kind !== 'guest'));
   const isServed = isLocal ? onNodesOf(copies) : nearness(board, link, copies);
   const confined = scores.banning(sourceOf(link), (node) => !isServed(node));
@@ -104,7 +104,7 @@ function heed(board: Board, scores: ScoreSheet, link: Link, copies: readonly Pla
 export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | undefined =>
   nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
 
-function onNodesOf(copies: readonly Place[]): (node: Node) => boolean {
+export function onNodesOf(copies: readonly Place[]): (node: Node) => boolean {
   const only = copies.length === 1 ? copies[0] : undefined;
   if (only !== undefined) return (node) => node === only.node;
   const nodes = new Set(copies.map(({ node }) => node));

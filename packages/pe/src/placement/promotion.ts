@@ -5,7 +5,7 @@ import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
 import { tenure } from './instances.ts';
 import { affectsPromotion, leadOf, type Link, pairsInstances } from './links.ts';
-import { nearness, primaryCopies, sourceOf, targetsOf, wholeOf } from './primaries.ts';
+import { nearness, onNodesOf, primaryCopies, sourceOf, targetsOf, wholeOf } from './primaries.ts';
 import { agentScore, hostOf } from './promotion-score.ts';
 import { descending } from './ranking.ts';
 import { inherited, locationScore } from './scope.ts';
@@ -48,6 +48,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
     scoreOf(one),
     rank(one.instance.role),
     one.fitness,
+    Number(one.instance.activeNodes.includes(one.node)),
     ...tenureOf(one.instance),
   ]);
   board.collectives.set(clone, {
@@ -72,13 +73,12 @@ const keptFailing = ({ setbacks }: Context, { instance, node }: Candidate): bool
     .flatMap((member) => member.setbacks.get(node) ?? [])
     .some((setback) => setbacks.has(setback) || (setback.excludesNode && !setback.isForgotten));
 
-/** An interleaved instance needs its partner in any role, even if the link names only one. */
+/** An interleaved instance needs its partner on its own node and in any role, even if the link names only one. */
 function withdrawPartnerless({ board, links }: Context, clone: CloneInstance): void {
   for (const link of links.toPrimaries(clone)) {
-    const copies =
-      link.score >= INFINITY && affectsPromotion(link) && pairsInstances(link) ? primaryCopies(board, link) : undefined;
+    const copies = link.score >= INFINITY && pairsInstances(link) ? primaryCopies(board, link) : undefined;
     if (copies === undefined) continue;
-    const isNear = nearness(board, link, copies);
+    const isNear = onNodesOf(copies);
     for (const { instance, node, scores } of primitivesOf(clone).flatMap((part) => board.placeOf(part) ?? []))
       if (node !== undefined && !isNear(node) && !board.isPinned(instance))
         board.record(instance, undefined, scores.banning(sourceOf(link)));
@@ -129,21 +129,28 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   const { state, constraints, board } = context;
   const { instance, node, host } = candidate;
   if (board.isPinned(leadOf(instance)) && instance.role === 'Promoted') return INFINITY;
-  if (isBarred(context, candidate)) return -INFINITY;
+
   let score = (mayPredateCrash(candidate) ? undefined : agentScore(context, instance, node)) ?? unpublishedScore;
   for (const location of inherited(constraints.locationsOf, instance)) {
     if (location.role !== 'Promoted') continue;
     const onHost = state.options.isLive ? locationScore(location, host) : undefined;
     score = addScores(score, locationScore(location, node) ?? onHost ?? 0);
   }
-  for (const link of primaries) {
-    const copies = primaryCopies(board, link);
-    if (copies === undefined) continue;
-    const targets = pairsInstances(link) ? [copies.map((copy) => wholeOf(board, link, copy))] : targetsOf(link, copies);
-    for (const target of targets)
-      score = addScores(score, linkEffect(context, link, candidate, nearness(board, link, target)(host)));
-  }
-  return score;
+  const colocated = primaries.flatMap((link) => linkEffects(context, link, candidate)).reduce(addScores, 0);
+  score = addScores(score, colocated);
+  // A group's agent score belongs to the whole, so it does not offset an anti-colocation, which binds each member.
+  const isRepelled = instance.kind === 'group' && colocated < 0 && !isIncumbent(candidate);
+  return score >= 0 && (isRepelled || isBarred(context, candidate)) ? -INFINITY : score;
+}
+
+function linkEffects(context: Context, link: Link, candidate: Candidate): readonly Score[] {
+  const { board } = context;
+  const copies = primaryCopies(board, link);
+  if (copies === undefined) return [];
+  const tests = pairsInstances(link)
+    ? [onNodesOf(copies.map((copy) => wholeOf(board, link, copy)))]
+    : targetsOf(link, copies).map((target) => nearness(board, link, target));
+  return tests.map((isNear) => linkEffect(context, link, candidate, isNear(candidate.host)));
 }
 
 /** The score of a node that has not been probed must not displace a promoted instance. */

@@ -1,9 +1,9 @@
 /** Decides who chooses first. Choices are final, so important resources come early and primaries precede dependents. */
 import { INFINITY, type Score } from '@systole/cib';
-import { type GroupInstance, type Instance, topOf } from '../observe/cluster-state.ts';
+import { type GroupInstance, type Instance, type Node, topOf } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { wishOf } from './dependents.ts';
-import { leadOf, tailOf } from './links.ts';
+import { leadOf, tailOf, unitsIn } from './links.ts';
 import { sourceOf } from './primaries.ts';
 import { compareEquals } from './capacity.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -63,7 +63,8 @@ function unitsOf(instance: Instance): readonly Unit[] {
 
 function primariesOf({ links }: Context, unit: Unit): readonly Unit[] {
   const all = new Set([unit, ...unit.children].flatMap((part) => links.toPrimaries(part)));
-  return [...all].flatMap(({ primary }) => unitsOf(primary));
+  // A group is not interrupted for a resource that follows one of its members.
+  return [...all].flatMap(({ primary }) => unitsOf(primary.parent === unit.parent ? primary : topOf(primary, true)));
 }
 
 /** Estimates scores before anything is placed: a dependent will go where its primaries want to be. */
@@ -85,6 +86,12 @@ function expectedScores(context: Context): (resource: Instance) => ScoreSheet {
   return scoresOf;
 }
 
+/** The node that stands for all on which a resource is active. A bundle is active where its containers are. */
+function homeOf(root: Instance): Node | undefined {
+  if (root.kind === 'group') return root.activeNodes.toSorted((a, b) => a.index - b.index)[0];
+  return (root.kind === 'bundle' ? unitsIn(root) : [root]).flatMap(({ activeNodes }) => activeNodes)[0];
+}
+
 /** Among equal priorities, running resources claim capacity first, so that a newcomer does not displace them. */
 function byClaimToCapacity(context: Context): readonly Instance[] {
   const { state, board } = context;
@@ -95,7 +102,7 @@ function byClaimToCapacity(context: Context): readonly Instance[] {
   ];
   const claims = state.roots.map((root) => {
     const scores = scoresOf(root);
-    const [current] = root.kind === 'group' ? root.activeNodes.toSorted((a, b) => a.index - b.index) : root.activeNodes;
+    const current = homeOf(root);
     const atHome: Score = current === undefined ? -INFINITY : scores.on(current);
     return { root, scores, atHome };
   });
