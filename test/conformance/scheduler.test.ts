@@ -36,7 +36,7 @@ const knownDifferences: Readonly<Record<string, string>> = {
   // In a ring of migrations, more of them wait for free capacity.
   'load-stopped-loop-2': 'B',
   // Systole also stops the target of a failed migration.
-  'migrate-fail-7': 'U A B S T',
+  'migrate-fail-7': 'U A B S',
   // Only the display differs: a second failed stop on a node that is being fenced is shown as failed.
   'stonith-0': 'U S',
   // Only the display afterwards differs: a fenced remote node is clean, and a stopped machine is not failed.

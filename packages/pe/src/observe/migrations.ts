@@ -165,6 +165,8 @@ function corrected(
     case 'leftover':
       return { ...observation, role: 'Stopped', current: none, isLeftover: true };
     case 'failed': {
+      // The source has been recovered, so a copy that the target itself has reported is the only one.
+      if (migration.isSourceSettled && isActiveRole(observation.role)) return observation;
       const reason = `its migration from ${migration.source.node.name} to ${migration.target.name} did not complete`;
       return {
         ...observation,

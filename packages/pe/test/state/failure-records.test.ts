@@ -46,3 +46,17 @@ test('a migration that was resumed in a later transition is complete, even if it
 test('a parameter that no agent can receive does not restart the resource', () => {
   expect(next(running(`${web} params 1=first`)).actions).toEqual([]);
 });
+
+test('a resource that was recovered on the target of a failed migration is left alone, even if the record is still open', () => {
+  const cluster = running(`${web} meta allow-migrate=true`).configure('location away web inf: n2');
+  cluster.complete(next(cluster).find('migrate_to web n1'), 1).settle();
+  cluster.editNode('n1', ({ history }) => ({
+    history: history.map((one) => ({
+      ...one,
+      operations: one.operations.map(({ isClosed: _isClosed, ...record }) =>
+        record.operation === 'migrate_to' ? { ...record, transitionKey: '1:3:0:dc' } : record,
+      ),
+    })),
+  }));
+  expect(next(cluster).changes).toEqual([]);
+});

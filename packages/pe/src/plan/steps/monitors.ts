@@ -21,7 +21,7 @@ function isWorthRunning(decisions: Decisions, outcome: Outcome, { task, node, ro
   const startsThere = node === target && runs(start);
   if (!isReachable(decisions, node)) return task === 'monitor' && startsThere;
   const isObsolete = callId !== undefined;
-  if (node.connection !== undefined && losesQuorum(decisions, node.connection)) return false;
+  if (node.kind === 'remote' && node.connection !== undefined && losesQuorum(decisions, node.connection)) return false;
   if (isObsolete) return true;
   if ((instance.isRemoved && !instance.isManaged) || decisions.placement.frozen.has(instance)) return false;
   if (task === 'monitor') return role === 'Stopped' || !losesQuorum(decisions, instance);
