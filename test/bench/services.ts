@@ -10,7 +10,7 @@
  * Systole runs all services on one node, where they are killed in turn. Pacemaker waits 5 s on average for its monitor
  * after each crash, so it gets one node per service, and they run concurrently.
  *
- * The faults in `services/application-faults.ts` follow, with at most three rounds. `--only` selects them too, and
+ * The faults in `services/application-faults.ts` follow, by default with 3 rounds. `--only` selects them too, and
  * `--release DIRECTORY` adds the programs of an earlier release to that comparison.
  */
 import os from 'node:os';
@@ -89,7 +89,7 @@ export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      rounds: { type: 'string', default: '10' },
+      rounds: { type: 'string' },
       release: { type: 'string' },
       only: { type: 'string' },
       'init-scripts': { type: 'boolean', default: false },
@@ -100,21 +100,21 @@ export async function run(args: readonly string[]): Promise<void> {
   const names = new Set(chosen<unknown>({ ...services, ...applicationFaults }, values.only).map(([name]) => name));
   const plan: Plan = {
     wanted: Object.entries(services).filter(([name]) => names.has(name)),
-    rounds: Number(values.rounds),
+    rounds: Number(values.rounds ?? 10),
     restMs: ownRestMs,
     programs: await buildPrograms(),
     hasSystemd: !values['init-scripts'],
     showsSteps: values.steps,
   };
   const load = os.loadavg()[0]?.toFixed(1);
-  console.log(`${os.cpus().length} cores, load ${load}; milliseconds away, median (min–max) of ${plan.rounds}`);
+  console.log(`${os.cpus().length} cores, load ${load}; milliseconds away, median (min–max)`);
   if (plan.wanted.length > 0) await compareCrashes(plan, values.alone);
   const faults = Object.entries(applicationFaults).filter(([name]) => names.has(name));
   const { alone: isAlone, release } = values;
   if (faults.length > 0)
     await compareApplicationFaults({
       faults,
-      rounds: Math.min(plan.rounds, 3),
+      rounds: Number(values.rounds ?? 3),
       programs: plan.programs,
       isAlone,
       release,

@@ -55,8 +55,8 @@ test('a crash loop raises alerts until its third failure', () => {
 });
 
 test('a new failure during the retries raises an alert, and so does every failed stop', () => {
-  const news = ['ip monitor 7', 'app stop 1', 'app stop 1'];
-  expect(deliver([...attempts, ...news]).alerted.slice(2)).toEqual(news);
+  const failures = ['ip monitor 7', 'app stop 1', 'app stop 1'];
+  expect(deliver([...attempts, ...failures]).alerted.slice(2)).toEqual(failures);
 });
 
 test('nothing changes without self-healing, or while a member runs an older release', () => {

@@ -17,7 +17,7 @@ export function repeatsKnownFailure(cib: Cib, { node, resource, record, hasSucce
   if (group === undefined) return false;
   const repeats = countOf([failCountName(resource, record.operation, record.intervalMs)]) >= quickFailuresMax;
   if (!hasSucceeded) return repeats && !leadsToFencing(record);
-  // An operation that succeeds after it kept failing is news, unless it is a monitor between two crashes.
+  // An operation that succeeds after it kept failing is reported, unless it is a monitor between two crashes.
   const history = nodeState(cib, node)?.history.find(({ id }) => id === resource);
   const failure = history?.operations.find(({ id }) => id === lastFailureId(resource));
   if (record.intervalMs === 0 && failure?.operation === record.operation) return false;
