@@ -24,7 +24,7 @@ describe('an anti-colocation with a clone', () => {
     cluster.configure('location better all-web 500: n2\ncolocation apart -inf: all-web all-db');
     expect(next(cluster).changes).toEqual([]);
     expect(next(cluster.configure(`${primitive('disk')}\norder after Mandatory: disk all-web`)).changes).toEqual([
-      'start disk n1',
+      'start disk n2',
       'stop web:0 n1',
     ]);
   });
