@@ -6,7 +6,7 @@ import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
 import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
-import type { Situation } from '../plan/decide/situation.ts';
+
 import { failCount } from '../observe/fail-counts.ts';
 import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
 
@@ -22,7 +22,11 @@ export interface Cleanup {
   readonly movedAt?: number;
 }
 
-export function cleanups(context: Situation): readonly Cleanup[] {
+interface CleanupContext extends ChangeContext {
+  readonly manages: (instance: PrimitiveInstance) => boolean;
+}
+
+export function cleanups(context: CleanupContext): readonly Cleanup[] {
   const { state } = context;
   const found: Cleanup[] = [];
 
