@@ -119,6 +119,10 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
       details: { obstacle: 'secondCopy' },
     });
   const quorum = firstOf(obstacles, 'quorum');
+  if (isVoter && !hasPeers(seen, node) && runningOn(seen, node).some((row) => row.managed && !isFenceDevice(row))) {
+    yield* call('remark', `warning: ${node} is the only online node, so no other node takes over its resources`);
+    return true;
+  }
   if (quorum === undefined || !isVoter || !hasPeers(seen, node)) return false;
   const policy = clusterOption(seen.cib.configuration, 'no-quorum-policy');
   yield* call('remark', `warning: ${quorum}. The other nodes would ${withoutQuorum[policy] ?? 'recover nothing'}`);

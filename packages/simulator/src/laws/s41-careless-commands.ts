@@ -31,7 +31,7 @@ const isAnyCommand = (fault: Fault): boolean =>
 /** How long after a fault the cluster may still be reacting to it, although it has reported that it is idle. */
 const REACTION_MS = 3000;
 const WITNESS_LEASE_MS = 20_000;
-const announcesOutage = /The other nodes would/;
+const announcesOutage = /The other nodes would|is the only online node/;
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
   Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1))
