@@ -75,6 +75,14 @@ function printExample({ name, aspect, kind, situation: { cib, now } }: Finding):
   console.log(`\n${aspect} ${kind}: ${file}\n  ${lines.join('\n  ')}`);
 }
 
+/** Counts the idle clusters in which the current engine (`+`) or the release (`-`) would interrupt something. */
+const disruptions = (findings: readonly Finding[], sign: '+' | '-'): number =>
+  findings.filter(
+    ({ aspect, kind }) =>
+      aspect === 'idle' &&
+      ['stop', 'demote', 'migrate_to', 'reboot', 'off'].some((name) => kind.split(' ').includes(sign + name)),
+  ).length;
+
 async function compareSource(source: Source): Promise<{ total: number; findings: readonly Finding[] }> {
   const total = Math.round(count * source.share);
   const findings: Finding[] = [];
@@ -87,6 +95,8 @@ async function compareSource(source: Source): Promise<{ total: number; findings:
     done += situations.length;
   }
   const counts = wanted.map((aspect) => `${aspect} ${findings.filter((one) => one.aspect === aspect).length}`);
+  if (wanted.includes('idle'))
+    counts.push(`disruptive on upgrade ${disruptions(findings, '+')}`, `on downgrade ${disruptions(findings, '-')}`);
   console.log(`${source.name}: ${total} situations; differences: ${counts.join(', ')}`);
   return { total, findings };
 }
