@@ -34,7 +34,7 @@ const slow = [
   'packages/daemon/test/usage.test.ts',
   'packages/pe/test/decision.property.ts',
   'packages/quorum/test/{model,sites}.test.ts',
-  'packages/ra/contract/{shells,templates}.test.ts',
+  'packages/ra/contract/{pgsql,shells,templates}.test.ts',
   'packages/{ra,stonith}/contract/agents.test.ts',
   'packages/stonith/contract/families.test.ts',
   'test/conformance/{executor,fencing-disk}.test.ts',

@@ -1,6 +1,6 @@
 /**
  * A PostgreSQL client that inserts a numbered row every 10 ms, and reconnects after any error. Run it in the client machine as
- * `node row-writer.ts 10.77.0.100`. It prints each result like `probe.ts`, with the number of an acknowledged row in `from`.
+ * `node row-writer.ts ADDRESS [USER]`. It prints each result like `probe.ts`, with the number of an acknowledged row in `from`.
  */
 import { connect, type Socket } from 'node:net';
 import process from 'node:process';
@@ -9,7 +9,7 @@ import type { Answer } from './probe.ts';
 
 const everyMs = 10;
 const timeoutMs = 250;
-const [host = ''] = process.argv.slice(2);
+const [host = '', user = 'postgres'] = process.argv.slice(2);
 
 function message(type: string, text: string): Buffer {
   const length = Buffer.alloc(4);
@@ -41,7 +41,7 @@ for (let row = 1; ; row++) {
   const asked = Date.now();
   const socket = session ?? connect(5432, host).on('error', () => undefined);
   const isReady =
-    session !== undefined || (await exchange(socket, message('', '\0\u0003\0\0user\0postgres\0\0'))) !== '';
+    session !== undefined || (await exchange(socket, message('', `\0\u0003\0\0user\0${user}\0\0`))) !== '';
   const isStored =
     isReady && (await exchange(socket, message('Q', `INSERT INTO orders VALUES (${row})\0`))).includes('INSERT 0 1');
   session = isStored ? socket : undefined;

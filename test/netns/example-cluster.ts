@@ -44,6 +44,8 @@ export interface ExampleOptions {
   readonly install?: InstallOptions;
   /** Gives each machine its own kernel, and a second disk. */
   readonly kernels?: KernelOptions;
+  /** A line for each node's configuration file. */
+  readonly timing?: string;
 }
 
 /** Without this delay, a fenced node could be back before the fence agent has exited, which a real server never is. */
@@ -159,7 +161,8 @@ export class ExampleCluster implements AsyncDisposable {
     await Promise.all(
       others.map((node) => this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`)),
     );
-    const timing = this.#options.kernels === undefined ? '' : `echo '${guestTiming}' >>/etc/systole/systole.yaml\n`;
+    const { kernels, timing: line = kernels && guestTiming } = this.#options;
+    const timing = line === undefined ? '' : `echo '${line}' >>/etc/systole/systole.yaml\n`;
     await Promise.all(members.map((node) => this.sh(node, `${timing}systole cluster enable; systole cluster start`)));
     await this.sh(first, 'systole cluster wait_for_startup');
   }
@@ -207,6 +210,20 @@ export class ExampleCluster implements AsyncDisposable {
       sh: (node, script) => this.trySh(node, this.#withLabAddresses(script)),
       eventually: (check) => this.eventually(check),
     });
+  }
+
+  /** Stops the whole cluster and starts it again. */
+  async restart(): Promise<void> {
+    await this.sh(this.#survivor, 'systole --force cluster stop --all');
+    const start = 'while systemctl -q is-active systoled; do sleep 0.2; done; systole cluster start';
+    await Promise.all(this.#members.map((node) => this.sh(node, start)));
+    await this.expectHealthy();
+  }
+
+  /** Gives every node a turn of patching, and then restarts the cluster. Neither may need an operator. */
+  async patchAndRestart(): Promise<void> {
+    for (const node of this.#members) await this.sh(node, 'systole node reboot --if-needed --run true');
+    await this.restart();
   }
 
   /** Stops and deletes resources, and their constraints. */

@@ -49,13 +49,10 @@ describeExamples(() => {
     await synchronized(first);
     await cluster.expectHealthy();
 
-    await cluster.sh(second, 'systole --wait node standby; rm /var/lib/pgsql/tmp/PGSQL.lock; systole node online');
-    await cluster.holderOf('address', second);
-    await synchronized(second);
+    await cluster.patchAndRestart();
     await expectNoLoss();
 
     await cluster.remove('address', 'database', 'pgsql');
-    await cluster.sh(first, 'rm -f /var/lib/pgsql/tmp/PGSQL.lock');
     await cluster.follow('Use the recipe');
     await expectNoLoss();
     await cluster.expectNoWarnings();
@@ -73,7 +70,6 @@ describeExamples(() => {
     await cluster.follow('Set up PAF');
     await cluster.expectNoWarnings();
     await cluster.expectHealthy();
-    await cluster.follow('Keep a failed primary out of the cluster');
     const expectNoLoss = await startPostgresqlClient(cluster);
 
     await cluster.powerOff('n1');
@@ -95,26 +91,8 @@ describeExamples(() => {
     expect(await cluster.fencedNodes()).toEqual(['n1']);
 
     await bothStandbysFollow();
-    for (const node of ['n1', 'n2', 'n3']) await cluster.sh(node, 'systole cluster enable');
-    await cluster.expectHealthy();
-    await cluster.powerOff('n1');
+    await cluster.patchAndRestart();
     await expectNoLoss();
-    const primary = await cluster.holderOf('address');
-    const startTime = (): Promise<string> => cluster.sh('client', `${psql} 'SELECT pg_postmaster_start_time()'`);
-    const started = await startTime();
-    await cluster.follow('If the daemon starts at boot');
-    await cluster.lab.boot('n1');
-    await cluster.eventually(async () =>
-      expect((await cluster.trySh('n2', 'systole status')).stdout).toContain('it failed on n1'),
-    );
-    await cluster.sh('n2', 'systole status wait');
-    await expectNoLoss();
-    await cluster.follow('Rejoin a node in maintenance mode');
-    await bothStandbysFollow();
-    await cluster.expectHealthy();
-    await expectNoLoss();
-    expect([await cluster.holderOf('address'), await startTime()]).toEqual([primary, started]);
-    expect(await cluster.fencedNodes()).toEqual(['n1', 'n1']);
   });
 
   test('redis keeps every write that both replicas have through a switchover and a power cut', async () => {
@@ -138,5 +116,8 @@ describeExamples(() => {
     await expectNoLoss();
     await cluster.expectHealthy();
     expect(await cluster.holderOf('address')).toBe(third);
+
+    await cluster.patchAndRestart();
+    await expectNoLoss();
   });
 });

@@ -72,6 +72,8 @@ describeExamples(() => {
       await cluster.remove('nfs', 'nfs-disk', 'nfs-server', 'nfs-export', 'address');
       await cluster.follow('Use the recipe');
       await writes.continue();
+      await cluster.patchAndRestart();
+      await writes.continue();
       expect(await writes.lost(() => cluster.sh('client', read))).toEqual([]);
       await cluster.expectNoWarnings();
     }
@@ -110,6 +112,8 @@ describeExamples(() => {
     await cluster.sh(second, 'systole node online');
     await cluster.remove('service', 'data', 'address', 'copies', 'db-copy');
     await cluster.follow('Use the recipe');
+    await cluster.expectHealthy();
+    await cluster.patchAndRestart();
     expect(await cluster.sh(await cluster.holderOf('address'), 'cat /srv/db/note')).toBe('written while alone');
     await cluster.expectNoWarnings();
     await cluster.expectHealthy();

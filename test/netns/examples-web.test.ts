@@ -129,6 +129,8 @@ describeExamples(() => {
     await cluster.remove('address', 'proxies', 'proxy');
     await cluster.follow('Use the recipe');
     await balances();
+    await cluster.patchAndRestart();
+    await balances();
     await cluster.expectNoWarnings();
   });
 });

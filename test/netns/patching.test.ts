@@ -12,12 +12,8 @@ import { notHere } from './cluster.ts';
 import { eventually } from './manual-steps.ts';
 import { PatchedCluster } from './patched-cluster.ts';
 
-const required = [
-  '/lib/systemd/system/nginx.service',
-  '/usr/bin/ipmi_sim',
-  '/usr/sbin/fence_ipmilan',
-  '/usr/lib/ocf/resource.d/heartbeat/pgsqlms',
-];
+const required = ['/lib/systemd/system/nginx.service', '/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan'];
+const paf = '/usr/lib/ocf/resource.d/heartbeat/pgsqlms';
 const timeout = 900_000;
 const three = ['n1', 'n2', 'n3'];
 const healthy = /Cluster is healthy.\nSurvives the loss of any one node\.\n(?![\s\S]*(?:in progress|standby))/;
@@ -42,7 +38,35 @@ const untilLogged = (cluster: PatchedCluster, pattern: RegExp, count: number): P
       throw new Error(`${await cluster.sharedFile('log')}${await cluster.untilStatus(/Nodes/)}`, { cause: error });
     });
 
-describe('patching', skipIf(tooSlow, notHere, needs(...required).unmet), () => {
+test(
+  'a pair reboots in turn, by the timer and from a session that is lost',
+  { ...skipIf(notHere, needs(...required).unmet), timeout },
+  async () => {
+    await using cluster = await PatchedCluster.open(await buildDebianPackage(), {
+      nodes: ['n1', 'n2'],
+      hasDatabase: false,
+    });
+    const before = await cluster.bootIds();
+    const log = `${cluster.machines.shared}/log`;
+    const update = `systemctl kill -s KILL login; seq 100000 | xargs >/dev/stdout && echo updated >>${log}`;
+    await cluster.measure('a rolling reboot of a pair', async () => {
+      await cluster.run(
+        'n2',
+        `: >${log}\nsystemd-run -q --unit=login sh -c "systole node reboot --run '${update}' 2>&1 | cat"`,
+      );
+      await cluster.run('n1', 'touch /run/reboot-required; systemctl start --no-block systole-reboot.service');
+      await untilLogged(cluster, /updated/g, 1);
+      const [first] = before;
+      const bootId = (): Promise<string> => cluster.sharedFile('../n1/boot_id');
+      await cluster.lab.until('n1 has rebooted', async () => (await bootId()) !== first, 180_000, 500);
+      await cluster.untilStatus(healthy);
+    });
+    expect((await cluster.bootIds()).filter((id) => before.includes(id))).toEqual([]);
+    expect(await cluster.run('n1', 'journalctl -u systole-reboot.service')).not.toContain('Failed with result');
+  },
+);
+
+describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), () => {
   let debianPackage: string;
   beforeAll(async () => {
     debianPackage = await buildDebianPackage();

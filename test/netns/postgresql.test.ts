@@ -2,7 +2,7 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { run, until } from '../lab/command.ts';
+import { until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
@@ -48,9 +48,6 @@ describe('PostgreSQL with synchronous replication, as in examples/postgresql', s
         expect(second).toBe(other(first));
         await more(20);
         expect(await lost()).toEqual([]);
-        // The agent leaves a lock file on the old primary. An operator removes it after checking; here the shutdown was
-        // clean.
-        await run(['rm', join(work, first, 'pgsql', 'tmp', 'PGSQL.lock')]);
         await lab.systole(second, 'node', 'online', first);
         await until('the previous primary follows', () => isReplicated(first), 60_000, 1000);
         await more(20);

@@ -1,21 +1,15 @@
 import type { StandbyProblem } from '@systole/api';
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
-import { type Injections, inject } from '@systole/pe';
+import { type Injections, inject, servicesIn } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { cluster, edited, present, web } from '../../status/test/resilience-support.ts';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
-import {
-  advanceReboot,
-  type ClusterFacts,
-  failReboot,
-  finishPhase,
-  type MachineFacts,
-  phaseOf,
-  type RebootRequest,
-  type Restart,
-  startReboot,
-} from '../src/reboot/reboot.ts';
-import { servicesIn, stateOf } from '../src/reboot/redundancy.ts';
+import type { ClusterFacts } from '../src/obstacles.ts';
+import { finishPhase, phaseOf, type Restart } from '../src/reboot/phases.ts';
+import { advanceReboot, factsNeeded, type MachineFacts } from '../src/reboot/reboot.ts';
+import { type RebootRequest, startReboot } from '../src/reboot/start.ts';
+import { failProcedure } from '../src/record.ts';
+import { stateOf } from '../src/services.ts';
 import { runsReplacedCode } from '../src/reboot/replaced-code.ts';
 import { TurnWaiter } from '../src/reboot/turn-waiter.ts';
 
@@ -30,6 +24,7 @@ const requestOf = (node: string, more: Partial<RebootRequest> = {}): RebootReque
   bootId: 'first',
   client: '1',
   isForced: false,
+  hasUpdate: true,
   ...more,
 });
 const failedCheck: StandbyProblem = {
@@ -40,6 +35,7 @@ const failedCheck: StandbyProblem = {
   text: 'broken',
   fix: '',
 };
+const drift: StandbyProblem = { ...failedCheck, kind: 'files', text: 'differs' };
 const noQuorum = { kind: 'quorum', text: 'n2 would have no quorum', fix: 'bring n3 back online' } as const;
 
 /** A reboot of n1, in a cluster that carries out every change immediately. */
@@ -73,7 +69,9 @@ class Rollout {
   }
 
   nodesOf(id: string): readonly string[] | undefined {
-    return servicesIn(stateOf(this.cib, present)).get(id)?.nodes;
+    return servicesIn(stateOf(this.cib, present))
+      .get(id)
+      ?.rows.flatMap(({ nodes }) => nodes);
   }
 
   commit(cib: Cib): this {
@@ -97,7 +95,12 @@ class Rollout {
   wait(seconds: number): this {
     for (let second = 0; second < seconds; second++) {
       this.now += 1000;
-      const next = advanceReboot(this.facts, this.machine);
+      const needed = this.procedure && factsNeeded(this.facts, this.procedure);
+      const { loss, standbyProblems, ...facts } = this.facts;
+      const next = advanceReboot(
+        needed === 'absence' ? { ...facts, loss, standbyProblems } : facts,
+        this.machine && { ...this.machine, problems: needed === 'checks' ? standbyProblems : undefined },
+      );
       if (next !== undefined) this.commit(next);
     }
     return this;
@@ -108,7 +111,10 @@ class Rollout {
   }
 
   update(restart: Restart = 'machine'): this {
-    this.start().wait(1);
+    return this.start().wait(1).finishUpdate(restart);
+  }
+
+  finishUpdate(restart: Restart = 'machine'): this {
     expect(phaseOf(this.procedure)).toBe('updating');
     return this.commit(finishPhase(this.cib, this.procedure as Procedure, restart, this.now)).wait(1);
   }
@@ -166,10 +172,11 @@ describe('a reboot', () => {
   test.each<readonly [string, MachineFacts]>([
     ['the command was killed', { bootId: 'first', isClientAlive: false }],
     ['n1 rebooted unexpectedly', { bootId: 'second', isClientAlive: true }],
-  ])('stops if %s during the update', (failure, machine) => {
+  ])('stops if %s during the update, and returns the node to service', (failure, machine) => {
     const rollout = new Rollout().start().wait(1);
     rollout.machine = machine;
     expect(rollout.wait(1).procedure).toMatchObject({ failure, restoresOnline: true });
+    expect([rollout.wait(1).isStandby, rollout.procedure?.failure]).toEqual([false, failure]);
   });
 
   test('stops if an operator ends the standby', () => {
@@ -187,6 +194,65 @@ describe('a reboot', () => {
       step: 'moving resources away',
     });
     expect(rollout.nodesOf('web')).toEqual(['n1']);
+  });
+
+  test('serves during its update if no other node can, and reboots once one is back', () => {
+    const rollout = new Rollout()
+      .start()
+      .wait(1)
+      .inject({ nodesDown: ['n2', 'n3'] });
+    rollout.more = { standbyProblems: [failedCheck] };
+    expect(rollout.wait(10).nodesOf('web')).toEqual([]);
+    rollout.more = { loss: [noQuorum] };
+    expect([rollout.wait(1).nodesOf('web'), rollout.procedure?.step]).toEqual([['n1'], 'running the update']);
+    expect([rollout.finishUpdate().wait(20).nodesOf('web'), phaseOf(rollout.procedure)]).toEqual([['n1'], 'updated']);
+    rollout.more = {};
+    rollout.inject({ nodesUp: ['n2'] }).wait(2);
+    expect([rollout.nodesOf('web'), phaseOf(rollout.procedure)]).toEqual([['n2'], 'rebooting']);
+  });
+
+  test('does not drain a third time if the second drain causes an outage', () => {
+    const rollout = new Rollout()
+      .start()
+      .wait(1)
+      .inject({ nodesDown: ['n2', 'n3'] })
+      .wait(5)
+      .finishUpdate()
+      .wait(30);
+    expect([rollout.nodesOf('web'), rollout.procedure?.failure]).toEqual([
+      ['n1'],
+      expect.stringContaining('could not run'),
+    ]);
+  });
+
+  test('returns as a replica if the primary has lost its other one', () => {
+    const rollout = new Rollout(cluster([...base, ...database])).score('n2', 900).score('n3', 800).start().wait(5);
+    expect(rollout.isStandby).toBe(true);
+    rollout
+      .inject({ nodesDown: ['n2'] })
+      .wait(1)
+      .finishUpdate()
+      .wait(10);
+    expect([rollout.nodesOf('db')?.toSorted(), phaseOf(rollout.procedure)]).toEqual([['n1', 'n3'], 'updated']);
+  });
+
+  test('keeps the node in standby while an update that has timed out is still running', () => {
+    const rollout = new Rollout().start().wait(70);
+    expect([rollout.procedure?.failure, rollout.isStandby]).toEqual([expect.stringContaining('timed out'), true]);
+  });
+
+  test('is stopped only by files that began to differ during its turn, and does not lock the node out for them', () => {
+    const [stale, changed] = [new Rollout(), new Rollout().update()];
+    stale.more = changed.more = { standbyProblems: [drift] };
+    expect(stale.update().boot().wait(20).procedure).toBeUndefined();
+    expect([changed.boot().wait(20).procedure?.failure, changed.isStandby]).toEqual(['differs', false]);
+  });
+
+  test('that failed in an earlier round is resumed without a drain if nothing is left to do, while other timers wait', () => {
+    const { facts, now } = new Rollout().start().wait(1).boot().wait(2);
+    const own = new TurnWaiter(requestOf('n1', { isNeeded: false }), now).decide(facts);
+    expect(own.type === 'commit' && phaseOf(own.cib.status.procedure)).toBe('checking');
+    expect(new TurnWaiter(requestOf('n2', { isScheduled: true }), now).decide(facts).type).toBe('wait');
   });
 
   describe('whose standby check fails', () => {
@@ -248,6 +314,7 @@ describe('a command that waits for the turn', () => {
       { loss: [{ kind: 'placement', text: 'web could not be recovered', fix: '' }] },
     ],
     ['broken', true, { standbyProblems: [failedCheck] }],
+    ['differs', true, { standbyProblems: [drift] }],
     ['the cluster is busy', false, { isIdle: false }],
     ['n3 is in maintenance mode', false, { cib: edited(facts.cib, ['node maintenance n3']) }],
   ])('waits, and then times out, if %s', (reason, isForceable, more) => {
@@ -278,7 +345,7 @@ describe('a command that waits for the turn', () => {
     });
     const again = new TurnWaiter(requestOf('n1', { runId: 'other' }), present.now);
     expect(again.decide(later(0, { cib })).type).toBe('giveUp');
-    expect(again.decide(later(0, { cib: failReboot(cib, cib.status.procedure as Procedure, 'x') })).type).toBe(
+    expect(again.decide(later(0, { cib: failProcedure(cib, cib.status.procedure as Procedure, 'x') })).type).toBe(
       'commit',
     );
   });

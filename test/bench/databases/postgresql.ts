@@ -58,7 +58,7 @@ async function copyInPlace(cluster: TestCluster, disks: Disks, node: string): Pr
 export async function pgsqlThatWaits(work: string): Promise<Database> {
   const pgctl = join(work, 'pg_ctl-wait');
   await copyFile(join(root, 'examples', 'postgresql', 'pg_ctl-wait'), pgctl);
-  return pgsql(work, { [`pgctl=${programs}/pg_ctl`]: `pgctl=${pgctl}` });
+  return pgsql(work, { [`pgctl=${programs}/pg_ctl`]: `pgctl=${pgctl} pg_controldata=${programs}/pg_controldata` });
 }
 
 export async function pgsql(work: string, replaced: Readonly<Record<string, string>> = {}): Promise<Database> {

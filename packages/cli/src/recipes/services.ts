@@ -34,7 +34,7 @@ const postgresql: Recipe = {
     { name: 'user', meaning: 'the replication user', fallback: 'replicator' },
     ...addressParameters,
   ],
-  text: `primitive {server_id} ocf:heartbeat:pgsql \\
+  text: `primitive {server_id} ocf:systole:pgsql \\
     params pgctl=/usr/lib/postgresql/{version}/bin/pg_ctl psql=/usr/lib/postgresql/{version}/bin/psql pgdata=/var/lib/postgresql/{version}/main \\
     config=/etc/postgresql/{version}/main/postgresql.conf socketdir=/run/postgresql repuser={user} \\
     rep_mode=sync node_list={nodes} master_ip={ip} primary_conninfo_opt="keepalives_idle=60 keepalives_interval=5 keepalives_count=5" \\

@@ -18,6 +18,8 @@ export function procedureFindings(
   }
   if (now > deadline * 1000)
     return [{ ...common, code: 'procedure.stalled', level: 'warning', text: `${name} stalled while ${step}`, advice }];
-  const text = `${name} is in progress: ${step}`;
+  const needing = procedure.data?.['postponedFor']?.replaceAll(' ', ', ');
+  const postponed = needing === undefined ? '' : `; the reboot is postponed, because ${node} is needed for ${needing}`;
+  const text = `${name} is in progress: ${step}${postponed}`;
   return [{ ...common, code: 'procedure.running', level: 'note', text, advice: `if it was interrupted, ${advice}` }];
 }

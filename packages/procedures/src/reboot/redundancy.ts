@@ -1,80 +1,93 @@
-/** What a reboot must not take away: running services, their instances, and replicas that can be promoted. */
-import { type Cib, parseScore, resourceIdOf, withClusterFacts } from '@systole/cib';
-import { type ClusterState, isPrimitive, type PrimitiveInstance, readClusterState, topOf } from '@systole/pe';
-import type { Present } from '@systole/diagnostics/decision/plan';
+/** What a reboot must not take away from services that stay up: their instances, and replicas that can be promoted. */
+import { parseScore, resourceIdOf } from '@systole/cib';
+import { type ClusterState, servicesIn } from '@systole/pe';
+import { isKnownToRun } from '@systole/pe/services';
 
-export interface Service {
+interface Instances {
+  readonly name: string;
   readonly nodes: readonly string[];
-  /** Instances that are promoted, or have a positive promotion score. */
+  readonly isReplicated: boolean;
+  /** Those that are promoted, or have a positive promotion score. */
   readonly promotable: number;
-  /** It runs nowhere, or has no promoted instance. */
-  readonly isDown: boolean;
-  readonly isPromotable: boolean;
-  /** The nodes whose departure interrupts it. */
-  readonly servers: readonly string[];
-  /** The longest interval of its monitors. */
-  readonly monitorMs: number;
 }
 
-export const stateOf = (cib: Cib, present: Present): ClusterState =>
-  readClusterState(withClusterFacts(cib), present.now, present);
-
-/** The primitives that the cluster is meant to keep running, by id. Fence devices are not services. */
-export function servicesIn(state: ClusterState): ReadonlyMap<string, Service> {
-  const wanted = state.instances
-    .filter(isPrimitive)
-    .filter((one) => !one.isRemoved && !one.isDisabled && !one.isFenceDevice && one.isManaged);
-  return new Map(
-    [...Map.groupBy(wanted, ({ configId }) => configId)].map(([id, all]) => [id, serviceOf(state, id, all)]),
-  );
-}
-
-function serviceOf({ cib }: ClusterState, id: string, all: readonly PrimitiveInstance[]): Service {
-  const active = all.filter(({ isFailed, activeNodes }) => !isFailed && activeNodes.length > 0);
-  const promoted = active.filter(({ role }) => role === 'Promoted');
-  const replicas = active.filter((one) => one.role !== 'Promoted' && topOf(one, false).isPromotable);
-  const hasScore = (instance: PrimitiveInstance): boolean =>
-    instance.activeNodes.some(({ attributes }) => {
-      const score = attributes.get(`master-${instance.id}`) ?? attributes.get(`master-${id}`);
-      return (parseScore(score ?? '0') ?? 0) > 0;
+function instancesIn(state: ClusterState): readonly Instances[] {
+  const wanted = [...servicesIn(state).values()].filter((one) => one.state !== 'unwanted' && !one.isFenceDevice);
+  return wanted.map(({ name, rows }) => {
+    const running = rows.filter(isKnownToRun);
+    const replicated = running.filter(({ role }) => role === 'Promoted' || role === 'Unpromoted');
+    const promotable = replicated.filter(({ id, role, nodes: [node = ''] }) => {
+      const attributes = state.nodeByName.get(node)?.attributes;
+      const score = attributes?.get(`master-${id}`) ?? attributes?.get(`master-${name}`);
+      return role === 'Promoted' || (parseScore(score ?? '0') ?? 0) > 0;
     });
-  const isPromotable = promoted.length + replicas.length > 0;
-  const namesOf = (instances: readonly PrimitiveInstance[]): readonly string[] =>
-    instances.flatMap(({ activeNodes }) => activeNodes.map(({ name }) => name));
-  const intervals = (isPromotable ? cib.status.nodes : [])
-    .flatMap(({ history }) => history.filter((entry) => resourceIdOf(entry.id) === id))
-    .flatMap(({ operations }) => operations.map(({ intervalMs }) => intervalMs));
-  return {
-    nodes: namesOf(active),
-    promotable: promoted.length + replicas.filter(hasScore).length,
-    isDown: (isPromotable ? promoted : active).length === 0,
-    isPromotable,
-    servers: namesOf(isPromotable ? promoted : active.length === 1 ? active : []),
-    monitorMs: Math.max(0, ...intervals),
-  };
+    const nodes = running.flatMap((row) => row.nodes);
+    return { name, nodes, isReplicated: replicated.length > 0, promotable: promotable.length };
+  });
 }
 
-export const downIn = (services: ReadonlyMap<string, Service>): readonly string[] =>
-  [...services].filter(([, { isDown }]) => isDown).map(([id]) => id);
+/** Whether the node's departure would interrupt a service. */
+export const isServing = (node: string, state: ClusterState): boolean =>
+  [...servicesIn(state).values()].some(({ servers, isFenceDevice }) => !isFenceDevice && servers.join() === node);
 
 /** For each clone on the node: `ID/INSTANCES/PROMOTABLE`, separated by spaces. */
-export const redundancyOn = (node: string, services: ReadonlyMap<string, Service>): string =>
-  [...services]
-    .filter(([, { nodes }]) => nodes.includes(node) && nodes.length > 1)
-    .map(([id, { nodes, promotable }]) => `${id}/${nodes.length}/${promotable}`)
+export const redundancyOn = (node: string, state: ClusterState): string =>
+  instancesIn(state)
+    .filter(({ nodes }) => nodes.includes(node) && nodes.length > 1)
+    .map(({ name, nodes, promotable }) => `${name}/${nodes.length}/${promotable}`)
     .join(' ');
+
+interface Comparison extends Instances {
+  readonly before: { readonly instances: number; readonly promotable: number };
+}
+
+function compare(recorded: string, state: ClusterState): readonly Comparison[] {
+  const current = instancesIn(state);
+  return recorded.split(' ').flatMap((entry) => {
+    const [id, instances, promotable] = entry.split('/');
+    const now = current.find(({ name }) => name === id);
+    return now === undefined
+      ? []
+      : { ...now, before: { instances: Number(instances), promotable: Number(promotable) } };
+  });
+}
 
 /**
  * Why the redundancy is still below the recorded one. Replicas are counted in the whole cluster, because a database may keep
  * only one of them synchronous.
  */
-export function missingRedundancy(recorded: string, services: ReadonlyMap<string, Service>): string | undefined {
-  for (const entry of recorded.split(' ')) {
-    const [id = '', instances, promotable] = entry.split('/');
-    const service = services.get(id);
-    if (service === undefined) continue;
-    if (service.nodes.length < Number(instances)) return `${id} runs on ${service.nodes.length} of ${instances} nodes`;
-    if (service.promotable < Number(promotable)) return `a replica of ${id} cannot be promoted yet`;
+export function missingRedundancy(recorded: string, state: ClusterState): string | undefined {
+  for (const { name, nodes, promotable, before } of compare(recorded, state)) {
+    if (nodes.length < before.instances) return `${name} runs on ${nodes.length} of ${before.instances} nodes`;
+    if (promotable < before.promotable) return `a replica of ${name} cannot be promoted yet`;
   }
   return undefined;
+}
+
+/** The services that were to keep a replica and have none. A synchronous database then looks healthy, but cannot commit. */
+export const withoutReplica = (recorded: string, state: ClusterState): readonly string[] =>
+  compare(recorded, state)
+    .filter(({ isReplicated, nodes, before }) => isReplicated && nodes.length === 1 && before.instances > 2)
+    .map(({ name }) => name);
+
+/** Why the node's departure would lead to that. */
+export function lastReplicaProblem(node: string, state: ClusterState): string | undefined {
+  for (const { name, nodes, isReplicated } of instancesIn(state)) {
+    if (!isReplicated || nodes.length !== 2 || !nodes.includes(node)) continue;
+    const failed = state.nodes.find(
+      (one) => !nodes.includes(one.name) && one.failures.get(name)?.some(({ count }) => count > 0),
+    );
+    if (failed !== undefined)
+      return `without ${node}, ${name} would have no replica, because it has failed on ${failed.name}`;
+  }
+  return undefined;
+}
+
+/** The longest monitor interval of the replicated services on the node. */
+export function replicaMonitorMs(node: string, state: ClusterState): number {
+  const replicated = instancesIn(state).filter(({ isReplicated, nodes }) => isReplicated && nodes.includes(node));
+  const intervals = state.cib.status.nodes
+    .flatMap(({ history }) => history.filter(({ id }) => replicated.some(({ name }) => name === resourceIdOf(id))))
+    .flatMap(({ operations }) => operations.map(({ intervalMs }) => intervalMs));
+  return Math.max(0, ...intervals);
 }

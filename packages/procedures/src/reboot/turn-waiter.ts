@@ -1,16 +1,16 @@
 /** Decides, for a reboot command that does not have the turn yet, whether to take it, wait or give up. */
 import { type Cib, describeProcedure, type Procedure } from '@systole/cib';
 import { formatDuration } from '@systole/kernel';
-import {
-  type ClusterFacts,
-  isServing,
-  obstacleTo,
-  phaseOf,
-  type RebootRequest,
-  resumeReboot,
-  serverDelayMs,
-  startReboot,
-} from './reboot.ts';
+import { type ClusterFacts, turnObstacle } from '../obstacles.ts';
+import { stateOf } from '../services.ts';
+import { phaseOf } from './phases.ts';
+import { isServing } from './redundancy.ts';
+import { obstacleTo, type RebootRequest, resumeReboot, startReboot } from './start.ts';
+
+/** Nodes that serve nothing go first, so services move as rarely as possible and a bad update hits a standby. */
+const serverDelayMs = 5000;
+/** How long a scheduled command waits for another node's timer to resume a reboot that failed in an earlier round. */
+const resumeWaitMs = 120_000;
 
 export type WaiterDecision =
   | { readonly type: 'commit'; readonly cib: Cib }
@@ -23,6 +23,8 @@ export class TurnWaiter {
   /** The timeout counts from the last progress of another procedure. */
   #progressAt: number;
   #readySince: number | undefined;
+  /** The run that had already failed when this command first looked. */
+  #failedBefore: { readonly runId: string | undefined } | undefined;
 
   constructor(request: RebootRequest, now: number) {
     this.#request = request;
@@ -40,6 +42,7 @@ export class TurnWaiter {
     const previous = this.#seen;
     if (procedure?.runId !== previous?.runId || procedure?.step !== previous?.step) this.#progressAt = present.now;
     this.#seen = procedure;
+    this.#failedBefore ??= { runId: procedure?.failure === undefined ? undefined : procedure.runId };
     const isReleased =
       previous !== undefined && procedure?.runId !== previous.runId && previous.node !== procedure?.node;
     if (isReleased && previous.node !== this.#request.node && (phaseOf(previous) ?? 'syncing') !== 'syncing')
@@ -50,7 +53,7 @@ export class TurnWaiter {
     const obstacle = obstacleTo(this.#request, facts);
     if (obstacle !== undefined) return this.#wait(obstacle, present.now);
     this.#readySince ??= present.now;
-    if (present.now - this.#readySince < serverDelayMs && isServing(this.#request.node, cib, present))
+    if (present.now - this.#readySince < serverDelayMs && isServing(this.#request.node, stateOf(cib, present)))
       return { type: 'wait', reason: 'nodes without services go first' };
     return { type: 'commit', cib: startReboot(this.#request, facts) };
   }
@@ -60,17 +63,19 @@ export class TurnWaiter {
   }
 
   #behind(procedure: Procedure, now: number): WaiterDecision {
-    const { kind, node, holder, command, step, deadline = 0, failure } = procedure;
-    const name = describeProcedure(procedure);
+    const { runId, kind, node, deadline = 0, failure } = procedure;
+    const { text } = turnObstacle(procedure, now);
     if (failure !== undefined) {
-      const advice = `Resume it on ${holder} with "systole ${command}", or run "systole cluster cancel"`;
-      return { type: 'giveUp', code: 'refused', reason: `${name} failed: ${failure}. ${advice}` };
+      const mayResume = this.#request.isScheduled === true && kind === 'reboot' && runId === this.#failedBefore?.runId;
+      return mayResume && now - this.#progressAt < resumeWaitMs
+        ? this.#wait(text, now)
+        : { type: 'giveUp', code: 'refused', reason: text };
     }
     if (kind === 'reboot' && node === this.#request.node)
-      return { type: 'giveUp', code: 'refused', reason: `${name} is already in progress` };
+      return { type: 'giveUp', code: 'refused', reason: `${describeProcedure(procedure)} is already in progress` };
     // The other command may have a longer timeout than this one.
     this.#progressAt = Math.max(this.#progressAt, Math.min(now, deadline * 1000));
-    return this.#wait(`${name} is ${step}`, now);
+    return this.#wait(text, now);
   }
 
   #wait(reason: string, now: number): WaiterDecision {

@@ -35,6 +35,7 @@ import { chain } from './s4-chain.ts';
 import { oncePerPartition, withoutDuplicates } from './s40-duplicates.ts';
 import { commandsAreHarmless } from './s41-careless-commands.ts';
 import { configurationStaysValid } from './s48-valid-configurations.ts';
+import { neededNodesServe } from './l8-needed-nodes.ts';
 import { rebootsInTurn } from './s42-rolling-reboots.ts';
 import { order } from './s5-order.ts';
 import { fencingEndsWhenOff, miswiredDeviceIsExposed, rebootIsCompleted } from './s50-power.ts';
@@ -96,6 +97,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   oneOperationPerResource(),
   sparesBootingNodes(),
   rebootsInTurn(),
+  neededNodesServe(),
   dampensAttributes(),
   recoversDespiteAttributes(),
   ...(settings.spares === undefined ? [] : [removedNodesStayRemoved(), changesAreHarmless()]),

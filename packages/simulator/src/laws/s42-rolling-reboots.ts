@@ -1,5 +1,5 @@
 /**
- * S42: `node reboot` updates a node only while it runs no service, no other node is in the middle of its update or reboot, and no
+ * S42: `node reboot` starts an update or a reboot only while the node runs no service, no other node is in the middle of either, and no
  * other node has had a bad update. Without other faults, no node is fenced, no running daemon loses quorum, and every node reboots
  * unless an update is bad.
  */
@@ -24,8 +24,8 @@ export function rebootsInTurn(): Law {
     if (next !== 'shutdown' || taken.get(machine) !== 'bad update') taken.set(machine, next);
     if (next === 'shutdown') quorate.delete(machine);
     if (other !== undefined) return `${name} starts its ${next} after the ${other[1]} of ${world.nameOf(other[0])}`;
-    const [service] = next === 'shutdown' ? [] : world.running(machine);
-    return service && `${name} is updated while it runs ${service.instance}`;
+    const [service] = world.running(machine);
+    return service && `${name} starts its ${next} while it runs ${service.instance}`;
   };
 
   const harmIn = (event: WorldEvent, world: TrueWorld): string | undefined => {

@@ -3,15 +3,11 @@
  * the faults, the commands are killed and the operator cancels whatever still holds the turn.
  */
 import type { StandbyProblem } from '@systole/api';
-import { type Cib, diff } from '@systole/cib';
-import {
-  advanceReboot,
-  type ClusterFacts,
-  factsNeeded,
-  failReboot,
-  finishPhase,
-  phaseOf,
-} from '@systole/procedures/reboot/reboot';
+import { type Cib, diff, type Procedure as Turn } from '@systole/cib';
+import type { ClusterFacts } from '@systole/procedures/obstacles';
+import { finishPhase, phaseOf, postponement } from '@systole/procedures/reboot/phases';
+import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
+import { failProcedure } from '@systole/procedures/record';
 import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
 import { cancel } from '@systole/procedures/cancel';
 import type { RebootCommand } from '../plan/operator-command.ts';
@@ -61,7 +57,7 @@ export class Reboots {
     return this.#clients.get(runId) === boots && power === 'on';
   }
 
-  #factsOn(machine: Machine, needsLoss: (cib: Cib) => boolean): ClusterFacts | undefined {
+  #factsOn(machine: Machine, needsLoss: (facts: ClusterFacts) => boolean): ClusterFacts | undefined {
     const terminal = new Terminal(this.#parts, machine.id);
     const seen = machine.isPaused ? undefined : terminal.seen;
     if (seen === undefined) return undefined;
@@ -69,13 +65,13 @@ export class Reboots {
     const standbyProblems = [...this.#broken].map((id): StandbyProblem => ({
       kind: 'command',
       resource: '',
-      primitives: [],
+      primitives: seen.status.resources.map(({ rsc }) => rsc),
       node: this.#parts.machines.get(id).name,
       text: 'the check fails',
       fix: '',
     }));
-    const loss = isIdle && needsLoss(seen.cib) ? terminal.lossOf(machine.name)?.problems : undefined;
-    return { cib: seen.cib, present: { now: seen.wall, timeZone: 'UTC' }, isIdle, loss, standbyProblems };
+    const facts = { cib: seen.cib, present: { now: seen.wall, timeZone: 'UTC' }, isIdle, standbyProblems };
+    return { ...facts, loss: isIdle && needsLoss(facts) ? terminal.lossOf(machine.name)?.problems : undefined };
   }
 
   #commit(machine: Machine, before: Cib, after: Cib): Procedure<boolean> {
@@ -101,11 +97,19 @@ export class Reboots {
         yield* new Terminal(this.#parts, machine.id).command('cluster cancel', (run) => cancel(run, procedure));
         continue;
       }
-      const facts = isOwn || isDc ? this.#factsOn(machine, () => isOwn && factsNeeded(procedure).loss) : undefined;
-      const own = { bootId: String(machine.boots), isClientAlive: this.#isAlive(procedure.runId, machine) };
-      const next = facts && advanceReboot(facts, isOwn ? own : undefined);
-      if (facts !== undefined && next !== undefined) yield* this.#commit(machine, facts.cib, next);
+      if (isOwn || isDc) yield* this.#advance(machine, procedure);
     }
+  }
+
+  *#advance(machine: Machine, procedure: Turn): Procedure {
+    const isOwn = procedure.node === machine.name;
+    const facts = this.#factsOn(machine, (seen) => isOwn && factsNeeded(seen, procedure) === 'absence');
+    if (facts === undefined) return;
+    const checked = factsNeeded(facts, procedure) === 'checks' ? facts.standbyProblems : undefined;
+    const problems = checked?.filter(({ node }) => node === machine.name);
+    const own = { bootId: String(machine.boots), isClientAlive: this.#isAlive(procedure.runId, machine), problems };
+    const next = advanceReboot(facts, isOwn ? own : undefined);
+    if (next !== undefined) yield* this.#commit(machine, facts.cib, next);
   }
 
   *#shell(machine: Machine, runId: string, command: RebootCommand): Procedure {
@@ -116,10 +120,16 @@ export class Reboots {
   *#takeTurn(machine: Machine, runId: string): Procedure<boolean> {
     const { events, see } = this.#parts;
     const identity = { runId, node: machine.name, user: 'root', command: 'node reboot', client: runId };
-    const request = { ...identity, timeoutMs: TIMEOUT_MS, bootId: String(machine.boots), isForced: false };
+    const request = {
+      ...identity,
+      timeoutMs: TIMEOUT_MS,
+      bootId: String(machine.boots),
+      isForced: false,
+      hasUpdate: true,
+    };
     const waiter = new TurnWaiter(request, machine.wall());
     for (; this.#isAlive(runId, machine); yield* sleep(events, SHELL_POLL_MS)) {
-      const facts = this.#factsOn(machine, (cib) => waiter.needsAnalysis(cib));
+      const facts = this.#factsOn(machine, ({ cib }) => waiter.needsAnalysis(cib));
       if (facts === undefined) continue;
       if (facts.cib.status.procedure?.runId === runId) return true;
       const decision = waiter.decide(facts);
@@ -133,6 +143,7 @@ export class Reboots {
 
   *#follow(machine: Machine, runId: string, { updateMs, update }: RebootCommand): Procedure {
     const { events, see } = this.#parts;
+    const updateFailure = update === 'fails' ? 'the command failed' : undefined;
     let isUpdated = false;
     for (; this.#isAlive(runId, machine); yield* sleep(events, SHELL_POLL_MS)) {
       const cib = this.#factsOn(machine, () => false)?.cib;
@@ -141,15 +152,20 @@ export class Reboots {
       if (procedure?.runId !== runId || procedure.failure !== undefined) return;
       if (phaseOf(procedure) === 'rebooting') return yield* this.#reboot(machine);
       if (phaseOf(procedure) !== 'updating') continue;
-      if (isUpdated) {
-        const next =
-          update === 'fails'
-            ? failReboot(cib, procedure, 'the command failed')
-            : finishPhase(cib, procedure, 'machine', machine.wall());
+      const failure = isUpdated ? updateFailure : postponement(procedure);
+      if (isUpdated || failure !== undefined) {
+        const next = failure
+          ? failProcedure(cib, procedure, failure)
+          : finishPhase(cib, procedure, 'machine', machine.wall());
         yield* this.#commit(machine, cib, next);
         continue;
       }
-      see({ type: 'reboot', machine: machine.id, step: update === 'works' ? 'update' : 'bad update' });
+      see({
+        type: 'reboot',
+        machine: machine.id,
+        step: update === 'works' ? 'update' : 'bad update',
+        failsChecks: update === 'breaks',
+      });
       if (update === 'breaks') this.#broken.add(machine.id);
       yield* sleep(events, updateMs);
       isUpdated = true;

@@ -1,6 +1,6 @@
 /**
- * Plans in which all nodes run `systole node reboot` at the same moment. In some an update is bad, and most have faults at
- * random points of the rollout.
+ * Plans in which all nodes run `systole node reboot` at the same moment. In some an update is bad, or so slow that another
+ * node goes down meanwhile. Most have faults at random points of the rollout.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import type { Fault } from './fault.ts';
@@ -10,6 +10,8 @@ import { type ClusterSettings, startupMs } from './settings.ts';
 
 /** Enough for one node to drain, update, boot and wait for its replica. */
 const NODE_MS = 32_000;
+const SLOW_UPDATE_MS = 32_000;
+const SLOW_SHARE = 0.4;
 const FAULT_FREE_SHARE = 0.3;
 
 const clusters = [
@@ -46,6 +48,17 @@ function faultOf(seed: number, nodes: number, index: number): Fault {
   return pick(faults, seed, 'rebootFault', index);
 }
 
+/** One node starts a slow update, and another one goes down during it. */
+function slowUpdate(seed: number, nodes: number, at: number): readonly PlanEntry[] {
+  const node = between(1, nodes, seed, 'rebootSlowNode');
+  const kind = pick(['power', 'leave'] as const, seed, 'rebootSlowFault');
+  const forMs = pick([15_000, 35_000, 80_000], seed, 'rebootSlowFaultMs');
+  return [
+    { at, fault: rebootOf(seed, node, { updateMs: SLOW_UPDATE_MS }) },
+    { at: at + between(0, 14_000, seed, 'rebootSlowFaultAt'), fault: { kind, node: (node % nodes) + 1, forMs } },
+  ];
+}
+
 export function rebootPlan(seed: number): FaultPlan {
   const common = { members: [], stickiness: 100, migrationThreshold: 0 };
   const settings: ClusterSettings = {
@@ -63,12 +76,17 @@ export function rebootPlan(seed: number): FaultPlan {
   };
   const { nodes } = settings;
   const at = startupMs(settings);
-  const faultsMs = at + nodes * NODE_MS;
-  const commands = Array.from({ length: nodes }, (_, index): PlanEntry => ({ at, fault: rebootOf(seed, index + 1) }));
+  const slow = share(seed, 'rebootSlow') < SLOW_SHARE ? slowUpdate(seed, nodes, at) : [];
+  const rolloutAt = slow.length === 0 ? at : at + SLOW_UPDATE_MS;
+  const faultsMs = rolloutAt + nodes * NODE_MS;
+  const commands = Array.from({ length: nodes }, (_, index): PlanEntry => ({
+    at: rolloutAt,
+    fault: rebootOf(seed, index + 1),
+  }));
   const count = share(seed, 'rebootFaultFree') < FAULT_FREE_SHARE ? 0 : between(1, 4, seed, 'rebootFaults');
   const faults = Array.from({ length: count }, (_, index) => ({
     at: at + between(0, nodes * NODE_MS * 0.6, seed, 'rebootFaultAt', index),
     fault: faultOf(seed, nodes, index),
   }));
-  return withEntries({ seed, settings, faultsMs, entries: commands }, faults);
+  return withEntries({ seed, settings, faultsMs, entries: commands }, [...slow, ...faults]);
 }

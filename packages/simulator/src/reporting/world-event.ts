@@ -104,7 +104,12 @@ export type WorldEvent =
   /** All machines are off, and the cluster is about to be restored from a backup. */
   | { readonly type: 'disaster' }
   /** `node reboot` starts this step on its machine. */
-  | { readonly type: 'reboot'; readonly machine: number; readonly step: 'update' | 'bad update' | 'shutdown' }
+  | {
+      readonly type: 'reboot';
+      readonly machine: number;
+      readonly step: 'update' | 'bad update' | 'shutdown';
+      readonly failsChecks?: boolean;
+    }
   /** A record on a machine's disk differed from what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }
   | { readonly type: 'threw'; readonly machine: number; readonly daemon: number; readonly error: unknown }

@@ -100,6 +100,9 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   );
   if (unavailable !== undefined) {
     const { name } = unavailable;
+    const { procedure } = facts.cib.status;
+    if (procedure?.node === name && procedure.restoresOnline === true && procedure.failure === undefined)
+      return `wait until "${procedure.command}" has finished`;
     return unavailable.maintenance === true
       ? endMaintenanceOf(name)
       : `take ${name} out of standby: ${sh`systole node online ${name}`}`;

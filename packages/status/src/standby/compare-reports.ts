@@ -50,7 +50,7 @@ function failureOf({ resource, primitives, node, failure }: NodeResult): readonl
 const versionOf = ({ files = [] }: NodeResult): string =>
   JSON.stringify(files.map(({ path, type, content, mode, owner }) => [path, type, content, mode, owner]));
 
-/** The reference is a node that runs the resource, and among those one with the most common files. */
+/** The reference is a node that runs the resource, and among those one with the most common files, or else the newest. */
 function driftAmong(
   nodes: readonly NodeResult[],
   earlier: readonly StandbyProblem[],
@@ -59,7 +59,10 @@ function driftAmong(
   const versions = Map.groupBy(nodes, versionOf);
   const copies = new Map([...versions.values()].flatMap((same) => same.map((one) => [one, same.length] as const)));
   const [reference] = nodes.toSorted(
-    (a, b) => Number(b.isRunning) - Number(a.isRunning) || (copies.get(b) ?? 0) - (copies.get(a) ?? 0),
+    (a, b) =>
+      Number(b.isRunning) - Number(a.isRunning) ||
+      (copies.get(b) ?? 0) - (copies.get(a) ?? 0) ||
+      Number(hasNewerFiles(b, a)) - Number(hasNewerFiles(a, b)),
   );
   if (reference === undefined) return [];
   return nodes.flatMap((own) => {
@@ -74,7 +77,7 @@ function driftAmong(
     const fix =
       own === reference
         ? `create the file on ${node}, or correct standby-files of ${resource}`
-        : `make the files of ${resource} the same on ${node} and ${reference.node}`;
+        : `make the files of ${resource} the same on ${node} and ${reference.node}${hasNewerFiles(own, reference) ? ` (${node} has the newer ones)` : ''}`;
     return {
       kind: 'files',
       resource,
@@ -91,14 +94,23 @@ function driftAmong(
 const byPath = ({ files = [] }: NodeResult): ReadonlyMap<string, FileFacts> =>
   new Map(files.map((file) => [file.path, file]));
 
-function differences(own: NodeResult, reference: NodeResult): readonly { text: string; ageMs: number }[] {
+/** Whether every file that differs was changed on `own` after the last deployment to `other`. */
+function hasNewerFiles(own: NodeResult, other: NodeResult): boolean {
+  const found = differences(own, other);
+  return found.length > 0 && found.every((one) => one.isNewer);
+}
+
+function differences(
+  own: NodeResult,
+  reference: NodeResult,
+): readonly { text: string; ageMs: number; isNewer: boolean }[] {
   const [here, there] = [byPath(own), byPath(reference)];
   return [...new Set([...here.keys(), ...there.keys()])].toSorted().flatMap((path) => {
     const [mine, theirs] = [here.get(path), there.get(path)];
     const text = describeDifference(mine, theirs, own.node, reference.node);
-    return text === undefined
-      ? []
-      : { text: `${path} ${text}`, ageMs: Math.min(ageIn(here, path), ageIn(there, path)) };
+    const [ownAge, otherAge] = [ageIn(here, path), ageIn(there, path)];
+    const isNewer = mine !== undefined && mine.type !== 'missing' && ownAge + deploymentMs < otherAge;
+    return text === undefined ? [] : { text: `${path} ${text}`, ageMs: Math.min(ownAge, otherAge), isNewer };
   });
 }
 

@@ -1,10 +1,10 @@
 /** What `node reboot` asks of and does to this machine. */
-import { spawn, spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import process from 'node:process';
 import type { ResourceRow } from '@systole/api';
 import { unitsOf } from '@systole/diagnostics/findings/service-units';
-import type { Restart } from '@systole/procedures/reboot/reboot';
+import type { Restart } from '@systole/procedures/reboot/phases';
 import { rebootRequiredFiles, runsReplacedCode } from '@systole/procedures/reboot/replaced-code';
 import { sh } from '@systole/kernel';
 
@@ -52,23 +52,10 @@ export function neededRestart(): Restart {
   return !existsSync(maps) || runsReplacedCode(readFileSync(maps, 'latin1')) ? 'daemon' : 'nothing';
 }
 
-/**
- * Runs the update, with its output on standard error. It ignores SIGHUP, because a lost SSH session must not interrupt a package
- * manager. Returns why it failed.
- */
-export function runUpdate(command: string): Promise<string | undefined> {
-  const child = spawn('/bin/sh', ['-c', `trap '' HUP\n${command}`], { stdio: ['inherit', process.stderr, 'inherit'] });
-  return new Promise((resolve) => {
-    child.once('error', ({ message }) => resolve(`the command could not be run: ${message}`));
-    child.once('exit', (code, signal) => {
-      if (code === 0) resolve(undefined);
-      else resolve(code === null ? `the command was killed by ${signal}` : `the command exited with status ${code}`);
-    });
-  });
-}
-
 /** Starts a graceful reboot. Returns why it failed. */
 export function rebootMachine(): string | undefined {
+  // The shutdown terminates this process too, which systemd would record as a failure of the timer's service.
+  process.once('SIGTERM', () => process.exit(0));
   const { status, signal, stderr, error } = query('systemctl', 'reboot');
   // The shutdown may terminate systemctl before it exits.
   return status === 0 || (signal !== null && error === undefined)

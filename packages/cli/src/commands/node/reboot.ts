@@ -6,15 +6,10 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import { type Cib, diff, type Procedure, withQuorum } from '@systole/cib';
-import {
-  type ClusterFacts,
-  failReboot,
-  finishPhase,
-  obstacleTo,
-  phaseOf,
-  type RebootRequest,
-  type Restart,
-} from '@systole/procedures/reboot/reboot';
+import type { ClusterFacts } from '@systole/procedures/obstacles';
+import { finishPhase, phaseOf, postponement, type Restart } from '@systole/procedures/reboot/phases';
+import { obstacleTo, type RebootRequest } from '@systole/procedures/reboot/start';
+import { failProcedure } from '@systole/procedures/record';
 import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
 import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
 import { rebootOptions } from '../../options/node-reboot.ts';
@@ -23,78 +18,123 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { newRun } from '../../shell/turn.ts';
 import { controlDaemon } from '../cluster/daemon-service.ts';
-import { bootId, machineProblem, neededRestart, rebootMachine, runUpdate } from './reboot-machine.ts';
+import { bootId, machineProblem, neededRestart, rebootMachine } from './reboot-machine.ts';
+import {
+  directSession,
+  followWorker,
+  isService,
+  runAsWorker,
+  type Session,
+  takeWorkerArguments,
+} from './reboot-session.ts';
+import { downloadUpdates, runScript } from './reboot-update.ts';
 
 const POLL_MS = 500;
 /** The analysis runs the standby checks on all nodes. */
 const ANALYSIS_POLL_MS = 2000;
 const COMMAND_CHARACTERS_MAX = 2000;
 
-interface Reboot {
-  readonly context: Context;
-  readonly request: RebootRequest;
+interface Options {
+  /** The script to run on the drained node. */
   readonly update: string | undefined;
+  readonly isUpgrade: boolean;
   readonly isIfNeeded: boolean;
+  readonly timeoutMs: number;
+}
+
+interface Reboot extends Options {
+  readonly context: Context;
+  readonly session: Session;
+  readonly request: RebootRequest;
   /** Prints a line of progress, unless it is the same as the last. */
   readonly say: (text: string) => void;
 }
 
 export async function reboot(context: Context, args: readonly string[]): Promise<void> {
-  const {
-    run: update,
-    'if-needed': isIfNeeded = false,
-    timeout = '30m',
-  } = readCommandOptions(args, rebootOptions).values;
-  const timeoutMs = parseDuration(timeout);
-  if (!timeoutMs.ok || timeoutMs.value < 1000)
-    throw new UsageError(`--timeout: ${timeoutMs.ok ? 'use at least 1s' : timeoutMs.error}`);
+  const workerArgs = takeWorkerArguments();
+  const options = readOptions(workerArgs ?? args);
+  if (context.copy !== undefined && !context.options.isDryRun)
+    throw new SystoleError(
+      'refused',
+      'node reboot acts on the live cluster, and cannot be used with a copy of the CIB',
+    );
+  if (workerArgs !== undefined) await runAsWorker((session) => perform(context, options, session));
+  else if (context.options.isDryRun || isService() || machineProblem([]) !== undefined)
+    await perform(context, options, directSession(context));
+  else await followWorker(context, args);
+}
+
+function readOptions(args: readonly string[]): Options {
+  const { values } = readCommandOptions(args, rebootOptions);
+  const { run: update, upgrade: isUpgrade = false, 'if-needed': isIfNeeded = false } = values;
+  const timeout = parseDuration(values.timeout ?? '30m');
+  if (!timeout.ok || timeout.value < 1000)
+    throw new UsageError(`--timeout: ${timeout.ok ? 'use at least 1s' : timeout.error}`);
+  if (update !== undefined && isUpgrade) throw new UsageError('use either --upgrade or --run');
   if (update !== undefined && (update.trim() === '' || update.length > COMMAND_CHARACTERS_MAX))
     throw new UsageError(
       `--run needs a command of at most ${COMMAND_CHARACTERS_MAX} characters; put a longer one in a script`,
     );
+  return { update, isUpgrade, isIfNeeded, timeoutMs: timeout.value };
+}
+
+const commandOf = ({ update, isUpgrade, isIfNeeded }: Options): string =>
+  `node reboot${isIfNeeded ? ' --if-needed' : ''}${isUpgrade ? ' --upgrade' : ''}${update === undefined ? '' : sh` --run ${update}`}`;
+
+async function perform(context: Context, options: Options, session: Session): Promise<void> {
+  const { isUpgrade, isIfNeeded, timeoutMs } = options;
+  const { isForced, isDryRun } = context.options;
   const report = await context.client.status();
   // An earlier daemon would never advance the procedure.
   if (report.version === undefined)
     throw new SystoleError('refused', 'node reboot needs a daemon of version 0.4.0 or later; restart the daemon first');
   const { runId, holder: node, user } = await newRun(context);
-  const command = `node reboot${isIfNeeded ? ' --if-needed' : ''}${update === undefined ? '' : sh` --run ${update}`}`;
-  const { isForced, isDryRun } = context.options;
+  const finish = (result: string, text: string): void =>
+    session.send({ type: 'result', facts: { node, result }, text });
+  const problem = machineProblem(report.resources);
+  const downloads = isUpgrade && !isDryRun && problem === undefined;
+  const update = downloads ? await downloadUpdates((text) => session.send({ type: 'output', text })) : options.update;
+  const isKnown = isIfNeeded && options.update === undefined && downloads === isUpgrade;
+  const isNeeded = isKnown ? update !== undefined || isRestartPending(report) : undefined;
+  const isResuming = phaseOf(report.procedure) !== undefined && report.procedure?.node === node;
+  if (isNeeded === false && !isResuming) return finish('unchanged', `${node} needs no restart`);
   const request = {
     runId,
     node,
     user,
-    command,
-    timeoutMs: timeoutMs.value,
+    command: commandOf(options),
+    timeoutMs,
     bootId: bootId(),
     client: String(process.pid),
     isForced,
+    hasUpdate: update !== undefined,
+    isNeeded,
+    isScheduled: isService(),
   };
   let last = '';
   const say = (text: string): void => {
-    if (text !== last) context.remark(printable((last = text)));
+    if (text !== last) session.send({ type: 'progress', text: printable((last = text)) });
   };
-  const run = { context, request, update, isIfNeeded, say };
-  const isResuming = phaseOf(report.procedure) !== undefined && report.procedure?.node === node;
-  if (isIfNeeded && update === undefined && !isResuming && !isRestartPending(report))
-    return context.answer({ node, result: 'unchanged' }, `${node} needs no restart`);
-  const problem = machineProblem(report.resources);
+  const run = { ...options, update, context, session, request, say };
+  warnOfLockFile(run, report);
   if (isDryRun) return await describe(run, problem);
   if (problem !== undefined) throw new SystoleError('refused', `cannot reboot ${node}: ${problem}`);
   await waitForTurn(run);
-  // From here on, the loss of the terminal must not leave the node drained.
-  const ignore = (): void => undefined;
-  process.on('SIGHUP', ignore);
-  try {
-    const result = await follow(run);
-    context.answer(
-      { node, result },
-      result === 'rebooting'
-        ? `${node} is rebooting; the cluster checks it when it is back`
-        : `${node} is back in service`,
-    );
-  } finally {
-    process.off('SIGHUP', ignore);
-  }
+  const result = await follow(run);
+  finish(
+    result,
+    result === 'rebooting'
+      ? `${node} is rebooting; the cluster checks it when it is back`
+      : `${node} is back in service`,
+  );
+}
+
+function warnOfLockFile({ say }: Reboot, { node, resources }: StatusReport): void {
+  for (const { rsc, agent, role, nodes } of resources)
+    if (agent === 'ocf:heartbeat:pgsql' && role === 'Promoted' && nodes.includes(node))
+      say(
+        `warning: ${rsc} will not restart on ${node}, because ${agent} locks the data of a former primary; use ocf:systole:pgsql instead`,
+      );
 }
 
 const isRestartPending = ({ node, nodes }: StatusReport): boolean =>
@@ -110,12 +150,14 @@ async function factsOf({ context, request }: Reboot, needsAnalysis: (cib: Cib) =
   if (!facts.isIdle || !needsAnalysis(cib)) return facts;
   const { standbyProblems = [] } = await client.previewResilience({ stoppedNode: request.node });
   const { losses } = await client.resilience({ wait: true });
+  // Another node may have taken the turn meanwhile, and the analysis would then advise ending its standby.
+  if ((await client.cib()).status.procedure?.runId !== cib.status.procedure?.runId) return facts;
   const loss = losses.find(({ kind, name }) => kind === 'node' && name === request.node)?.problems;
   return { ...facts, loss, standbyProblems };
 }
 
 async function describe(run: Reboot, problem: string | undefined): Promise<void> {
-  const { context, request, update, isIfNeeded } = run;
+  const { context, request, update, isUpgrade, isIfNeeded } = run;
   const { node } = request;
   const facts = await factsOf(run, () => true);
   const decision = new TurnWaiter(request, facts.present.now).decide(facts);
@@ -124,8 +166,12 @@ async function describe(run: Reboot, problem: string | undefined): Promise<void>
   const { resources: rows } = await context.client.status();
   const resources = [...new Set(rows.filter(({ nodes }) => nodes.includes(node)).map(({ id }) => id))];
   const steps = [
+    ...(isUpgrade
+      ? [`download package updates${isIfNeeded ? ', and stop if there is nothing to install or restart' : ''}`]
+      : []),
     `put ${node} in standby${resources.length === 0 ? '' : `, which moves or stops ${resources.join(', ')}`}`,
     ...(update === undefined ? [] : [`run: ${update}`]),
+    ...(isUpgrade ? ['install the updates'] : []),
     isIfNeeded ? `reboot ${node} or restart its daemon, if an update requires it` : `reboot ${node}`,
     'run its standby checks, restore its earlier state, and wait for its replicas',
   ];
@@ -147,12 +193,14 @@ function warnOfDrift({ say }: Reboot, { standbyProblems = [] }: ClusterFacts): v
 }
 
 async function waitForTurn(run: Reboot): Promise<void> {
-  const { request, say } = run;
+  const { request, session, say } = run;
   const waiter = new TurnWaiter(request, Date.now());
   for (;;) {
     const facts = await patiently(run, () => factsOf(run, (cib) => waiter.needsAnalysis(cib)));
     // The reply to an earlier attempt may have been lost.
     if (facts.cib.status.procedure?.runId === request.runId) return;
+    if (session.isAbandoned())
+      throw new SystoleError('refused', `${request.node} was not changed: the command ended before its turn`);
     const decision = waiter.decide(facts);
     if (decision.type === 'giveUp')
       throw new SystoleError(decision.code, `${request.node} was not changed: ${decision.reason}`);
@@ -180,7 +228,8 @@ async function follow(run: Reboot): Promise<'rebooting' | 'finished'> {
         'The other nodes will not be rebooted. To resume, repeat this command; to cancel, run: systole cluster cancel';
       throw new SystoleError('failed', `the reboot of ${request.node} failed while ${step}: ${failure}. ${advice}`);
     }
-    say(`${request.node}: ${step}`);
+    const postponed = postponement(procedure);
+    say(`${request.node}: ${step}${postponed === undefined ? '' : ` (postponed: ${postponed})`}`);
     if (done?.step !== step) {
       done = { step, outcome: await act(run, procedure) };
       if (phaseOf(procedure) === 'rebooting' && done.outcome === undefined) return 'rebooting';
@@ -190,7 +239,7 @@ async function follow(run: Reboot): Promise<'rebooting' | 'finished'> {
         run,
         cib,
         'failure' in outcome
-          ? failReboot(cib, procedure, outcome.failure)
+          ? failProcedure(cib, procedure, outcome.failure)
           : finishPhase(cib, procedure, outcome.restart, Date.now()),
       );
     }
@@ -201,12 +250,15 @@ async function follow(run: Reboot): Promise<'rebooting' | 'finished'> {
 type Outcome = { readonly restart: Restart } | { readonly failure: string } | undefined;
 
 async function act(run: Reboot, procedure: Procedure): Promise<Outcome> {
-  const { context, update, isIfNeeded } = run;
+  const { context, session, update, isIfNeeded } = run;
   const phase = phaseOf(procedure);
   if (phase === 'updating') {
+    const postponed = postponement(procedure);
+    if (postponed !== undefined && update !== undefined) return { failure: postponed };
     const { resources } = await patiently(run, () => context.client.status());
+    const ran = update === undefined ? {} : await runScript(update, (text) => session.send({ type: 'output', text }));
     // Package scripts sometimes enable their units.
-    const failure = (update === undefined ? undefined : await runUpdate(update)) ?? machineProblem(resources);
+    const failure = ran.failure ?? machineProblem(resources);
     return failure === undefined ? { restart: isIfNeeded ? neededRestart() : 'machine' } : { failure };
   }
   if (phase === 'restarting') {

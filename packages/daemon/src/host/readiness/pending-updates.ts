@@ -5,6 +5,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { rebootRequiredFiles, runsReplacedCode } from '@systole/procedures/reboot/replaced-code';
+import { printable } from '@systole/kernel';
+import { statOf } from '@systole/linux/processes/process-stat';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { Readiness } from '@systole/status/resilience/readiness';
 
@@ -59,17 +61,26 @@ async function modificationTimes(paths: readonly string[]): Promise<readonly num
 const isPlaceholder = (commandLine: string): boolean =>
   /(?:^|\/)sleep infinity $/.test(commandLine.replaceAll('\0', ' '));
 
+/** A process may exit at any moment. */
+const read = (pid: string, name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
+
+/** A service inherits its resource's name from the agent. If even its main process has lost that, the program's name has to do. */
+async function serviceName(pid: string): Promise<string> {
+  const resource = /(?:^|\0)OCF_RESOURCE_INSTANCE=([^\0:]+)/.exec(await read(pid, 'environ'))?.[1];
+  const { parent = 1 } = statOf(Number(pid)) ?? {};
+  if (resource === undefined && parent > 1) return serviceName(String(parent));
+  return printable(resource ?? ((await read(pid, 'comm')).trim() || resourcesUnit));
+}
+
 async function outdatedAmong(units: readonly string[]): Promise<readonly string[]> {
   const outdated = new Set<string>();
-  // A process may exit at any moment.
-  const read = (pid: string, name: string): Promise<string> =>
-    readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
   for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
     const groups = (await read(pid, 'cgroup')).split(/[/\n]/);
     const unit = units.find((name) => !outdated.has(name) && groups.includes(name));
     // This process only keeps the unit's cgroup alive, and no restart of a service replaces it.
     if (unit === resourcesUnit && isPlaceholder(await read(pid, 'cmdline'))) continue;
-    if (unit !== undefined && runsReplacedCode(await read(pid, 'maps'))) outdated.add(unit);
+    if (unit === undefined || !runsReplacedCode(await read(pid, 'maps'))) continue;
+    outdated.add(unit === resourcesUnit ? await serviceName(pid) : unit);
   }
   return [...outdated].toSorted();
 }

@@ -2,6 +2,7 @@
 import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systole/api';
 import type { Configuration } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
+import { stateOf } from '@systole/procedures/services';
 import { compareReports } from '@systole/status/standby/compare-reports';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
 import {
@@ -52,14 +53,25 @@ export async function checkStandbys({ node, request, wall }: Cluster): Promise<r
 
 /** Runs the checks if an operation would start or promote resources, and returns their problems on those nodes. */
 export async function problemsAhead(
-  cluster: Cluster & Pick<Backend, 'status'>,
+  cluster: Cluster & Pick<Backend, 'status' | 'timeZone'>,
   operation: ResiliencePreviewRequest,
 ): Promise<readonly StandbyProblem[]> {
   if (!hasStandbyChecks(cluster.node.cib)) return [];
   const arrivals = await cluster.status.resilience.arrivals(operation);
   if (arrivals?.length === 0) return [];
-  return (await checkStandbys(cluster)).filter(
-    ({ primitives, node }) => arrivals?.some((one) => one.node === node && primitives.includes(one.resource)) ?? true,
+  const problems = await checkStandbys(cluster);
+  if (arrivals === undefined || problems.length === 0) return problems;
+  const { stoppedNode = '' } = operation;
+  const { nodeByName } = stateOf(cluster.node.cib, { now: cluster.wall(), timeZone: cluster.timeZone });
+  const runs = (node: string, primitives: readonly string[]): boolean =>
+    nodeByName.get(node)?.running.some(({ configId }) => primitives.includes(configId)) === true;
+  return problems.filter(({ primitives, node }) =>
+    arrivals.some((arrival) => {
+      // The clients of a clone move to another instance, and either one may be reported as the one that differs.
+      const ends = [stoppedNode, arrival.node];
+      const isBetweenInstances = ends.includes(node) && ends.every((end) => runs(end, primitives));
+      return isBetweenInstances || (arrival.node === node && primitives.includes(arrival.resource));
+    }),
   );
 }
 
