@@ -3,7 +3,7 @@
  * the faults, the commands are killed and the operator cancels whatever still holds the turn.
  */
 import type { StandbyProblem } from '@systole/api';
-import { type Cib, diff, type Procedure as Turn } from '@systole/cib';
+import { type Cib, diff, type Procedure as Turn, withQuorum } from '@systole/cib';
 import type { ClusterFacts } from '@systole/procedures/obstacles';
 import { finishPhase, phaseOf, postponement } from '@systole/procedures/reboot/phases';
 import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
@@ -70,7 +70,12 @@ export class Reboots {
       text: 'the check fails',
       fix: '',
     }));
-    const facts = { cib: seen.cib, present: { now: seen.wall, timeZone: 'UTC' }, isIdle, standbyProblems };
+    const facts = {
+      cib: withQuorum(seen.cib, seen.status.quorate),
+      present: { now: seen.wall, timeZone: 'UTC' },
+      isIdle,
+      standbyProblems,
+    };
     return { ...facts, loss: isIdle && needsLoss(facts) ? terminal.lossOf(machine.name)?.problems : undefined };
   }
 
