@@ -2,7 +2,7 @@
 import { addScores, INFINITY, type Score } from '@systole/cib';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { affectsNodes, followerOf, isMandatory, leadOf, type Link } from './links.ts';
+import { affectsNodes, followerOf, isMandatory, isReplicated, leadOf, type Link } from './links.ts';
 import type { Place } from './placement.ts';
 import { followPrimaries, primaryCopies, siteOf, sourceOf } from './primaries.ts';
 import { attributeHolder } from './promotion-score.ts';
@@ -122,7 +122,7 @@ const withWish = (
   );
 
 function hasInfluence(link: Link, primary: Instance): boolean {
-  if ((link.primary.kind === 'bundle' ? link.primary : primary).activeNodes.length === 0) return true;
+  if ((isReplicated(link.primary) ? link.primary : primary).activeNodes.length === 0) return true;
   // A connection that can run on any member is no reason to move a healthy container.
   return link.hasInfluence && (primary.isFailed || link.score >= INFINITY || !isReplicaConnection(link.dependent));
 }

@@ -1,4 +1,5 @@
 /** Distributes the instances of a clone, or the containers of a bundle, over the nodes. */
+import { INFINITY } from '@systole/cib';
 import {
   type BundleInstance,
   type CloneInstance,
@@ -36,7 +37,7 @@ export function placeInstances(context: Context, collective: Collective): void {
     return lead === undefined ? [] : [{ instance, lead, followers, home: instance.activeNodes[0] }];
   });
   const tenureOf = tenure(context, collective);
-  const ranked = descending(applicants, (one) => [...prospects(context, one), ...tenureOf(one.instance)]);
+  const ranked = descending(applicants, (one) => tenureOf(one.instance));
   const seating = new Seating(context, collective, scores);
   const { moves = [], yields = [] } = Object.groupBy(ranked, (applicant) => seating.offerHome(applicant));
   const movers = [...moves, ...yields];
@@ -45,14 +46,10 @@ export function placeInstances(context: Context, collective: Collective): void {
   board.collectives.set(collective, { scores, ranking: ranked.map(({ instance }) => instance) });
 }
 
-/** An instance on a node where it is banned simply stops, and one that could be promoted matters most. */
-function prospects(context: Context, { instance, home }: Applicant): readonly number[] {
-  const own = context.ownScores(instance);
-  const nodes = instance.isPromotable ? context.board.candidates(own) : [];
-  return [
-    Number(home === undefined || own.on(home) >= 0),
-    Math.max(0, instance.priority, ...nodes.map((node) => promotionPreference(context, instance, node))),
-  ];
+/** An instance that could be promoted matters more than the others, unless all have a higher priority anyway. */
+function importanceOf(context: Context, instance: Instance): number {
+  const nodes = instance.isPromotable ? context.board.candidates(context.ownScores(instance)) : [];
+  return Math.max(0, instance.priority, ...nodes.map((node) => promotionPreference(context, instance, node)));
 }
 
 const isHealthy = (instance: Instance): boolean => !primitivesOf(instance).some(({ isFailed }) => isFailed);
@@ -62,10 +59,15 @@ export function tenure(context: Context, collective: Collective): (instance: Ins
   const liking = likingAround(context, collective);
   return (instance) => {
     const [home, ...duplicates] = instance.activeNodes;
-    if (home === undefined) return [0];
-    const canStay = context.board.slot(home).isAvailable;
+    const importance = importanceOf(context, instance);
+    if (home === undefined) return [1, importance, 0];
+    // An instance that is banned from its node simply stops. A spare one can start elsewhere without waiting for that.
+    const isWelcome = context.ownScores(instance).on(home) >= 0;
+    const canStay = isWelcome && context.board.slot(home).isAvailable;
     const isUp = home.isOnline && !home.isUnclean && !home.isShutdown;
     return [
+      Number(isWelcome),
+      importance,
       1,
       -duplicates.length,
       Number(canStay),
@@ -79,11 +81,13 @@ export function tenure(context: Context, collective: Collective): (instance: Ins
 /** Anonymous instances are interchangeable, so they never trade nodes, and a healthy one never stops for another. */
 function undoSwaps(board: Board, movers: readonly Applicant[]): void {
   const targetOf = ({ lead }: Applicant): Node | undefined => board.placeOf(lead)?.node;
-  const homes = new Set(movers.map(({ home }) => home));
-  for (const mover of movers) {
+  const regular = movers.filter(({ home, instance }) => home !== undefined && !instance.isRemoved);
+  const moves = new Map(regular.map((mover) => [mover.home, targetOf(mover)]));
+  for (const mover of regular) {
     const { instance, home } = mover;
-    if (home === undefined || instance.isRemoved) continue;
-    const isPointless = targetOf(mover) === undefined ? isHealthy(instance) : homes.has(targetOf(mover));
+    const route = new Set([moves.get(home)]);
+    for (const node of route) route.add(moves.get(node));
+    const isPointless = targetOf(mover) === undefined ? isHealthy(instance) : route.has(home);
     const successor = movers.find((other) => other.home !== home && targetOf(other) === home);
     if (isPointless && successor !== undefined) board.exchange(instance, successor.instance);
   }
@@ -122,7 +126,8 @@ class Seating {
       this.seatAnywhere(applicant);
       return 'stays';
     }
-    if (instance.isRemoved || this.#takenOn(home) >= this.#evenShare) return 'moves';
+    const isBanned = this.#context.ownScores(instance).on(home) <= -INFINITY;
+    if (isBanned || instance.isRemoved || this.#takenOn(home) >= this.#evenShare) return 'moves';
     const scores = this.#ifHomeIsNeeded(applicant, home) ?? this.#ifHomeIsAmongBest(applicant, home);
     if (typeof scores === 'string') return scores;
     this.#seat(applicant, home, scores);

@@ -136,8 +136,11 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: 
   if (node === undefined) return scores;
   if (!instance.isManaged || board.isFrozen(instance)) {
     // A copy that is merely frozen, or blocked as a duplicate, has no claim to its node that others should respect.
-    const isLeftAlone = !instance.definition.settings.isManaged || (instance.isMaintenance && !instance.isFailed);
-    const held = instance.copies.filter(({ failure }) => isLeftAlone || failure?.response === 'block');
+    const { copies, definition } = instance;
+    const first = copies.findIndex(
+      (copy) => !definition.settings.isManaged || copy.node.isMaintenance || copy.failure?.response === 'block',
+    );
+    const held = first === -1 ? [] : copies.slice(first);
     const reason = 'it is unmanaged, so it stays on its current node';
     return held.reduce((sum, copy) => sum.plusOn(copy.node, { type: 'status', reason }, INFINITY), scores);
   }
@@ -163,7 +166,9 @@ function longestServing(instance: PrimitiveInstance): Node | undefined {
 /** If there are fewer instances than nodes, they should run where they can be promoted. */
 function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state, board }: Inputs): ScoreSheet {
   if (!instance.isPromotable || instance.parent?.kind !== 'clone' || isBundled(instance)) return scores;
-  const published = state.nodes.map((node) => promotionPreference({ state, board }, instance, node));
+  const published = state.nodes.map((node) =>
+    scores.on(node) < 0 ? 0 : promotionPreference({ state, board }, instance, node),
+  );
   return scores.plus({ type: 'promotion' }, (node) => published[node.index] ?? 0);
 }
 

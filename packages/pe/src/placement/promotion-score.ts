@@ -54,7 +54,14 @@ export function hostOf(board: Board, node: Node): Node {
  * A score describes the instance that runs on the node or, once a probe has found none, any instance that could start
  * there. For an instance of which nothing is known, every score is the best available information.
  */
-function describes(node: Node, instance: Instance, { histories, probedNodes, isUnique }: PrimitiveInstance): boolean {
+function describes(
+  node: Node,
+  instance: Instance,
+  { histories, probedNodes, isUnique, configId }: PrimitiveInstance,
+): boolean {
   if (instance.activeNodes.includes(node) || !histories.some(({ observation }) => observation.isKnown)) return true;
-  return probedNodes.has(node) && (isUnique || cloneOf(instance)?.activeNodes.includes(node) !== true);
+  const isOccupied = (): boolean =>
+    cloneOf(instance)?.activeNodes.includes(node) === true &&
+    (instance.kind !== 'group' || node.running.some((other) => other.configId === configId));
+  return probedNodes.has(node) && (isUnique || !isOccupied());
 }
