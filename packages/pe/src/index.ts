@@ -7,6 +7,7 @@ export {
   type BundleInstance,
   type CloneInstance,
   type ClusterState,
+  currentNode,
   type GroupInstance,
   type Instance,
   isActiveRole,
@@ -27,7 +28,7 @@ export { type Decision, schedule } from './schedule.ts';
 export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';
-export { currentNode, isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
+export { isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
 export { observedRows, servicesIn } from './report/observed-rows.ts';
 export { resourceRows, type ResourceStatusRow } from './report/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';

@@ -360,3 +360,11 @@ export type Draft<Type> = { -readonly [Key in keyof Type]: Type[Key] };
 
 /** Most lists are empty, and large clusters have hundreds of thousands of them. */
 export const none: readonly never[] = [];
+
+/** The one node that stands for a resource that may be active on several. */
+export function currentNode(instance: Instance): Node | undefined {
+  if (instance.kind === 'primitive' && instance.migration !== undefined) return instance.migration.source;
+  const { activeNodes, requires } = instance;
+  const ignoresLost = requires === 'nothing' || requires === 'quorum';
+  return activeNodes.find((node) => ignoresLost && node.isOnline && !node.isUnclean) ?? activeNodes[0];
+}

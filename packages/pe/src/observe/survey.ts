@@ -21,9 +21,12 @@ interface Finding extends History {
 export function survey(observer: Observer): void {
   const listed = inStatusOrder(observer).filter(({ whyUnsupported }) => whyUnsupported === undefined);
   let findings: readonly Finding[] = none;
-  for (const kind of ['member', 'remote', 'guest']) {
+  // A bundle's container may itself run in a guest.
+  const layerOf = ({ kind, name }: Node): string =>
+    kind === 'guest' && observer.subjects.named(name)?.isBundled === true ? 'replica' : kind;
+  for (const layer of ['member', 'remote', 'guest', 'replica']) {
     findings = findings.concat(
-      listed.filter((node) => node.kind === kind).flatMap((node) => surveyNode(observer, node)),
+      listed.filter((node) => layerOf(node) === layer).flatMap((node) => surveyNode(observer, node)),
     );
     for (const { subject, observation } of findings) {
       const launcher = observer.subjects.named(subject.definition.launcherId);

@@ -202,8 +202,8 @@ export function likingAround(context: Context, collective: Instance): ScoreSheet
     .map((link) => ({ ...link, dependent: link.primary, hasInfluence: true }));
   const always: Grant = (_, scores, link, wish) => withWish(scores, link, wish);
   // The question is asked on behalf of an instance, so the clone itself counts among the followers of its primaries.
-  const [asker = collective] = collective.children;
-  const liking = considerDependents(context, asker, ScoreSheet.blank(state.nodes), inverted, always);
+  const [instance = collective] = collective.children;
+  const liking = considerDependents(context, instance, ScoreSheet.blank(state.nodes), inverted, always);
   return considerDependents(context, collective, liking, links.fromDependents(collective), asRanking);
 }
 

@@ -8,7 +8,7 @@ import {
   type Instance,
   type PrimitiveInstance,
 } from '../observe/cluster-state.ts';
-import { enclosingNode } from './preferences.ts';
+import { enclosingNode } from './scope.ts';
 
 export type Link = ColocationRelation;
 

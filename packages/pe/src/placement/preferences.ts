@@ -14,6 +14,7 @@ import {
 import type { Board } from './board.ts';
 import { isWrittenOff, promotionPreference } from './promotion-score.ts';
 import {
+  enclosingNode,
   inherited,
   isAllowed,
   isBundled,
@@ -182,12 +183,6 @@ function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance, { state }: I
   const home = enclosingNode(instance);
   if (home === undefined) return scores;
   return scores.banning({ type: 'status', reason: `it must run inside ${home.name}` }, (node) => node !== home);
-}
-
-/** The remote or guest node that the resource's `container` meta attribute refers to. */
-export function enclosingNode({ launcher, isConnection }: PrimitiveInstance): Node | undefined {
-  if (launcher === undefined || isConnection) return undefined;
-  return launcher.connectedNode ?? launcher.launched.find((inner) => inner.isConnection)?.connectedNode;
 }
 
 function shutdownLock(scores: ScoreSheet, { lock }: PrimitiveInstance): ScoreSheet {

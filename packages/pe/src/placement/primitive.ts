@@ -1,6 +1,12 @@
 /** Chooses the node of one primitive. */
-import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
-import { currentNode } from '../report/status-report.ts';
+import {
+  cloneOf,
+  type ClusterState,
+  currentNode,
+  type Node,
+  type PrimitiveInstance,
+} from '../observe/cluster-state.ts';
+
 import type { Board } from './board.ts';
 import { compareEquals, type Fit, fitCapacity } from './capacity.ts';
 import type { Context } from './context.ts';

@@ -1,6 +1,12 @@
 /** Which constraints apply to a resource, and which nodes they make eligible for placement and for probes. */
 import type { Constraints, LocationRelation } from '../constraints/relations.ts';
-import { type ClusterState, type Instance, type Node, topOf } from '../observe/cluster-state.ts';
+import {
+  type ClusterState,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  topOf,
+} from '../observe/cluster-state.ts';
 
 const none: readonly never[] = [];
 
@@ -73,4 +79,10 @@ export function mayProbe(constraints: Constraints, instance: Instance, node: Nod
   const locations = locationsFor(constraints, instance);
   if (locations.some(({ discovery }) => discovery === 'exclusive')) return !isExcluded(locations, node);
   return !locations.some((location) => location.discovery === 'never' && locationScore(location, node) !== undefined);
+}
+
+/** The remote or guest node that the resource's `container` meta attribute refers to. */
+export function enclosingNode({ launcher, isConnection }: PrimitiveInstance): Node | undefined {
+  if (launcher === undefined || isConnection) return undefined;
+  return launcher.connectedNode ?? launcher.launched.find((inner) => inner.isConnection)?.connectedNode;
 }

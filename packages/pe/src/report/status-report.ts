@@ -68,14 +68,6 @@ export function isActive(instance: Instance, all: boolean): boolean {
   return all ? primitivesOf(instance).every(runs) : primitivesOf(instance).some(runs);
 }
 
-/** The one node to display for a resource that may be active on several. */
-export function currentNode(instance: Instance): Node | undefined {
-  if (instance.kind === 'primitive' && instance.migration !== undefined) return instance.migration.source;
-  const { activeNodes, requires } = instance;
-  const ignoresLost = requires === 'nothing' || requires === 'quorum';
-  return activeNodes.find((node) => ignoresLost && node.isOnline && !node.isUnclean) ?? activeNodes[0];
-}
-
 const pendingRoles: Readonly<Record<string, string>> = {
   start: 'Starting',
   stop: 'Stopping',

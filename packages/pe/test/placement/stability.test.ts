@@ -79,3 +79,19 @@ test('every member of a cloned group explains why its instance has no node', () 
   const cluster = idle(primitive('a'), primitive('b'), 'group g a b', 'clone all g', 'location ban all -inf: n3');
   expect(explain(cluster.decide(), 'b:2')?.instances[0]?.sentence).toContain('n3 (location ban)');
 });
+
+test('a resource stays with a cloned group of which only the first member runs', () => {
+  const cluster = idle(
+    primitive('a'),
+    primitive('b', 'meta target-role=Stopped'),
+    'group g a b',
+    'clone all g',
+    primitive('web'),
+  );
+  expect(next(cluster.configure('colocation with inf: web all')).changes).toEqual([]);
+});
+
+test('a group whose first member is confined to one node does not push an advisory rival away', () => {
+  const cluster = idle(primitive('db'), primitive('a'), 'group g a', 'location x a -inf: n2', 'location y a -inf: n3');
+  expect(next(cluster.configure('colocation apart -500: g db')).changes).toEqual([]);
+});

@@ -101,6 +101,6 @@ const verbFor = (role: RoleFilter): Action => (role === 'Promoted' ? 'promote' :
 
 /** Placement has put the two together. That is worthless if no part of the primary can actually start. */
 function fromColocation({ primary, primaryRole, dependent, dependentRole }: ColocationRelation): Dependency {
-  const parts = primary.kind === 'group' ? primary.children : primary;
+  const parts = primary.kind === 'bundle' ? primary : primitivesOf(primary);
   return { ...dependency([parts, verbFor(primaryRole)], [dependent, verbFor(dependentRole)], 'presence'), quorum: 1 };
 }

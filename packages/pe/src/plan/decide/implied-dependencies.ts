@@ -49,7 +49,12 @@ function ofStructure({ state }: Survey, instance: Instance): readonly Dependency
         ip === undefined
           ? []
           : [
-              dependency([ip, 'start'], [container, 'start'], 'presence', 'essential'),
+              dependency(
+                [ip, 'start'],
+                [container, 'start'],
+                container.isManaged ? 'presence' : 'precondition',
+                'essential',
+              ),
               dependency([container, 'stop'], [ip, 'stop'], 'precondition', 'essential'),
             ],
       );
