@@ -1,4 +1,4 @@
-/** Fencing done for a lost DC counts for the next one, as long as the target cannot have started anything since. */
+/** A DC's own fencing counts for its successor, as long as the target cannot have started anything since. */
 import type { Epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import type { FencingEvent } from '../src/contract/fencing-event.ts';
@@ -10,7 +10,7 @@ const fenced: FencingEvent = {
   action: 'reboot',
   state: 'ok',
   devices: ['power'],
-  originator: 'beta',
+  originator: 'gamma',
   client: 'te',
   startedAt: 0 as Epoch,
   reason: '',

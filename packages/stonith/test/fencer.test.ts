@@ -569,6 +569,18 @@ describe('duplicate requests', () => {
     expect(fencers.actions).toHaveLength(3);
   });
 
+  test('from the next DC fence another node again, because it may have booted and received commands since', () => {
+    const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
+    fencers.devices(device('power', 'fence_a', { pcmk_host_list: 'gamma' }));
+    fencers.members(['alpha', 'beta']);
+    fencers.fence('alpha', 'gamma', { action: 'off', client: 'te' });
+    fencers.runFor(200);
+    fencers.members(['beta']);
+
+    expect(fencers.fence('beta', 'gamma', { action: 'off', client: 'te' }).outcome).toBe('ok');
+    expect(fencers.actions).toEqual(['fence_a off gamma @alpha', 'fence_a off gamma @beta']);
+  });
+
   test('leave a node aware that it is a target, long after losing contact with the originator and after rejoining', () => {
     const fencers = new VirtualFencers(['alpha', 'beta', 'gamma'], agents);
     fencers.devices(device('slow', 'fence_slow', { pcmk_host_list: 'gamma' }));

@@ -1,8 +1,10 @@
 /**
- * Recent fencing confirmations, kept for the successor of the DC that requested them. If that DC fences itself or is
- * lost, its successor does not know of the fencing and requests it again. The target would then be reset a second time
- * while booting, and recovery of its resources would be delayed.
+ * Recent confirmations for nodes that requested their own fencing. Such a DC cannot record the result, so its successor
+ * requests the fencing again. The node would then be reset a second time while booting, and recovery would be delayed.
+ *
+ * No other confirmation is reused: its originator may have seen the target boot since, and have started resources there.
  */
+import { sameName } from '@systole/kernel';
 import type { FencingEvent } from './fencing-event.ts';
 
 /**
@@ -22,7 +24,7 @@ export class Confirmations {
 
   /** Records a finished fencing operation if it confirms that the target is down. */
   ended(event: FencingEvent, isAlive: boolean, now: number): void {
-    if (event.state === 'ok' && event.action !== 'on' && !isAlive)
+    if (event.state === 'ok' && event.action !== 'on' && !isAlive && sameName(event.originator, event.target))
       this.#events.set(event.target.toLowerCase(), { event, at: now });
   }
 

@@ -135,13 +135,10 @@ export class Requests {
     this.#begin(input);
   }
 
-  /** Finds a fencing confirmation that a previous DC requested but was lost before it could use. */
+  /** Finds the confirmation for a previous DC that had itself fenced. */
   #provenFor({ target, action, client }: Fence): FencingEvent | undefined {
     if (client !== 'te' || action === 'on' || this.#context.isAlive(target)) return undefined;
-    const event = this.#context.confirmations.of(target, this.#context.now);
-    const isOrphan =
-      event !== undefined && event.originator !== this.#context.self && !this.#context.isMember(event.originator);
-    return isOrphan ? event : undefined;
+    return this.#context.confirmations.of(target, this.#context.now);
   }
 
   /** Finds an operation with the same target and action, originated by this node or by a current member. */
