@@ -49,6 +49,8 @@ const waitsMs = [5000, 30_000, 60_000, 300_000];
 /** The longest `Retry-After` that is honoured. It leaves time for another attempt before events expire. */
 const retryAfterMaxMs = retentionMs / 2;
 const settleMs = 2000;
+/** Time for another member to deliver a message and to confirm that. */
+const turnMs = 1000;
 /** A membership that keeps changing delays an event for no longer than this. */
 const settleMaxMs = 30_000;
 /**
@@ -175,7 +177,10 @@ export class MessageSender {
     if (first === undefined) return undefined;
     const times = [later(first.since, recipient.digestMs), nextAt];
     if (this.#leavingSince !== undefined && this.#members.length > 1) times.push(later(this.#leavingSince, leavingMs));
-    return times.reduce((last, at) => (at > last ? at : last));
+    const readyAt = times.reduce((last, at) => (at > last ? at : last));
+    // Partitions that merge can each have seen the same node leave. Their senders take turns, in order of rank.
+    const turn = first.event.kind === 'node' ? Math.max(0, this.#members.indexOf(this.#self)) : 0;
+    return later(readyAt, turn * turnMs);
   }
 
   #send(outbox: Outbox): void {
