@@ -77,6 +77,8 @@ function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefin
   const { accessOf, manages } = survey;
   if (instance.isBlocked) return { type: 'blocked' };
   if (!manages(instance)) return whyStuck(survey, instance);
+  // The operator has accepted a second copy, so one that cannot be reached is left behind.
+  if (instance.allowsDuplicates && instance.requires === 'nothing' && !instance.isPromotable) return undefined;
   const node = instance.activeNodes.find((one) => accessOf(one).type === 'unreachable');
   return node === undefined ? undefined : { type: 'unreachable', node };
 }
