@@ -43,3 +43,4 @@ export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth
 export { resilienceAttribute } from './status/resilience-attribute.ts';
 export { procedureAttribute } from './status/procedure-attribute.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
+export { runsWithoutQuorum } from './status/watchdogs.ts';

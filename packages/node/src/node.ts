@@ -193,6 +193,7 @@ export class ClusterNode {
       nameOf: (id) => this.#name(id),
       status: () => this.#engine.status(this.#lastStep),
       contestedTerm: () => this.#crm.rankOfChange.term,
+      fencing: () => this.fencingHistory,
       cib: () => this.#crm.cib,
     });
     this.#alerts = new Alerts({

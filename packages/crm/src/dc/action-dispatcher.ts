@@ -1,5 +1,5 @@
 /** Turns the actions of a transition into commands for members and requests to the fencer, unless that is unsafe now. */
-import { watchdogTimeoutMs, healingNotes, lastFailureName } from '@systole/cib';
+import { healingNotes, lastFailureName } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -7,7 +7,8 @@ import { report } from '../contract/reports.ts';
 import { historyName } from '../contract/transition-action.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import { causeNote, fencingCause } from '../status/fencing-causes.ts';
-import { nodeState, reportedWatchdogMs, targetIncarnation } from '../status/node-state.ts';
+import { nodeState, targetIncarnation } from '../status/node-state.ts';
+import { hasWatchdog } from '../status/watchdogs.ts';
 import { failureAttributes } from '../status/operations.ts';
 import { holderOf } from '../status/remote-nodes.ts';
 
@@ -67,7 +68,11 @@ export class ActionDispatcher {
     ) {
       return this.#refuse(action, 'the node is not connected and cannot be reached');
     }
-    if (begins.has(action.operation) && this.#context.quorum() === 'lost' && this.#hasWatchdog(action.node ?? '')) {
+    if (
+      begins.has(action.operation) &&
+      this.#context.quorum() === 'lost' &&
+      hasWatchdog(this.#context.cib(), action.node ?? '', this.#options.watchdogMs)
+    ) {
       // A node that runs resources without quorum stops feeding its watchdog. Its peers count the watchdog timeout from its
       // last heartbeat, so a resource that starts later could also outlive that timeout.
       return this.#refuse(action, 'the partition has no quorum, so the watchdog would reset the node');
@@ -78,13 +83,6 @@ export class ActionDispatcher {
   }
 
   /** Whether the cluster relies on watchdog fencing, or the node has reported a watchdog of its own. */
-  #hasWatchdog(node: string): boolean {
-    const cib = this.#context.cib();
-    const state = nodeState(cib, node);
-    const reportedMs = state === undefined ? undefined : reportedWatchdogMs(state);
-    return (reportedMs ?? 0) > 0 || watchdogTimeoutMs(cib.configuration, this.#options.watchdogMs) > 0;
-  }
-
   /** Fails an action without sending it. */
   #refuse(action: TransitionAction, why: string): Dispatched {
     const { operation, node } = action;

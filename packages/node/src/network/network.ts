@@ -9,6 +9,7 @@ import type { Report } from '@systole/crm';
 import { type Instant, later, nodeIdOf, unreachable } from '@systole/kernel';
 import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
 import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
+import type { FencingEvent } from '@systole/stonith';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
 import { forAnySize, votersOf } from '../messaging/messaging-setup.ts';
 import { stayingMembers } from '../quorum/departure.ts';
@@ -68,6 +69,7 @@ interface NetworkStart {
   readonly status: () => EngineStatus;
   readonly contestedTerm: () => number | undefined;
   readonly cib: () => Cib;
+  readonly fencing: () => readonly FencingEvent[];
 }
 
 const retryMs = 1000;
@@ -296,7 +298,9 @@ export class Network {
       return 'not all members can test this kind of witness; upgrade all nodes, then try again';
     const deviceGranted = deviceLeaseMs > 0;
     const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceGranted);
-    const staying = stayingMembers(this.#start.cib(), this.#members).filter((name) => names.has(name));
+    const staying = stayingMembers(this.#start.cib(), this.#members, this.#start.fencing()).filter((name) =>
+      names.has(name),
+    );
     return (
       (change.type === 'setQuorum'
         ? settingsChangeProblem({ before: this.#quorum, after, memory, hasDeviceVote })

@@ -1,6 +1,6 @@
 /** Guards every planned departure of a member, against the current votes and the current state of the services. */
-import { type Cib, clusterOption, withQuorum } from '@systole/cib';
-import { nodeState, transientAttributes } from '@systole/crm';
+import { type Cib, withQuorum } from '@systole/cib';
+import { nodeState, runsWithoutQuorum, transientAttributes } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { nodeIdOf } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
@@ -10,9 +10,18 @@ import { enoughVotes, quorumRules } from '@systole/quorum';
 import type { FencingEvent } from '@systole/stonith';
 import type { NodeQuorumSettings } from '../context/contract.ts';
 
-/** The members that are neither shutting down nor being taken down by a procedure. */
-export const stayingMembers = (cib: Cib, members: readonly string[]): readonly string[] =>
-  members.filter((name) => name !== leavingNode(cib) && !transientAttributes(nodeState(cib, name)).has('shutdown'));
+/** The members that are not shutting down, being fenced, or being taken down by a procedure. */
+export const stayingMembers = (
+  cib: Cib,
+  members: readonly string[],
+  fencing: readonly FencingEvent[],
+): readonly string[] =>
+  members.filter(
+    (name) =>
+      name !== leavingNode(cib) &&
+      !transientAttributes(nodeState(cib, name)).has('shutdown') &&
+      !fencing.some(({ state, action, target }) => state === 'pending' && action !== 'on' && target === name),
+  );
 
 export interface Votes {
   readonly members: readonly string[];
@@ -24,14 +33,19 @@ export interface Votes {
 
 /** Whether the members that stay would have to give up their resources without this one. */
 export function isNeededForQuorum(node: string, { members, cib, fencing, settings, status }: Votes): boolean {
-  if (!members.includes(node) || clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore') return false;
-  const targets = fencing
-    .filter(({ state, action }) => state === 'pending' && action !== 'on')
-    .map(({ target }) => target);
-  const others = stayingMembers(cib, members).filter((name) => name !== node && !targets.includes(name));
+  if (!members.includes(node) || runsWithoutQuorum(cib, members)) return false;
+  const others = stayingMembers(cib, members, fencing)
+    .filter((name) => name !== node)
+    .map(nodeIdOf);
   // A witness is asked only once its vote is needed.
   const hasDeviceVote = settings.device?.kind !== 'arbiter' || status.deviceLeaseMs > 0;
-  return !enoughVotes(others.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
+  // The votes follow a change of the settings only after a while, and the node may be gone by then.
+  const { memory } = status;
+  const configured = new Map(Object.entries(settings.votes ?? {}).map(([name, votes]) => [nodeIdOf(name), votes]));
+  const voters = memory.base.voters.map((voter) => ({ ...voter, votes: configured.get(voter.node) ?? 1 }));
+  return [memory.base, { ...memory.base, voters }].some(
+    (base) => !enoughVotes(others, { ...memory, base }, [], hasDeviceVote, quorumRules(settings)),
+  );
 }
 
 /** Why the node must not leave now, if it must not. */

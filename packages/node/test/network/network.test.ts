@@ -20,6 +20,7 @@ function inView(initial: NetworkSettings, status: () => EngineStatus): Network {
     quorum: {},
     contestedTerm: () => undefined,
     cib: () => emptyCib,
+    fencing: () => [],
     nameOf: (node) => `n${node}`,
     status,
   });

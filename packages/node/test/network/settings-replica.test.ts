@@ -52,6 +52,7 @@ class Cluster {
       revision: machine.revision,
       contestedTerm: () => undefined,
       cib: () => emptyCib,
+      fencing: () => [],
       nameOf: String,
       status: () => status,
     });

@@ -1,6 +1,7 @@
 /** Predicts whether quorum holds after the loss of a node, a link or the quorum device. */
 import type { Loss, LossProblem, WeakPoint } from '@systole/api';
 import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
+import { runsWithoutQuorum } from '@systole/crm';
 import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
@@ -17,11 +18,8 @@ function hasDeviceVote(facts: LossFacts, members: readonly string[]): boolean {
   return device.kind !== 'arbiter' || device.hasVoted || cutOff.length > 0;
 }
 
-/** With watchdog fencing, a partition without quorum starts nothing, whatever `no-quorum-policy` is. */
 function keepsRunning(facts: LossFacts, members: readonly string[], hasVote = hasDeviceVote(facts, members)): boolean {
-  const { configuration } = facts.cib;
-  const ignores = clusterOption(configuration, 'no-quorum-policy') === 'ignore';
-  return facts.isQuorum(members, hasVote) || (ignores && watchdogTimeoutMs(configuration, 1) === 0);
+  return facts.isQuorum(members, hasVote) || runsWithoutQuorum(facts.cib, members);
 }
 
 export function quorumProblems(facts: LossFacts, remaining: readonly string[]): readonly LossProblem[] {
