@@ -21,7 +21,7 @@ import { definitionOf } from '../operators/configured-resources.ts';
 import { commandsToEndMaintenance } from '../operators/operator-commands.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { described, isSameService, type Parameters } from '../world/services/services.ts';
-import { isGuestMachine } from '../world/machines/machine-names.ts';
+import { isGuestMachine, isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import type { World } from '../world/world.ts';
 import { UnsentAlerts } from './s17-alerts.ts';
@@ -119,8 +119,7 @@ export class Settlement {
       const isConnected = state?.inCluster === 'true';
       // No member connects to a guest whose virtual machine has failed to stop, and members in standby open no
       // connections.
-      const mayBeDisconnected =
-        isStuck(cib, state?.other?.[machineName]) || (state?.isRemote === true && isAllStandby(cib));
+      const mayBeDisconnected = isStuck(cib, state?.other?.[machineName]) || (isRemoteMachine(id) && isAllStandby(cib));
       if (!isConnected && !mayBeDisconnected) return `${name} is not connected`;
       const believed = activeOn(state);
       const running = world.services.running(id);
@@ -172,6 +171,14 @@ function awaitsCleanup(cib: Cib): boolean {
       activeOn(cib.status.nodes.find(({ name }) => name === node)).get(resource) === 'stuck',
   );
 }
+
+/** Whether a failed stop blocks a resource until an operator cleans it up. */
+export const hasBlockedResource = ({ status }: Cib): boolean =>
+  status.nodes.some((state) =>
+    activeOn(state)
+      .values()
+      .some((belief) => belief === 'stuck'),
+  );
 
 const isStuck = (cib: Cib, resource: string | undefined): boolean =>
   resource !== undefined && cib.status.nodes.some((state) => activeOn(state).get(resource) === 'stuck');

@@ -39,7 +39,8 @@ export function activeRoles(world: World): ReadonlySet<string> {
   const services = [...world.machines, ...world.remotes].flatMap(({ id }) => world.running(id));
   return new Set(
     services.flatMap(({ instance, state }) => {
-      const resource = resourceIdOf(instance);
+      // The replicas of a bundle are interchangeable, like the instances of a clone.
+      const resource = resourceIdOf(instance).replace(/-podman-\d+$/, '-podman');
       if (state === 'promoted') return [`${resource} started`, `${resource} promoted`];
       return state === 'started' ? [`${resource} started`] : [];
     }),

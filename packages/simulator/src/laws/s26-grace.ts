@@ -9,7 +9,7 @@ import { type Cib, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../plan/settings.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
-import { isRemoteMachine } from '../world/machines/machine-names.ts';
+import { isGuestMachine, isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 
 const id = 'S26';
@@ -40,7 +40,9 @@ const isLost = ({ inCluster, expected, isRemote }: NodeState): boolean =>
   inCluster === 'false' && expected === 'member' && isRemote !== true;
 
 const hasFailedToStop = ({ history }: NodeState): boolean =>
-  history.some(({ operations }) => operations.some((one) => one.operation === 'stop' && one.exitCode !== 0));
+  history.some(({ operations }) =>
+    operations.some((one) => one.operation === 'stop' && one.status !== -1 && one.exitCode !== 0),
+  );
 
 function waitsForLostNodes({ watchdog, graceMs: configuredMs = 0 }: ClusterSettings): Law {
   /** For each daemon, the nodes that its CIB lists as lost, and since when. */
@@ -88,6 +90,8 @@ function fitsIntoGrace(fault: Fault, settings: ClusterSettings): boolean {
 function pauseRestartsNothing(settings: ClusterSettings): Law {
   let state: 'starting' | 'settled' | 'paused' | 'disturbed' = 'starting';
   let hasService = false;
+  /** A connection counts as load, so resources without stickiness are rebalanced when it moves to another member. */
+  let mayRebalance = false;
   return {
     id,
     statement: 'a pause within the grace period stops, restarts and fences nothing',
@@ -102,6 +106,8 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
         if (hasService && effect?.type === 'report' && effect.event === 'cluster.settled') state = 'settled';
       }
       if (state !== 'paused') return undefined;
+      if (event.type === 'termAccepted') mayRebalance = settings.resources.some(({ stickiness }) => stickiness === 0);
+      if (mayRebalance && !(event.type === 'power' && !isGuestMachine(event.machine))) return undefined;
       if (event.type === 'service')
         return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after a pause within the grace period`;
       return event.type === 'power' && !event.isOn

@@ -189,7 +189,12 @@ export class DaemonRun {
   }
 
   get queueUsage(): readonly QueueUsage[] {
-    const inbox = { queue: 'inbox', count: this.#inbox.length, max: INBOX_MAX };
+    // A full socket buffer is no fault of the node.
+    const inbox = {
+      queue: 'inbox',
+      count: this.#inbox.filter(({ type }) => type !== 'datagram').length,
+      max: INBOX_MAX,
+    };
     return [inbox, ...(this.#node.queueUsage?.(instant(this.#host.now())) ?? [])];
   }
 

@@ -14,6 +14,8 @@ interface Kernel {
   members?: readonly string[];
   want?: 'join' | 'leave';
   started: boolean;
+  /** The changes for which a stop is pending. The daemon executes them in order. */
+  stops?: number[];
   spaces: SavedLocks['spaces'];
   /** Called after the unmount. */
   afterwards?: () => void;
@@ -119,10 +121,11 @@ export class LockKernels {
         kernel.spaces = effect.spaces;
         break;
       case 'stopLocks':
+        (kernel.stops ??= []).push(effect.change);
         this.#soon(machine, 0, stopMaxMs, () => {
           delete kernel.members;
           this.#report(machine, undefined);
-          this.#parts.give(machine, { type: 'locksStopped', space, change: effect.change });
+          this.#parts.give(machine, { type: 'locksStopped', space, change: kernel.stops?.shift() ?? effect.change });
         });
         break;
       case 'startLocks':
