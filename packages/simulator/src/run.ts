@@ -9,7 +9,7 @@ import { share } from './determinism/random-choices.ts';
 import type { WorldEvent } from './reporting/world-event.ts';
 import { safetyLaws } from './laws/all.ts';
 import type { Violation } from './laws/law.ts';
-import { Settlement } from './laws/l1-convergence.ts';
+import { hasBlockedResource, Settlement } from './laws/l1-convergence.ts';
 import { HEALING_MS } from './laws/l7-self-healing.ts';
 import { runLossDrill } from './loss-drill.ts';
 import type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
@@ -153,15 +153,15 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   const drill = (): void => {
     const text = runLossDrill({ plan, world, nodeOn: ({ id }) => nodes.get(id), advance });
     if (text !== undefined) broken('L4', text);
-    // Only the shutdown needs a whole cluster again.
-    if (!plan.settings.fencing || !isFine()) return;
+    if (!isFine()) return;
     world.endFaults();
     settle(0);
   };
 
-  /** Shuts down all nodes at once. Skipped without fencing, where a failed stop would block its node forever. */
+  /** Shuts down all nodes at once. Without fencing, a node with a failed stop must not leave. */
   const shutDown = (): void => {
-    if (!plan.settings.fencing) return;
+    const cib = world.cibOf(world.machines[0]?.id ?? 0);
+    if (!plan.settings.fencing && cib !== undefined && hasBlockedResource(cib)) return;
     const requestedAt = world.now;
     if (isFine()) world.shutDown();
     while (isFine()) {

@@ -36,7 +36,107 @@ const inMixedSeeds = (took: number): Pick<Variant, 'first' | 'seeds' | 'took' | 
   with: ['--mixed'],
 });
 
+const inFailovers = (took: number): Pick<Variant, 'first' | 'seeds' | 'took' | 'with'> => ({
+  first: 1,
+  seeds: 150,
+  took,
+  with: ['--failovers'],
+});
+
 export const variants: readonly Variant[] = [
+  {
+    name: 'fencing: a level succeeds with its first device',
+    file: 'stonith/src/fencing/requests.ts',
+    find: 'levelsFor(target, this.#context.levels, this.#context.nodes)',
+    replace: 'levelsFor(target, this.#context.levels, this.#context.nodes).map((level) => level.slice(0, 1))',
+    ...inFailovers(12),
+  },
+  {
+    name: 'fencing: a device is believed while its target still responds',
+    file: 'stonith/src/fencing/operation.ts',
+    find: 'goneTimeoutMs === 0 ||',
+    replace: 'true ||',
+    ...inFailovers(17),
+  },
+  {
+    name: 'witness: a higher ballot on the disk is ignored',
+    file: 'quorum/src/witness/disk.ts',
+    find: 'this.#highestPromise() > this.#own.promised',
+    replace: 'false',
+    ...inFailovers(14),
+  },
+  {
+    name: 'witness: a lease on the disk is taken over before it expires',
+    file: 'quorum/src/witness/disk.ts',
+    find: '>= DISK_LEASE_MS * CLOCK_MARGIN',
+    replace: '>= DISK_LEASE_MS / 2',
+    ...inFailovers(14),
+  },
+  {
+    name: 'witness: an HTTP lease is taken over before it expires',
+    file: 'quorum/src/witness/http.ts',
+    find: '+ HTTP_LEASE_MS * CLOCK_MARGIN',
+    replace: '+ HTTP_LEASE_MS / 2',
+    ...inFailovers(33),
+  },
+  {
+    name: 'restore: no new generation begins',
+    file: 'messaging/src/context/generation.ts',
+    find: 'members.some(({ isRestored }) => isRestored)',
+    replace: 'false',
+    ...inFailovers(7),
+  },
+  {
+    name: 'restore: old machines never yield',
+    file: 'messaging/src/context/generation.ts',
+    find: '&& isQuorate() ?',
+    replace: '&& false ?',
+    ...inFailovers(7),
+  },
+  {
+    name: 'storage: a state directory from a backup counts as current',
+    file: 'node/src/storage/known-at-start.ts',
+    find: 'hasLostCib = isOld || ',
+    replace: 'hasLostCib = ',
+    ...inFailovers(85),
+  },
+  {
+    name: 'storage: the predecessor of a damaged CIB counts as current',
+    file: 'node/src/storage/known-at-start.ts',
+    find: "|| cib.type === 'damaged' ||",
+    replace: '||',
+    ...inFailovers(37),
+  },
+  {
+    name: 'promotion: it does not wait for the demotion',
+    file: 'pe/src/plan/sequence/within-resources.ts',
+    find: 'verbs.flatMap(phase)',
+    replace: "verbs.filter((verb) => verb !== 'promote').flatMap(phase)",
+    ...inFailovers(3),
+  },
+  {
+    name: 'rank: a node of a pair raises its term before it has fenced the other',
+    file: 'crm/src/replication/ranking.ts',
+    find: 'absentVoters(state).some((name) => !state.down.includes(name))',
+    replace: 'false',
+    ...inFailovers(40),
+  },
+  {
+    name: 'learners: one that joins costs the others their quorum',
+    file: 'quorum/src/decision/decide.ts',
+    find: '&& !intact.enough ',
+    replace: '',
+    ...inFailovers(6),
+  },
+  {
+    name: 'procedures: a node may leave while the votes of the others are being removed',
+    file: 'node/src/quorum/departure.ts',
+    find: '[memory.base, { ...memory.base, voters }]',
+    replace: '[memory.base]',
+    scenario: 'S41-71000048.json',
+    seeds: 1,
+    took: 1,
+  },
   {
     name: 'grace period: every start is allowed',
     file: 'crm/src/dc/grace-plan.ts',
@@ -740,8 +840,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'a command does not count the votes of a busy cluster',
     file: 'node/src/quorum/departure.ts',
-    find: 'return !enoughVotes(',
-    replace: 'return false && !enoughVotes(',
+    find: 'if (!members.includes(node) ||',
+    replace: 'if (true ||',
     seeds: 1,
     took: 1,
     scenario: 'S41-busy-restart.json',

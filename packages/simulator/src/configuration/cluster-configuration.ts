@@ -172,6 +172,16 @@ const remotesDevice = (remotes: readonly string[]): Primitive => ({
   }),
 });
 
+const levelDevices = { fallback: [['fence1'], ['fence2']], twoSupplies: [['fence1', 'fence2']] };
+
+const levelsFor = ({ fenceLevels }: ClusterSettings): Configuration['fencingLevels'] =>
+  (fenceLevels === undefined ? [] : levelDevices[fenceLevels]).map((devices, index) => ({
+    id: `level${index + 1}`,
+    index: index + 1,
+    devices,
+    target: { type: 'pattern', pattern: '.*' },
+  }));
+
 const people: Alert = {
   id: 'people',
   path: 'systole:webhook',
@@ -216,7 +226,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
       'defaults',
       settings.duplicatesByDefault === true ? { 'allow-duplicates': 'true' } : {},
     ),
-    fencingLevels: [],
+    fencingLevels: levelsFor(settings),
     alerts: settings.alerts === true ? [people] : [],
     constraints: resources.flatMap(({ id, prefers, with: beside }) => [
       ...(prefers === undefined

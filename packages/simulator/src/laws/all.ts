@@ -45,6 +45,8 @@ import { dampensAttributes, recoversDespiteAttributes } from './s60-attributes.t
 import { fencedMeansOff, fencingNeedsQuorum } from './s7-fencing.ts';
 import { followsNoQuorumPolicy } from './s9-policy.ts';
 import { selfHealingLaws } from './l7-self-healing.ts';
+import { joinKeepsQuorum } from './s80-joins.ts';
+import { oldMachinesStayOut } from './s81-restore.ts';
 
 /**
  * Whether any two quorate views share a member. With `two_node` both halves can hold quorum, and fencing decides which
@@ -52,12 +54,10 @@ import { selfHealingLaws } from './l7-self-healing.ts';
  */
 const isMajority = (settings: ClusterSettings): boolean => settings.quorum !== 'twoNode' && !hasDevice(settings);
 
-/** The laws that no cluster can keep if a device reports an unreachable node as off while it is running. */
-const relyOnFencing: ReadonlySet<string> = new Set(['S1', 'S8']);
-
+/** S1 cannot hold if a device reports an unreachable node as off while it is running. */
 export const safetyLaws = (settings: ClusterSettings): readonly Law[] =>
   settings.isMiswired === true
-    ? [...lawsFor(settings).filter(({ id }) => !relyOnFencing.has(id)), miswiredDeviceIsExposed()]
+    ? [...lawsFor(settings).filter(({ id }) => id !== 'S1'), miswiredDeviceIsExposed()]
     : lawsFor(settings);
 
 const lawsFor = (settings: ClusterSettings): readonly Law[] => [
@@ -67,6 +67,8 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   withoutDuplicates(settings, oneQuorum(settings)),
   ...oncePerPartition(settings),
   quorumSurvivesChanges(),
+  joinKeepsQuorum(),
+  oldMachinesStayOut(),
   witnessHasOneHolder(settings),
   ...(isMajority(settings) ? [chain()] : []),
   changesAreDurable(settings),

@@ -10,8 +10,8 @@ import type { Law } from './law.ts';
 interface IdleState {
   /** When the policy engine last ran, by the daemon's wall clock. */
   askedAt: Epoch;
-  /** The last transition completed all its actions. */
-  wasComplete: boolean;
+  /** Fencing has failed, or a command could not be sent. The DC then retries on a timer. */
+  isRetrying: boolean;
   /** The DC was idle until its periodic recheck. */
   isRechecking: boolean;
   /** The actions that the recheck found and that were already due when the DC became idle. */
@@ -25,13 +25,14 @@ interface IdleState {
 const isWork = ({ kind, operation }: TransitionAction): boolean =>
   kind !== 'pseudo' && operation !== 'clear_failcount' && operation !== 'delete';
 
-/**
- * Other work waits for a pending migration. While the source cannot report its result, every recheck stops the resource
- * on the target.
- */
-const hasMigrationUnderWay = ({ status }: Cib): boolean =>
+/** While the source of a migration cannot report its result, the resource may still arrive, so every recheck stops it again. */
+const isRepeatedStop = ({ operation, resource }: TransitionAction, { status }: Cib): boolean =>
+  operation === 'stop' &&
   status.nodes.some(({ history }) =>
-    history.some(({ operations }) => operations.some((one) => one.operation === 'migrate_to' && one.status === -1)),
+    history.some(
+      ({ id, operations }) =>
+        id === resource && operations.some((one) => one.operation === 'migrate_to' && one.status === -1),
+    ),
   );
 
 export function idleOnlyWhenDone(): Law {
@@ -42,14 +43,19 @@ export function idleOnlyWhenDone(): Law {
     see: (event, world) => {
       if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
       const { effect } = event.seen;
-      const state = states.get(event.daemon) ?? { askedAt: epoch(0), wasComplete: true, isRechecking: false, left: [] };
+      const state = states.get(event.daemon) ?? { askedAt: epoch(0), isRetrying: false, isRechecking: false, left: [] };
       states.set(event.daemon, state);
       if (effect.type === 'schedule') {
-        const isSuspect = state.isRechecking && state.wasComplete && !hasMigrationUnderWay(effect.cib);
-        const actions = isSuspect ? schedule(effect.cib, { now: state.askedAt }).transition.actions : [];
-        state.left = actions.filter(isWork).map(({ key, node }) => `${key} on ${node}`);
+        const actions =
+          state.isRechecking && !state.isRetrying
+            ? schedule(effect.cib, { now: state.askedAt }).transition.actions
+            : [];
+        state.left = actions
+          .filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib))
+          .map(({ key, node }) => `${key} on ${node}`);
         state.askedAt = effect.at;
         state.isRechecking = false;
+        state.isRetrying = false;
       }
       if (effect.type !== 'report') return undefined;
       if (
@@ -58,7 +64,7 @@ export function idleOnlyWhenDone(): Law {
         effect.fields['on'] === 'recheck'
       )
         state.isRechecking = true;
-      if (effect.event === 'transition.ended') state.wasComplete = effect.fields['outcome'] === 'complete';
+      state.isRetrying ||= effect.event === 'fencing.failed' || effect.event === 'operation.refused';
       const isLate = effect.event === 'transition.started' && state.left.length > 0 && effect.fields['actions'] !== 0;
       return isLate
         ? `${world.nameOf(event.machine)} became idle with work left: ${state.left.slice(0, 8).join(', ')}`

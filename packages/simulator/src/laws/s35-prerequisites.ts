@@ -1,36 +1,34 @@
 /**
  * S35: resource ordering holds across transitions. A resource's prerequisites are the earlier members of its group and
- * the resource that it is configured `with`. The law stops applying once an operator removes, renames or unmanages
- * resources, because their ordering constraints no longer hold then.
+ * the resource that it is configured `with`. Deleting or renaming a resource removes its constraints.
  */
 import { resourceIdOf } from '@systole/cib';
 import type { ClusterSettings } from '../plan/settings.ts';
 import { isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 
-const removesOrders: ReadonlySet<string> = new Set(['delete', 'rename', 'import', 'managed', 'maintenance']);
-
 export function keepsPrerequisites({ resources }: ClusterSettings): Law {
-  const pairs = resources.flatMap(({ id, members, with: first }) => [
+  let pairs = resources.flatMap(({ id, members, with: first }) => [
     ...(first === undefined ? [] : [[first, id] as const]),
     ...members.slice(1).map((then, index) => [members[index] ?? '', then] as const),
   ]);
   /** The starts and stops that agents are running, by daemon and resource. */
   const running = new Map<string, string>();
-  let applies = true;
   return {
     id: 'S35',
     statement:
       'no resource starts while its prerequisite is starting or stopping, and none stops while its dependent is',
     see: (event, world) => {
-      if (event.type === 'fault' && event.fault.kind === 'operator' && removesOrders.has(event.fault.command.type))
-        applies = false;
+      const command = event.type === 'fault' && event.fault.kind === 'operator' ? event.fault.command : undefined;
+      // The names of a group's members start with its own.
+      if (command?.type === 'delete' || command?.type === 'rename' || command?.type === 'import')
+        pairs = pairs.filter((pair) => !pair.some((id) => id.startsWith(command.resource)));
       if (event.type === 'seen' && event.seen.part === 'lrm' && event.seen.effect.type === 'operationEnded') {
         const { resource, record } = event.seen.effect;
         const key = `${event.daemon} ${resource}`;
         if (running.get(key) === record.operation) running.delete(key);
       }
-      if (!applies || event.type !== 'operation' || isRemoteMachine(event.machine)) return undefined;
+      if (event.type !== 'operation' || isRemoteMachine(event.machine)) return undefined;
       const { daemon, operation } = event;
       if (operation !== 'start' && operation !== 'stop') return undefined;
       const resource = resourceIdOf(event.instance);

@@ -1,5 +1,5 @@
 /**
- * S36: after a change of the nodes, the timing or the quorum settings, no two disjoint partitions both hold quorum, unless both know that they are
+ * S36: no two disjoint partitions both hold quorum, unless both know that they are
  * in two-node mode. Unlike S3, this does not wait for either to start a resource.
  */
 import { isCopy } from '../world/machines/machine-names.ts';
@@ -9,27 +9,16 @@ import { type LastReport, LastReports } from './last-reports.ts';
 /** The previous holder may keep quorum until its lease expires. The arbiter's lease is 3 s. */
 const OVERLAP_MAX_MS = 3100;
 
-const changes: ReadonlySet<string> = new Set([
-  'votes',
-  'tieRule',
-  'quorumDevice',
-  'addMember',
-  'removeMember',
-  'replaceMember',
-  'timing',
-]);
-
 export function quorumSurvivesChanges(): Law {
   const lastReports = new LastReports();
-  let hasChanged = false;
   let since: number | undefined;
   return {
     id: 'S36',
-    statement: 'changing the quorum settings never gives quorum to two disjoint partitions',
+    statement: 'two disjoint partitions never both keep quorum',
     see: (event, world) => {
       lastReports.see(event, world.now);
-      hasChanged ||= event.type === 'fault' && event.fault.kind === 'operator' && changes.has(event.fault.command.type);
-      if (!hasChanged) return undefined;
+      const isChange = event.type === 'seen' && event.seen.effect.type === 'quorum';
+      if (!isChange && since === undefined) return undefined;
       // A paused node cannot report that it has lost quorum.
       const holders = lastReports.all.filter(
         ({ quorum, machine }) => quorum === 'held' && !isCopy(machine) && !world.isPaused(machine),

@@ -13,7 +13,15 @@ const DEADTIME_MS = 20_000;
 const CHECK_INTERVAL_MS = 250;
 
 /** The faults that leave every running daemon and agent working normally. */
-const cleanFaults: ReadonlySet<string> = new Set(['power', 'powerAll', 'partition']);
+const cleanFaults: ReadonlySet<string> = new Set([
+  'power',
+  'powerAll',
+  'partition',
+  'replay',
+  'clockSkew',
+  'clockStep',
+  'dnsDown',
+]);
 
 const idsIn = ({ resources }: ClusterSettings): readonly string[] =>
   resources.filter(({ allowsDuplicates }) => allowsDuplicates === true).map(({ id }) => id);
@@ -52,7 +60,7 @@ export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
     lastReports.see(event, world.now);
     if (event.type === 'fault') {
       applies &&= cleanFaults.has(event.fault.kind);
-      mayHaveRebooted ||= event.fault.kind !== 'partition';
+      mayHaveRebooted ||= event.fault.kind === 'power' || event.fault.kind === 'powerAll';
       checkAt = world.now + SETTLE_MS;
     }
     if (!applies || world.now < checkAt) return undefined;

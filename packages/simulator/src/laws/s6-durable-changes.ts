@@ -6,9 +6,10 @@
  *   made changes too and had not been fenced (split brain). A node that should have waited (`wait_for_all`) is no excuse;
  * - a change that has been lost from every disk that had it;
  * - a change that only a retired node has, once the operator tells the others to continue without that node;
- * - with a quorum device, any change after `quorum proceed`, which lets a node continue without the newest CIB;
- * - with a quorum device, any change after a machine continues on the device's vote although its clone has been quorate
- *   in its place, in views that the device never recorded (`docs/design/decisions/0015-acknowledged-alone.md`).
+ * - with a quorum device, the changes that a node lacks after `quorum proceed`, or after its clone has been quorate in its
+ *   place in views that the device never recorded (`docs/design/decisions/0015-acknowledged-alone.md`).
+ *
+ * An override ends when all nodes have met again.
  */
 import type { Cib } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
@@ -54,14 +55,14 @@ const PUSHED_OUT = 30;
 
 const numberOf = (marker: string): number => Number(marker.slice(1));
 
-/** A node that is added during a split brain in two-node mode gets no vote until the split has ended. */
+/** A member may have no vote, such as one that is added during a split brain in two-node mode. */
 function votersIn({ machine, members }: LastReport, world: TrueWorld): readonly number[] {
-  const voters = world.settings.spares === undefined ? undefined : world.votersOf(machine);
+  const voters = world.votersOf(machine);
   return voters === undefined
     ? members
     : voters
-        .keys()
-        .map(nodeIdOf)
+        .entries()
+        .flatMap(([name, votes]) => (votes > 0 ? [nodeIdOf(name)] : []))
         .filter((id) => members.includes(id))
         .toArray();
 }
@@ -78,7 +79,8 @@ export function changesAreDurable(settings: ClusterSettings): Law {
   let acknowledged: readonly Acknowledged[] = [];
   /** The previous event was about to destroy data on a disk. */
   let mustCheckDisks = false;
-  let isWaived = false;
+  /** When the device's record of who has the newest CIB was overridden. */
+  let waivedAt: number | undefined;
   /**
    * Machines whose copies have been quorate, with the first such view. An entry is removed once the machine has met all
    * other nodes or the device has recorded that view.
@@ -92,18 +94,17 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       .entries()
       .some(
         ([voter, { hasFenced, hasChanged }]) =>
-          voter !== alone.voter && (isWaitOverridden || hasFenced || (hasChanged && !alone.hasFenced)),
+          voter !== alone.voter && (overriddenAt !== undefined || hasFenced || (hasChanged && !alone.hasFenced)),
       );
   /** The nodes whose current daemon has had quorum by more than its own vote in two-node mode. */
   const hasWaited = new Set<number>();
-  let isWaitOverridden = false;
+  let overriddenAt: number | undefined;
   return {
     id: 'S6',
     statement: 'an acknowledged change is in the CIB of every later quorate view',
     see: (event, world) => {
       if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'quorumProceed')
-        isWaived = hasDevice(settings);
-      if (isWaived) return undefined;
+        waivedAt = hasDevice(settings) ? world.now : undefined;
       if (event.type === 'seen' && event.seen.part === 'messaging') {
         const { effect } = event.seen;
         const decision = effect.type === 'quorum' ? effect.state.decision : undefined;
@@ -111,7 +112,7 @@ export function changesAreDurable(settings: ClusterSettings): Law {
           hasWaited.add(nodeIdOf(machineName(event.machine)));
       }
       if (event.type === 'daemonEnded') hasWaited.delete(nodeIdOf(machineName(event.machine)));
-      isWaitOverridden ||= overridesWait(event);
+      if (overridesWait(event)) overriddenAt = world.now;
       const lastReport = lastReports.see(event, world.now);
       if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'cibChanged') {
         cibs.set(event.daemon, event.seen.effect.after);
@@ -141,18 +142,23 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       const { daemon, machine, integrated, members } = lastReport;
       if (isCopy(machine)) replaced.set(machine - firstCopy, replaced.get(machine - firstCopy) ?? integrated.number);
       else if (members.length === settings.nodes) replaced.delete(machine);
-      isWaived = hasDevice(settings) && replaced.has(machine);
-      if (isWaived) return undefined;
+      if (hasDevice(settings) && replaced.has(machine)) waivedAt = world.now;
+      const metAt = members.length === settings.nodes ? lastReport.activeAt : 0;
+      if (waivedAt !== undefined) {
+        if (metAt <= waivedAt) return undefined;
+        [waivedAt, acknowledged] = [undefined, []];
+      }
       // A cluster that grows or shrinks to two nodes enters two-node mode by itself.
       const isTwoNode =
         settings.spares === undefined ? settings.quorum === 'twoNode' : lastReport.exclusiveAt === undefined;
       const [voter = 0, ...otherVoters] = votersIn(lastReport, world);
-      const mayBeAlone = isWaitOverridden || hasWaited.has(voter);
+      const mayBeAlone = overriddenAt !== undefined || hasWaited.has(voter);
       if (isTwoNode && otherVoters.length === 0 && mayBeAlone)
         wereAlone.set(voter, loneVoterAfter(wereAlone.get(voter), event, integrated.number));
       if (wereAlone.size > 1) acknowledged = acknowledged.filter((change) => !mayBeSuperseded(change));
       // A node that resumes after a pause still reports the old view of both nodes.
       if (otherVoters.length > 0 && wereAlone.values().every(({ view }) => view < integrated.number)) wereAlone.clear();
+      if (metAt > (overriddenAt ?? Infinity)) overriddenAt = undefined;
       const cib = cibs.get(daemon);
       if (cib === undefined || checked.get(daemon) === integrated.number) return undefined;
       checked.set(daemon, integrated.number);

@@ -2,6 +2,7 @@
  * S7 and S8: fencing is requested only with quorum, and is reported as successful only if the machine actually lost
  * power.
  */
+import type { FenceFault } from '../plan/fault.ts';
 import { byDisks } from '../configuration/cluster-configuration.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { Law } from './law.ts';
@@ -27,10 +28,13 @@ export function fencedMeansOff(): Law {
   const ordered = new Map<string, number>();
   const lastOff = new Map<number, number>();
   const running = new Map<number, Set<string>>();
+  let miswired: FenceFault | undefined;
   return {
     id: 'S8',
     statement: 'fencing is reported as successful only if the machine has been off since it was requested',
     see: (event, world) => {
+      if (event.type === 'fault' && event.fault.kind === 'fence' && event.fault.fault.kind === 'miswired')
+        miswired = event.fault.fault;
       // A power-on event also proves that the machine was off until now.
       if (event.type === 'power') lastOff.set(event.machine, world.now);
       if (event.type === 'service') {
@@ -49,6 +53,7 @@ export function fencedMeansOff(): Law {
       const orderedAt = ordered.get(`${daemon}/${requestId}`);
       const machine = world.machineOf(target);
       if (action === 'on' || machine === undefined || orderedAt === undefined) return undefined;
+      if (miswired?.node === machine && devices.includes(miswired.device)) return undefined; // see S52
       // A watchdog does not reset a node that has lost quorum and runs nothing, which is equivalent to being off. The
       // same holds for a node that rebooted or shut down gracefully while its disk message was pending.
       const isSpared = devices.includes('watchdog') || devices.includes(byDisks);

@@ -52,7 +52,12 @@ export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
   const hasWatchdog = hasWatchdogs(settings);
 
   const wrong = (machine: number, daemon: number, forMs: number): string | undefined => {
-    if (settings.noQuorumPolicy === 'suicide' && settings.fencing && isPolicyMissing.get(daemon) !== true)
+    if (
+      settings.noQuorumPolicy === 'suicide' &&
+      !leaving.has(daemon) &&
+      settings.fencing &&
+      isPolicyMissing.get(daemon) !== true
+    )
       return heldQuorum.has(daemon) && haveCib.has(daemon) && forMs > RESET_MS ? 'it has not reset itself' : undefined;
     if (forMs <= orderlyMs || ['freeze', 'ignore'].includes(settings.noQuorumPolicy)) return undefined;
     const names = [...(running.get(machine)?.values() ?? [])]
@@ -84,7 +89,7 @@ export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
           return `${world.nameOf(machine)} has not held quorum for ${forMs / 1000} s, and its watchdog has not reset it`;
         nextCheckAt = Math.min(nextCheckAt, world.now + 250);
       }
-      const since = leaving.has(daemon) ? undefined : lostSince.get(daemon);
+      const since = lostSince.get(daemon);
       if (since === undefined) continue;
       // The policy applies once the grace period of the lost nodes has ended.
       const begin = Math.max(

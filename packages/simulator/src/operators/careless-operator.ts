@@ -203,7 +203,7 @@ export class CarelessOperator {
     const members = [...this.#roster.members];
     const settings = sharedOf(machines.get(source));
     for (const { id } of machines.all) machines.unplug(id);
-    see({ type: 'disaster' });
+    see({ type: 'disaster', old: command.old });
     arbiter?.stop();
     arbiter?.start();
     for (const id of members) {

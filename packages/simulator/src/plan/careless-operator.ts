@@ -117,7 +117,8 @@ function commandFor(seed: number, settings: ClusterSettings, round: number, inde
     ...(share(seed, 'isSameNode', name) < 0.5 ? ['degradedNode'] : ['node', name]),
   );
   if (round === 0 && index === 0 && share(seed, 'restore') < RESTORE_SHARE) {
-    const old = founders > 2 ? [node] : [];
+    const count = between(0, founders - 1, seed, 'oldMachines');
+    const old = Array.from({ length: count }, (_, each) => ((node + each) % founders) + 1);
     return { type: 'restore', old, oldAfterMs: pick([0, 1500, 4000, 4000], seed, 'oldAfter') };
   }
   if (share(seed, 'isEveryday', name) < EVERYDAY_SHARE) return everydayCommand(seed, settings, node, name);

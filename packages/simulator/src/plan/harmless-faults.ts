@@ -6,7 +6,8 @@ import type { OperatorCommand } from './operator-command.ts';
 const harmlessFaults: ReadonlySet<FaultKind> = new Set([
   ...(['partition', 'cut', 'linkDown', 'clog', 'swizzle', 'weather', 'multicastLost', 'mtu', 'replay'] as const),
   ...(['arbiterDown', 'arbiterCut', 'witness', 'clockStep', 'clockSkew', 'serviceDies'] as const),
-  ...(['power', 'leave', 'upgrade'] as const),
+  ...(['power', 'powerAll', 'leave', 'upgrade', 'dnsDown', 'attribute', 'slowSubmissions'] as const),
+  ...(['diskFull', 'diskSlow', 'diskHung', 'diskReadOnly', 'rot'] as const),
 ]);
 
 const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([
@@ -24,6 +25,12 @@ const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([
   'replaceMember',
   'startRemoved',
   'timing',
+  'refresh',
+  'rotateKey',
+  'addLink',
+  'removeLink',
+  'begin',
+  'clash',
 ]);
 
 export const leavesNodesAbleToStop = (fault: Fault): boolean =>

@@ -211,6 +211,7 @@ const settingsShape = Type.Object({
   fencing: Type.Boolean(),
   watchdog: Type.Optional(Type.Boolean()),
   fenceDisks: Type.Optional(Type.Enum([1, 3])),
+  fenceLevels: Type.Optional(oneOf('fallback', 'twoSupplies')),
   isMiswired: Type.Optional(Type.Boolean()),
   fenceDevices: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 })),
   fenceDelay: Type.Optional(oneOf(...fenceDelays)),

@@ -34,6 +34,7 @@ import {
 import type { OperatorCommand } from './operator-command.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
+import { failoverPlan } from './failovers.ts';
 import { failingApplicationsPlan } from './failing-applications.ts';
 
 export interface PlanLimits {
@@ -88,6 +89,8 @@ export interface PlanLimits {
   readonly hasReboots?: boolean;
   /** Every plan has self-healing applications that fail. All other limits are ignored. */
   readonly isSelfHealing?: boolean;
+  /** Every plan is one of `failovers.ts`. All other limits are ignored. */
+  readonly isFailover?: boolean;
   /** Every cluster of a fixed size goes through one of the `situations.ts` before its other faults. */
   readonly hasSituation?: boolean;
   /** Every run tests a prediction of the resilience analysis. */
@@ -110,6 +113,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasReboots === true) return rebootPlan(seed);
   if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
+  if (limits.isFailover === true) return failoverPlan(seed);
   const isResized = limits.isResized === true;
   const situation = limits.hasSituation === true && !isResized ? situationFor(seed, limits) : undefined;
   const outsiders = situation?.isMembersOnly === true ? { hasRemotes: false, hasGuests: false, hasBundles: false } : {};

@@ -63,8 +63,7 @@ export function quorumChangePlan(seed: number): FaultPlan {
     fencing: false,
     noQuorumPolicy: 'stop',
     resources: [{ id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 0 }],
-    // In two-node mode, a split brain may lose acknowledged changes by design.
-    loadMs: cluster.quorum === 'twoNode' ? 0 : 500,
+    loadMs: 500,
     isSealed: false,
   };
   const entries = Array.from({ length: ROUNDS }, (_, round) => roundOf(seed, settings, round)).flat();

@@ -46,7 +46,9 @@ export interface ClusterSettings {
   readonly fenceDisks?: 1 | 3;
   /** Number of fence devices, each of which can fence every machine. Default: 2. */
   readonly fenceDevices?: number;
-  /** A device switches the wrong machine, so the laws that rely on fencing do not apply. */
+  /** The two devices are consecutive fencing levels, or one level for machines with redundant power supplies. */
+  readonly fenceLevels?: 'fallback' | 'twoSupplies';
+  /** A device switches the wrong machine, so S1 does not apply. */
   readonly isMiswired?: boolean;
   /**
    * The fencing delay: equal for all nodes, for the first node only, random, or for the node that runs the first

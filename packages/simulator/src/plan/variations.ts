@@ -47,6 +47,7 @@ export const variations = [
   { flag: 'quorum-changes', limit: 'changesQuorum', text: 'votes, tie breakers and the quorum device change online' },
   { flag: 'reboots', limit: 'hasReboots', text: 'all nodes run "node reboot" at once, with good and bad updates' },
   { flag: 'self-healing', limit: 'isSelfHealing', text: 'applications crash or cannot start, and nobody cleans up' },
+  { flag: 'failovers', limit: 'isFailover', text: 'every plan is one short failover with a complication' },
   { flag: 'situations', limit: 'hasSituation', text: 'every cluster meets a situation that needs a safety mechanism' },
   { flag: 'loss-drill', limit: 'hasLossDrill', text: 'every run tests a prediction of the resilience analysis' },
 ] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
@@ -70,6 +71,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   unfenced: 0.08,
   'ignore-quorum': 0.08,
   'quorum-changes': 0.05,
+  failovers: 0.15,
   situations: 0.9,
   'loss-drill': 0.6,
 };

@@ -101,8 +101,8 @@ export type WorldEvent =
     }
   /** A command has printed a warning. */
   | { readonly type: 'remarked'; readonly machine: number; readonly text: string }
-  /** All machines are off, and the cluster is about to be restored from a backup. */
-  | { readonly type: 'disaster' }
+  /** All machines are off, and the cluster is about to be restored from a backup. The `old` ones keep their disks. */
+  | { readonly type: 'disaster'; readonly old: readonly number[] }
   /** `node reboot` starts this step on its machine. */
   | {
       readonly type: 'reboot';

@@ -110,6 +110,7 @@ export class World {
     const agents = new Agents(seed, services, hypervisors);
     const fence = new FenceDevices(seed, {
       names: [...ids, ...remoteIds].map(machineName),
+      supplies: settings.fenceLevels === 'twoSupplies' ? 2 : 1,
       isOn: (name) => this.isPowered(this.machineOf(name) ?? 0),
       off: (name, by) => machines.powerOff(this.machineOf(name) ?? 0, 'fenced', by),
       on: (name) => machines.powerOn(this.machineOf(name) ?? 0),

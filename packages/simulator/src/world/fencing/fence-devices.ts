@@ -32,12 +32,16 @@ export interface PowerControl {
   off(machine: string, by: number | undefined): void;
   on(machine: string): void;
   readonly names: readonly string[];
+  /** A machine loses power only while this many devices have switched it off. */
+  readonly supplies: number;
 }
 
 export class FenceDevices {
   readonly #seed: number;
   readonly #power: PowerControl;
   readonly #faults = new Set<FenceFault>();
+  /** For each machine that runs on its other power supply, the device that has switched it off. */
+  readonly #halfOff = new Map<string, string>();
   #runs = 0;
 
   constructor(seed: number, power: PowerControl) {
@@ -73,31 +77,43 @@ export class FenceDevices {
         if (fault?.kind === 'fails') return failed('the device is not responding');
         if (fault?.kind === 'lies' && isSwitch) return done('');
         if (miswired !== undefined)
-          return miswired.other === undefined ? done('') : this.#act(action, machineName(miswired.other), undefined);
+          return miswired.other === undefined
+            ? done('')
+            : this.#act(device, action, machineName(miswired.other), undefined);
         if (!faults.some(({ kind }) => kind === 'staysOff') || (action !== 'on' && action !== 'reboot'))
-          return this.#act(action, target, from);
-        if (action === 'reboot') this.#act('off', target, from);
+          return this.#act(device, action, target, from);
+        if (action === 'reboot') this.#act(device, 'off', target, from);
         return this.#power.isOn(target ?? '') ? done('') : undefined;
       },
     };
   }
 
-  #act(action: string, target: string | undefined, from: number | undefined): ReturnType<FenceAnswer['end']> {
+  #act(
+    device: string,
+    action: string,
+    target: string | undefined,
+    from: number | undefined,
+  ): ReturnType<FenceAnswer['end']> {
     if (action === 'monitor') return done('');
     if (action === 'list' || action === 'list-status')
       return done(this.#power.names.map((name) => `${name},${name}\n`).join(''));
     if (target === undefined || !this.#power.names.includes(target)) return failed(`no such port: ${target}`);
+    const offBy = this.#halfOff.get(target);
     switch (action) {
       case 'status':
-        return { code: this.#power.isOn(target) ? 0 : 2, stdout: '', stderr: '' };
+        return { code: this.#power.isOn(target) && offBy !== device ? 0 : 2, stdout: '', stderr: '' };
       case 'off':
-        this.#power.off(target, from);
+        if (this.#power.supplies > 1 && (offBy ?? device) === device) this.#halfOff.set(target, device);
+        else {
+          this.#halfOff.delete(target);
+          this.#power.off(target, from);
+        }
         return done('');
       case 'reboot':
-        this.#power.off(target, from);
-        this.#power.on(target);
-        return done('');
+        this.#act(device, 'off', target, from);
+        return this.#act(device, 'on', target, from);
       case 'on':
+        if (offBy === device) this.#halfOff.delete(target);
         this.#power.on(target);
         return done('');
       default:
