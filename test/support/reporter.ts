@@ -33,7 +33,9 @@ export default class ProgressReporter extends DefaultReporter {
   }
 
   protected override printTestModule(module: TestModule): void {
-    if (module.state() === 'failed' || module.diagnostic().duration > slowFileMs) super.printTestModule(module);
+    const { duration } = module.diagnostic();
+    if (module.state() === 'failed') super.printTestModule(module);
+    else if (duration > slowFileMs) this.log(` ${module.relativeModuleId} took ${Math.round(duration / 1000)} s`);
     this.#finished += 1;
     // On a terminal, Vitest shows its own counters.
     if (this.isTTY || performance.now() - this.#reportedAt < progressIntervalMs) return;
