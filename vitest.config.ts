@@ -2,6 +2,7 @@
 import './test/support/require-linux.ts';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { ProgressReporter } from './test/support/reporter.ts';
 
 const seconds = 1000;
 
@@ -96,7 +97,7 @@ const rootProject = (name: string, include: readonly string[], more: object) => 
 
 export default defineConfig({
   test: {
-    reporters: ['./test/support/reporter.ts'],
+    reporters: [new ProgressReporter()],
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'test/fuzz/*.test.ts']),

@@ -22,7 +22,7 @@ function skipsOf(module: TestModule): readonly Skip[] {
   });
 }
 
-export default class ProgressReporter extends DefaultReporter {
+export class ProgressReporter extends DefaultReporter {
   #total = 0;
   #finished = 0;
   #reportedAt = 0;
