@@ -41,7 +41,10 @@ export function considerDependents(
   primary: Instance,
   given: ScoreSheet,
   links: readonly Link[],
-  grant = unlessStranded,
+  {
+    grant = unlessStranded,
+    onward = (resource: Instance): readonly Link[] => context.links.fromDependents(resource),
+  } = {},
 ): ScoreSheet {
   if (links.length === 0) return given;
   let scores = given;
@@ -62,12 +65,13 @@ export function considerDependents(
     if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
     const weight = (step.weight * link.score) / INFINITY;
     const repeated = earlier.find((one) => one.weight === weight);
+    if (repeated?.granted.every((score) => score === 0) === true) continue;
     const wish = repeated?.granted ?? wishOfDependent(context, link, weight);
     const next = grant(context, scores, link, wish);
     if (next === undefined) continue;
     scores = next;
     const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
-    const further = repeated === undefined && looseLinks < looseLinksMax ? context.links.fromDependents(resource) : [];
+    const further = repeated === undefined && looseLinks < looseLinksMax ? onward(resource) : [];
     if (further.length === 0) {
       addInto(step.granted, wish);
     } else {
@@ -99,10 +103,11 @@ export const asRanking: Grant = ({ board }, scores, link, wish) => {
 /** Adds the dependents that placement skipped because they could not change the node. This is only for display. */
 export function withSkippedDependents(context: Context, { instance, node, scores }: Place): ScoreSheet {
   let left = displayedDependentsMax;
-  return considerDependents(context, instance, scores, context.links.fromDependents(instance), (_, sum, link, wish) => {
+  const grant: Grant = (_, sum, link, wish) => {
     const next = withWish(sum, link, wish);
     return left-- > 0 && node !== undefined && next.on(node) >= 0 ? next : undefined;
-  });
+  };
+  return considerDependents(context, instance, scores, context.links.fromDependents(instance), { grant });
 }
 
 function addInto(totals: Score[], scores: readonly Score[]): void {
@@ -162,6 +167,7 @@ function wishOfDependent(context: Context, link: Link, weight: number): readonly
   const options = dependent.kind === 'group' ? ownScores(dependent) : theirs;
   const makesRoom =
     weight < 0 &&
+    dependent !== primary &&
     state.nodes.filter((node) => options.on(node) >= 0).length === 1 &&
     primary.stickiness < (score < 0 ? -score : -weight * INFINITY);
   return wishOf(context, link, theirs, weight, makesRoom);
@@ -194,17 +200,24 @@ function bestBySite(board: Board, link: Link, scores: ScoreSheet): (node: Node) 
   return (node) => Math.max(-INFINITY, ...(peers.get(site(node)) ?? []).map((peer) => scores.on(peer)));
 }
 
+/** A resource's links, changed so that following them yields the wishes of its primaries. */
+export const askingPrimaries = ({ links }: Context, resource: Instance): readonly Link[] =>
+  links.toPrimaries(resource).map((link) => ({ ...link, dependent: link.primary, hasInfluence: true }));
+
 /** How much a clone's primaries, and everything that follows them or it, like each node. */
 export function likingAround(context: Context, collective: Instance): ScoreSheet {
   const { state, links } = context;
-  const inverted = links
-    .toPrimaries(collective)
-    .map((link) => ({ ...link, dependent: link.primary, hasInfluence: true }));
   const always: Grant = (_, scores, link, wish) => withWish(scores, link, wish);
   // The question is asked on behalf of an instance, so the clone itself counts among the followers of its primaries.
   const [instance = collective] = collective.children;
-  const liking = considerDependents(context, instance, ScoreSheet.blank(state.nodes), inverted, always);
-  return considerDependents(context, collective, liking, links.fromDependents(collective), asRanking);
+  const liking = considerDependents(
+    context,
+    instance,
+    ScoreSheet.blank(state.nodes),
+    askingPrimaries(context, collective),
+    { grant: always },
+  );
+  return considerDependents(context, collective, liking, links.fromDependents(collective), { grant: asRanking });
 }
 
 function latestScores({ board, ownScores }: Context, resource: Instance): ScoreSheet {

@@ -31,7 +31,7 @@ interface Applicant {
 export function placeInstances(context: Context, collective: Collective): void {
   const { board, links, ownScores } = context;
   const dependents = collective.kind === 'clone' ? links.fromDependents(collective) : [];
-  const scores = considerDependents(context, collective, ownScores(collective), dependents, asRanking);
+  const scores = considerDependents(context, collective, ownScores(collective), dependents, { grant: asRanking });
   const applicants = unitsIn(collective).flatMap((instance): readonly Applicant[] => {
     const [lead, ...followers] = primitivesOf(instance);
     return lead === undefined ? [] : [{ instance, lead, followers, home: instance.activeNodes[0] }];

@@ -34,7 +34,7 @@ export function agentScore(
 
 /** Without fencing, nothing erases the status of a lost remote or guest node, so its scores and fail counts are stale. */
 export const isWrittenOff = ({ options }: ClusterState, { connection, running }: Node): boolean =>
-  connection?.activeNodes.length === 0 && !options.isFencingEnabled && running.length === 0;
+  (connection?.launcher ?? connection)?.activeNodes.length === 0 && !options.isFencingEnabled && running.length === 0;
 
 /** How much a node's promotion score attracts an instance. */
 export const promotionPreference = (context: Pick<Context, 'state' | 'board'>, instance: Instance, node: Node): Score =>

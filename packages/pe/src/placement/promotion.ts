@@ -112,7 +112,7 @@ function scoreCandidates(
     owner,
     start,
     dependents.filter(({ primaryRole }) => primaryRole === 'Promoted'),
-    asRanking,
+    { grant: asRanking },
   );
   for (const { instance, host, fitness } of scored) {
     const ranking = addScores(appeal.on(host), fitness - (best.get(host) ?? 0));
@@ -138,8 +138,9 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   }
   const colocated = primaries.flatMap((link) => linkEffects(context, link, candidate)).reduce(addScores, 0);
   score = addScores(score, colocated);
-  // A group's agent score belongs to the whole, so it does not offset an anti-colocation, which binds each member.
-  const isRepelled = instance.kind === 'group' && colocated < 0 && !isIncumbent(candidate);
+  // Release 0.4.0 demotes a group whose anti-colocations outweigh its priority, so promoting it would cause flapping.
+  const isRepelled =
+    instance.kind === 'group' && colocated + Math.max(0, instance.priority) < 0 && !isIncumbent(candidate);
   return score >= 0 && (isRepelled || isBarred(context, candidate)) ? -INFINITY : score;
 }
 

@@ -2,8 +2,8 @@
 import { INFINITY, type Score } from '@systole/cib';
 import { type GroupInstance, type Instance, type Node, topOf } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { wishOf } from './dependents.ts';
-import { leadOf, tailOf, unitsIn } from './links.ts';
+import { askingPrimaries, considerDependents, wishOf } from './dependents.ts';
+import { leadOf, type Link, tailOf, unitsIn } from './links.ts';
 import { sourceOf } from './primaries.ts';
 import { compareEquals } from './capacity.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -69,15 +69,21 @@ function primariesOf({ links }: Context, unit: Unit): readonly Unit[] {
 
 /** Estimates scores before anything is placed: a dependent will go where its primaries want to be. */
 function expectedScores(context: Context): (resource: Instance) => ScoreSheet {
-  const { state, board, links, ownScores } = context;
+  const { state, board, ownScores } = context;
+  const onward = (resource: Instance): readonly Link[] => askingPrimaries(context, resource);
   const known = new Map<Instance, ScoreSheet>();
   const scoresOf = (resource: Instance): ScoreSheet => known.get(tailOf(resource)) ?? ownScores(resource);
   for (const { unit, isReady } of primariesFirst(context, state.roots)) {
     if (!isReady) continue;
     let scores = ownScores(unit);
-    for (const link of links.toPrimaries(unit)) {
+    for (const link of onward(unit)) {
+      if (link.score < INFINITY) {
+        scores = considerDependents(context, unit, scores, [link], { onward });
+        continue;
+      }
+      // A mandatory link passes everything on unchanged, so the primary's sum can be reused.
       const theirs = scoresOf(leadOf(link.primary));
-      const wish = wishOf(context, link, theirs, link.score / INFINITY);
+      const wish = wishOf(context, link, theirs, 1);
       const next = scores.plus(sourceOf(link), (node) => wish[node.index] ?? 0);
       if (board.hasCandidate(next)) scores = next;
     }
