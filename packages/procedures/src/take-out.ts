@@ -93,7 +93,7 @@ export function needsWitness({ members, quorum }: ClusterSettings, node: string)
 }
 
 /** The periodic test of a witness may be half a minute old, so it is repeated. */
-function* testWitness(run: Run, settings: ClusterSettings, node: string): Steps<readonly Obstacle[]> {
+export function* testWitness(run: Run, settings: ClusterSettings, node: string): Steps<readonly Obstacle[]> {
   try {
     if (needsWitness(settings, node)) yield* run.changeSettings(witnessTest, true);
     return [];

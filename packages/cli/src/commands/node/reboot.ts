@@ -12,6 +12,7 @@ import { obstacleTo, type RebootRequest } from '@systole/procedures/reboot/start
 import { failProcedure } from '@systole/procedures/record';
 import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
 import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
+import { testWitness } from '@systole/procedures/take-out';
 import { rebootOptions } from '../../options/node-reboot.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -28,6 +29,7 @@ import {
   takeWorkerArguments,
 } from './reboot-session.ts';
 import { downloadUpdates, runScript } from './reboot-update.ts';
+import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 
 const POLL_MS = 500;
 /** The analysis runs the standby checks on all nodes. */
@@ -259,7 +261,13 @@ async function act(run: Reboot, procedure: Procedure): Promise<Outcome> {
     const ran = update === undefined ? {} : await runScript(update, (text) => session.send({ type: 'output', text }));
     // Package scripts sometimes enable their units.
     const failure = ran.failure ?? machineProblem(resources);
-    return failure === undefined ? { restart: isIfNeeded ? neededRestart() : 'machine' } : { failure };
+    if (failure !== undefined) return { failure };
+    const restart = isIfNeeded ? neededRestart() : 'machine';
+    if (restart === 'nothing') return { restart };
+    const [obstacle] = await patiently(run, async () =>
+      execute(context, testWitness(startRun(context), await clusterSettings(context), procedure.node)),
+    );
+    return obstacle === undefined ? { restart } : { failure: obstacle.text };
   }
   if (phase === 'restarting') {
     controlDaemon('restart');
