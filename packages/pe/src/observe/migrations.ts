@@ -94,8 +94,11 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
       isTargetSettled: newer.some(
         (one) => settles(one) && !(since.length === 0 && isProbe(one) && one.exitCode === exit.ok),
       ),
-      // A removed resource is never probed.
-      isTargetKnown: known?.observation.isKnown === true || arrival !== undefined || subject.isRemoved,
+      // A removed resource is never probed. If the target has reported, however, its history was deleted after a stop.
+      isTargetKnown:
+        known?.observation.isKnown === true ||
+        arrival !== undefined ||
+        (subject.isRemoved && departure.isClosed !== true),
     };
   });
 }

@@ -1,6 +1,6 @@
 /** Monitors, cleanups and notifications: the actions that accompany a change without causing one. */
 import { describe, expect, test } from 'vitest';
-import { basics, next, running } from '../support/running.ts';
+import { basics, execute, next, running } from '../support/running.ts';
 
 const web = 'primitive web ocf:test:web';
 const monitored = `${web} op monitor interval=10s`;
@@ -46,6 +46,11 @@ test('the history of a removed resource is deleted on a standby node that is in 
   const cluster = running(web).replace(basics).setAttribute('n2', 'standby', 'on');
   expect(next(cluster).actions).not.toContain('delete web n2');
   expect(next(cluster.setAttribute('n2', 'maintenance', 'true')).actions).toContain('delete web n2');
+});
+
+test('a removed resource that once migrated is not stopped again after its history on the target is deleted', () => {
+  const cluster = running(`${web} meta allow-migrate=true`).setAttribute('n1', 'standby', 'on').settle();
+  expect(next(execute(cluster.replace(basics), 'stop web n2', 'delete web n2', 'delete web n3')).actions).toEqual([]);
 });
 
 describe('notification variables', () => {
