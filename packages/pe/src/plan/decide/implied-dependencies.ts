@@ -45,7 +45,7 @@ function ofStructure({ state }: Survey, instance: Instance): readonly Dependency
       // The promoted role is free only when its previous holder has given it up.
       return instance.isPromotable ? [dependency([instance, 'demote'], [instance, 'promote'], 'precondition')] : [];
     case 'bundle':
-      return instance.replicas.flatMap(({ ip, container }) =>
+      return instance.replicas.flatMap(({ ip, container, remote }) =>
         ip === undefined
           ? []
           : [
@@ -56,6 +56,8 @@ function ofStructure({ state }: Survey, instance: Instance): readonly Dependency
                 'essential',
               ),
               dependency([container, 'stop'], [ip, 'stop'], 'precondition', 'essential'),
+              // An unmanaged container keeps running without its address, but cannot be connected to.
+              dependency([ip, 'start'], [remote ?? [], 'start'], 'precondition'),
             ],
       );
   }

@@ -28,7 +28,8 @@ export function nodeAccess(situation: Situation, unknowns: Unknowns): AccessOf {
     if (reason !== undefined)
       return hasPurpose && node.isFenceable && !isForeign(situation, node) ? { type: 'fenced', reason } : unreachable;
     if (isConnected(situation, node)) return ready;
-    return willConnect(situation, node) && node.connection?.isBlocked !== true ? connecting : unreachable;
+    const mayReconnect = node.connection !== undefined && manages(node.connection);
+    return mayReconnect && willConnect(situation, node) ? connecting : unreachable;
   });
   return ({ index }) => table[index] ?? unreachable;
 }

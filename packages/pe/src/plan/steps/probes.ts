@@ -34,7 +34,8 @@ function doubtfulNodes(decisions: Decisions, instance: PrimitiveInstance): reado
   if (!isMachine && !(instance.isUnique && runs(start))) return [];
   return instance.histories
     .filter(
-      ({ node, observation }) => endsInExpiredFailure(observation) && node !== target && isReachable(decisions, node),
+      ({ node, observation }) =>
+        endsInExpiredFailure(observation) && (isMachine || node !== target) && isReachable(decisions, node),
     )
     .map(({ node }) => node);
 }
