@@ -45,7 +45,7 @@ export const failedTakeovers = ({ startedAt }: Procedure, state: ClusterState): 
     .map(([name]) => resourceIdOf(name));
 
 /** Records in `data.outageSince` when an idle cluster was first seen without a service. Returns the same object if that is current. */
-export function timeOutage({ isIdle, present }: Snapshot, procedure: Procedure, state: ClusterState): Procedure {
+function timeOutage({ isIdle, present }: Snapshot, procedure: Procedure, state: ClusterState): Procedure {
   const isLost = lostServices(procedure, state).length > 0;
   if (procedure.data?.['outageSince'] !== undefined)
     return isLost ? procedure : withData(procedure, { outageSince: undefined });

@@ -86,7 +86,7 @@ export function* survey(run: Run, node: string, timeoutMs = run.timeoutMs): Step
 }
 
 /** Whether the other nodes would need the vote of a witness that is not voting now. */
-export function needsWitness({ members, quorum }: ClusterSettings, node: string): boolean {
+function needsWitness({ members, quorum }: ClusterSettings, node: string): boolean {
   const sum = (some: typeof members): number => some.reduce((total, { votes }) => total + votes, 0);
   const staying = members.filter((member) => member.isOnline && member.name !== node);
   return quorum.idleWitnessVotes !== undefined && 2 * sum(staying) <= sum(members) + quorum.idleWitnessVotes;
