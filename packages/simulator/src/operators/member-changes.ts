@@ -132,9 +132,10 @@ export class MemberChanges {
   *#takeOut(kind: 'remove' | 'replace', node: number, exit: MemberExit): Procedure {
     const { events, daemons, machines, see } = this.#parts;
     // A node that has missed an addition can return only through a member that it knows.
-    const knowsAll = (id: number): boolean =>
-      [...this.#members].every((other) => sharedOf(machines.get(id)).nodes.includes(machineName(other)));
-    while (![...this.#members].every(knowsAll)) yield* sleep(events, RETRY_MAX_MS);
+    const staying = [...this.#members].filter((id) => id !== node);
+    const knowsPeer = (id: number): boolean =>
+      staying.some((other) => other !== id && sharedOf(machines.get(id)).nodes.includes(machineName(other)));
+    while (staying.length > 1 && !staying.every(knowsPeer)) yield* sleep(events, RETRY_MAX_MS);
     see({ type: 'roster', machine: node, step: 'retiring' });
     const until = exit === 'dead' ? 0 : events.now + STOP_MAX_MS;
     const isWaiting = (): boolean => daemons.of(node) !== undefined && events.now < until;

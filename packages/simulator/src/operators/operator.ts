@@ -105,6 +105,7 @@ export class Operator {
     for (const after of CLEANUP_AFTER_MS) {
       events.after(after, () => {
         for (const [, { daemon }] of daemons.all) for (const node of nodes) daemon.give({ type: 'readmit', node });
+        this.roster.acceptLoss();
         this.#endMaintenance();
         this.#cleanUpBlocked();
         for (const [index, command] of this.#linkChanges().entries())

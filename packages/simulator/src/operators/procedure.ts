@@ -10,7 +10,7 @@ export type Procedure<Result = void> = Generator<(resume: () => void) => void, R
 /** How often a client notices that its daemon has gone. */
 const CONNECTION_CHECK_MS = 200;
 
-export function runProcedure(procedure: Procedure): void {
+export function runProcedure(procedure: Procedure<unknown>): void {
   const step = procedure.next();
   if (step.done !== true) step.value(() => runProcedure(procedure));
 }

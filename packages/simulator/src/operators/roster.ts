@@ -5,7 +5,7 @@ import { foundersOf } from '../plan/settings.ts';
 import { joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { hostOf } from '../world/network/network.ts';
-import { type Procedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from './procedure.ts';
 import { type CommandOptions, Terminal, type TerminalParts } from './terminal.ts';
 
 export interface RosterParts extends TerminalParts {
@@ -71,6 +71,15 @@ export class Roster {
     daemons.setDowntime(node, 0);
     machines.switchOn(node);
     this.members.add(node);
+  }
+
+  /** Follows the advice of the status if all members are present, and all have lost the configuration. */
+  acceptLoss(): void {
+    const hasLostCib = (id: number): boolean =>
+      this.#parts.daemons.of(id)?.daemon.node?.controller.state.loss !== undefined;
+    const members = [...this.members];
+    const terminal = members.every(hasLostCib) ? this.terminal(members[0]) : undefined;
+    if (terminal !== undefined) runProcedure(terminal.request('quorum force', { type: 'quorumForce' }));
   }
 
   /** Overrides quorum if it has not returned long after the faults, because the machine `absent` is gone. */

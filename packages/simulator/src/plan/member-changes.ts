@@ -39,17 +39,11 @@ export function withMemberChanges(plan: FaultPlan): FaultPlan {
     const at = Math.min(faultsMs - 1, index * CHANGE_MS + between(500, 3000, seed, 'memberAt', index));
     return [...faultsFor(seed, settings, index, at), { at, fault: operator(next(true)) }];
   });
-  const entries = plan.entries.filter(({ fault }) => isCompatible(fault));
+  // A copy of a machine could not be told apart from its replacement.
+  const entries = plan.entries.filter(({ fault }) => fault.kind !== 'copy');
   const changed = withEntries({ ...plan, entries }, withFaults.flat());
   return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount));
 }
-
-/**
- * A copy of a machine could not be told apart from its replacement. A loss of records is planned so that some machine
- * keeps them, but that machine might be a spare or a retired one.
- */
-const isCompatible = (fault: Fault): boolean =>
-  fault.kind !== 'copy' && fault.kind !== 'diskLoss' && !(fault.kind === 'rot' && fault.isTotal === true);
 
 const operator = (command: MemberCommand): Fault => ({ kind: 'operator', command });
 

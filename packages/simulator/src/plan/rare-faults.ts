@@ -45,8 +45,8 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
   /** A machine is cloned and the clone is powered on, while the original may suffer another fault. */
   copied: {
     share: 0.15,
-    make: (seed, { nodes, fenceDisks }, index) => {
-      if (nodes < 2 || fenceDisks !== undefined) return [];
+    make: (seed, { nodes }, index) => {
+      if (nodes < 2) return [];
       const node = between(1, nodes, seed, 'copied', index);
       const forMs = between(1000, 20_000, seed, 'copiedFor', index);
       const at = between(0, 6000, seed, 'copiedWhen', index);

@@ -24,8 +24,6 @@ export interface Situation {
   readonly faults: (settings: ClusterSettings, seed: number) => readonly Timed[];
   /** The time until the laws have seen the outcome. */
   readonly forMs: number;
-  /** Selects the seed's other faults that can follow. Default: all. */
-  readonly allows?: (fault: Fault) => boolean;
 }
 
 /** The resource that a situation adds to the cluster and acts on. */
@@ -219,8 +217,6 @@ const situations: Readonly<Record<string, Situation>> = {
       ];
     },
     forMs: 6000,
-    // The copy of a machine could take its place in a change, which the original would then never learn of.
-    allows: ({ kind }) => kind !== 'copy',
   },
 };
 
@@ -240,11 +236,11 @@ export const adaptedTo = ({ adapt, fencing }: Situation, settings: ClusterSettin
   adapt({ ...settings, fencing: fencing ?? settings.fencing }, seed);
 
 /** Starts a plan with the faults of its situation, as soon as the resources run. */
-export function withSituation(plan: FaultPlan, { faults, forMs, allows = () => true }: Situation): FaultPlan {
+export function withSituation(plan: FaultPlan, { faults, forMs }: Situation): FaultPlan {
   const { seed, settings } = plan;
   const beginAt = (settings.remotes ?? 0) + guestMachines(settings).length === 0 ? 2000 : 7000;
   const entries = faults(settings, seed)
     .map(([ms, fault]) => ({ at: beginAt + ms, fault }))
     .toSorted((a, b) => a.at - b.at);
-  return withPrelude({ ...plan, entries: plan.entries.filter(({ fault }) => allows(fault)) }, entries, beginAt + forMs);
+  return withPrelude(plan, entries, beginAt + forMs);
 }
