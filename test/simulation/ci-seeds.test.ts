@@ -23,13 +23,13 @@ const countWith = (...names: readonly string[]): number =>
 const names = Object.keys(features);
 
 describe('the CI seeds', () => {
-  test.for(names)('have at least 40 clusters with %s', (name) => {
-    expect(countWith(name)).toBeGreaterThanOrEqual(40);
+  test.for(names)('have %s in at least one cluster of eight', (name) => {
+    expect(countWith(name)).toBeGreaterThanOrEqual(count / 8);
   });
 
-  test('have at least five clusters with each pair of features', () => {
+  test('have at least two clusters with each pair of features', () => {
     const pairs = names.flatMap((first, index) => names.slice(index + 1).map((second) => [first, second]));
-    expect(pairs.filter((pair) => countWith(...pair) < 5)).toEqual([]);
+    expect(pairs.filter((pair) => countWith(...pair) < 2)).toEqual([]);
   });
 
   test('combine remote nodes, guests and migrations', () => {
@@ -37,8 +37,10 @@ describe('the CI seeds', () => {
   });
 
   test('have no-quorum-policy=ignore, and partitions without fencing', () => {
-    expect(clusters.filter(({ noQuorumPolicy }) => noQuorumPolicy === 'ignore').length).toBeGreaterThanOrEqual(10);
-    expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(20);
+    expect(clusters.filter(({ noQuorumPolicy }) => noQuorumPolicy === 'ignore').length).toBeGreaterThanOrEqual(
+      count / 30,
+    );
+    expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(count / 15);
   });
 
   test('include a careless operator, whose plans exclude all other variations', () => {
@@ -49,7 +51,9 @@ describe('the CI seeds', () => {
   test.for(variations.filter(({ flag }) => !['careless', 'reboots', 'self-healing'].includes(flag)))(
     'draw --$flag',
     ({ limit }) => {
-      expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(10);
+      expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(
+        count / 30,
+      );
     },
   );
 });

@@ -63,6 +63,8 @@ export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
       mayHaveRebooted ||= event.fault.kind === 'power' || event.fault.kind === 'powerAll';
       checkAt = world.now + SETTLE_MS;
     }
+    const effect = event.type === 'seen' ? event.seen.effect : undefined;
+    if (effect?.type === 'report' && effect.event === 'node.leaving') applies = false; // the final shutdown
     if (!applies || world.now < checkAt) return undefined;
     checkAt = world.now + CHECK_INTERVAL_MS;
     const { all } = lastReports;
