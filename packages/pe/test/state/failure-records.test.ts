@@ -60,3 +60,10 @@ test('a resource that was recovered on the target of a failed migration is left 
   }));
   expect(next(cluster).changes).toEqual([]);
 });
+
+test('a bundled primitive that runs again after a hard error is left running', () => {
+  const cluster = running(`${web}\nbundle box podman image=web replicas=1 network control-port=3121 primitive web`);
+  const start = next(cluster.inject({ results: ['web_monitor_10000@box-0=7'] })).find('start web:0 box-0');
+  cluster.inject({ results: ['web_monitor_10000@box-0=5'] }).complete(start);
+  expect(next(cluster).changes).not.toContain('stop web:0 box-0');
+});
