@@ -89,7 +89,10 @@ function isOutdated(observer: Observer, subject: Subject, node: Node, record: Op
   if (subject.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
   if (record.operation !== 'start' && record.operation !== 'monitor') return false;
   const { definition } = subject;
-  if (subject.isBundled && failCountsOf(node, subject.name, definition.settings.isUnique).length === 0) return false;
+  // Clearing leaves a failed probe's record, so without a fail count it would repeat at every recheck.
+  const isLiveProbe = observer.options.isLive && record.operation === 'monitor' && record.intervalMs === 0;
+  if ((subject.isBundled || isLiveProbe) && failCountsOf(node, subject.name, definition.settings.isUnique).length === 0)
+    return false;
   const parameters = Object.fromEntries(parametersOn(observer, subject, node));
   // This address is only known after placement.
   if (definition.isConnection && parameters['addr'] === containerHost) return false;
