@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { tryRun } from '../../../test/lab/command.ts';
 import { ownPlaces } from '../../../test/support/executor.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
 import {
   type AgentCommand,
@@ -65,6 +66,23 @@ test('detached descendants that ignore SIGTERM keep a probe from reporting "stop
   expect((await tryRun(['grep', '-s', ') [^Z]', ...files])).stdout).toBe('');
   expect((await act('monitor')).exitCode).toBe(7);
 });
+
+test.for([
+  ['is running', 'sleep 60', 0],
+  ['has exited', 'exit 3', 1],
+  ['has lost its supervisor', 'kill -KILL $PPID', 1],
+] as const)(
+  'an orphan with a new environment and limits, as after a login, is stopped if the command %s',
+  skipIf(needs('perl').unmet),
+  async ([, rest, exitCode]) => {
+    const orphan = `env -i prlimit --locks=5: setsid -f sh -c 'trap "" TERM; echo $$; exec sleep 60'`;
+    await act('start', { command: `${orphan}; ${rest}` });
+    await expect.poll(log, patiently).toMatch(/^\d+\n$/);
+    await expect.poll(() => act('monitor'), patiently).toMatchObject({ exitCode });
+    expect((await act('stop')).exitCode).toBe(0);
+    expect((await tryRun(['grep', '-s', ') [^Z]', `/proc/${log().trim()}/stat`])).stdout).toBe('');
+  },
+);
 
 test('waiting for the check ends when the command exits, with the output of that attempt only', async () => {
   await act('start', { command: 'sleep 0.3; echo no database; exit 3' });

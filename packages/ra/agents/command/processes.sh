@@ -5,7 +5,8 @@
 #   secret  An environment variable. A process loses it if it clears its environment or rewrites its title.
 #   tag     The limit on file locks, which Linux reports but does not enforce. Only a login through PAM resets it. Any
 #           user can read and copy it, so it counts only for root, the service's user and the command's session.
-# The children of a tagged process belong to the command as well.
+# The children of a tagged process belong to the command as well. That includes the orphans that `subreaper.pl` has
+# adopted, which may have lost both tags.
 
 processes=
 
@@ -45,6 +46,13 @@ signal_processes() {
 	[ -z "$processes" ] || kill "-$1" $processes 2>/dev/null
 }
 
+# The subreaper leads the session. It is killed last, so that it adopts any process that was forked after the scan.
+kill_processes() {
+	for process in $processes; do
+		if [ "$process" != "$session" ] || [ "$processes" = "$session" ]; then kill -KILL "$process" 2>/dev/null; fi
+	done
+}
+
 # stop_processes GRACE_MS: returns when no process is left. If one cannot be killed, the operation times out.
 stop_processes() {
 	read_clock
@@ -58,7 +66,7 @@ stop_processes() {
 		[ -n "$processes" ] || find_processes || return
 		[ -n "$processes" ] || return 0
 		read_clock
-		[ "$now_ms" -lt $kill_at_ms ] || signal_processes KILL
+		[ "$now_ms" -lt $kill_at_ms ] || kill_processes
 		sleep 0.05
 	done
 }
