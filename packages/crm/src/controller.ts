@@ -18,6 +18,7 @@ import {
   changesQuorumOnline,
   reportsDirectors,
   reportsOutages,
+  runsHealthChecks,
   sendsFailureOutput,
   sendsResultView,
   sharesAlerts,
@@ -276,6 +277,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get checksStandbys(): boolean {
     return this.#agreement.commonFeatureSet >= checksStandbys;
+  }
+
+  get runsHealthChecks(): boolean {
+    return this.#agreement.commonFeatureSet >= runsHealthChecks;
   }
 
   get reportsDirectors(): boolean {

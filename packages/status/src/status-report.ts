@@ -16,6 +16,7 @@ import {
 import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { defined, printable, sh } from '@systole/kernel';
+import { configuredChecks } from '@systole/diagnostics/lint/health-checks';
 import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
@@ -233,8 +234,20 @@ export function statusReport(
     failures,
     ...(selfFencing === undefined ? {} : { selfFencing: selfFencing() }),
     ...(site === undefined ? {} : { site: site() }),
-    messages: node.controller.knowsBundles ? messages : [...messages, ...waitingBundles(cib)],
+    messages: [
+      ...messages,
+      ...(node.controller.knowsBundles ? [] : waitingBundles(cib)),
+      ...(node.controller.runsHealthChecks ? [] : skippedChecks(cib)),
+    ],
   };
+}
+
+function skippedChecks({ configuration }: Cib): StatusReport['messages'] {
+  const [first, ...others] = configuredChecks(configuration).keys();
+  if (first === undefined) return [];
+  const names = others.length === 0 ? first : `${first} and ${others.length} more`;
+  const text = `the health-check of ${names} may be skipped until all members are upgraded: earlier releases ignore it`;
+  return [{ level: 'warning', text }];
 }
 
 const waitingBundles = ({ configuration }: Cib): StatusReport['messages'] =>

@@ -103,3 +103,6 @@ export const checksStandbys = 11;
 
 /** Members count the retries of a failed start, and raise no alerts for retries (`status/retries.ts`). */
 export const knowsRetries = 12;
+
+/** The DC requests the check in a resource's `health-check` attribute, and members run it. */
+export const runsHealthChecks = 12;
