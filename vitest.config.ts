@@ -44,7 +44,7 @@ const slow = [
   'test/terminal/**',
   'test/tidy/unused.test.ts',
   'test/transcripts/options/effects.test.ts',
-  'test/transcripts/parity.test.ts',
+  'test/transcripts/{causes,parity}.test.ts',
 ];
 
 const isQuick = process.argv.includes('--mode=quick');

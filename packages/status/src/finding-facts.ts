@@ -3,11 +3,19 @@
  * down.
  */
 import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
-import { needsIn } from '@systole/diagnostics/decision/dependencies';
+import { antiColocationsIn, needsIn } from '@systole/diagnostics/decision/dependencies';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
 import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { clusterOption, type Configuration, isFenceHost, type ReplicaState, temporaryConstraint } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  type Configuration,
+  isFenceHost,
+  type ReplicaState,
+  resourceIdOf,
+  temporaryConstraint,
+} from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';
@@ -15,7 +23,7 @@ import type { StatusSources } from './status-sources.ts';
 
 type ConfigurationFacts = Pick<
   FindingFacts,
-  'authorOf' | 'needs' | 'devicesFor' | 'keepsFencedOff' | 'leftovers' | 'violations' | 'cibSize'
+  'authorOf' | 'needs' | 'antiColocations' | 'devicesFor' | 'keepsFencedOff' | 'leftovers' | 'violations' | 'cibSize'
 >;
 
 /** Caches the facts from the configuration until it changes or a date rule changes its meaning. */
@@ -37,6 +45,7 @@ export class ConfigurationReader {
         ...(size === undefined ? {} : { cibSize: size }),
         authorOf: remembered(authorsIn(state)),
         needs: needsIn(state.cib.configuration),
+        antiColocations: antiColocationsIn(state.cib.configuration),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
         keepsFencedOff: clusterOption(state.cib.configuration, 'fencing-action') !== 'reboot',
         leftovers: leftoversIn(state.cib.configuration),
@@ -45,6 +54,15 @@ export class ConfigurationReader {
     return this.#facts;
   }
 }
+
+/** Instances of a globally unique clone have their number in the attribute's name. */
+export const promotionFacts = ({ configuration, status }: Cib): Pick<FindingFacts, 'hasPromotionScore'> => ({
+  hasPromotionScore: (resource) =>
+    [
+      ...configuration.nodes.flatMap((node) => node.attributes),
+      ...status.nodes.flatMap((node) => node.transientAttributes),
+    ].some(({ pairs }) => pairs.some(({ name = '' }) => resourceIdOf(name) === `master-${resource}`)),
+});
 
 function remembered(authorOf: AuthorOf): AuthorOf {
   const known = new Map<string, ReturnType<AuthorOf>>();

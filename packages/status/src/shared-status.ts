@@ -19,7 +19,7 @@ import { onlyWith } from './one-resource.ts';
 import { ResilienceMonitor } from './resilience-monitor.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
-import { ConfigurationReader, memberFacts } from './finding-facts.ts';
+import { ConfigurationReader, memberFacts, promotionFacts } from './finding-facts.ts';
 
 /** Failures expire and date rules take effect without a CIB change. This is how late the status may show that. */
 const rereadMs = 1000;
@@ -173,6 +173,7 @@ export class SharedStatus {
       ...(certificateProblem === undefined ? {} : { certificateProblem }),
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),
+      ...promotionFacts(node.cib),
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

@@ -69,6 +69,17 @@ export function needsIn(configuration: Configuration): (resource: string) => rea
   };
 }
 
+/** The mandatory anti-colocations between two resources, in any role, that keep one off the other's nodes. */
+export const antiColocationsIn = ({ constraints }: Configuration): readonly Colocation[] =>
+  constraints
+    .filter((one) => one.kind === 'colocation')
+    .filter(
+      ({ score = 0, sets, dependentRole, primaryRole }) =>
+        score <= -INFINITY &&
+        sets === undefined &&
+        [dependentRole, primaryRole].every((role = 'Started') => role === 'Started'),
+    );
+
 const idsWithin = (resource: Resource): readonly string[] =>
   membersOf(resource).flatMap((member) => [member.id, ...idsWithin(member)]);
 

@@ -4,6 +4,7 @@
  */
 import type { FailureRow, Finding } from '@systole/api';
 import type { FencingAssessment } from '@systole/stonith';
+import type { Colocation } from '@systole/cib';
 import type { AuthorOf } from './author.ts';
 
 export interface FindingFacts {
@@ -27,6 +28,9 @@ export interface FindingFacts {
   readonly restarted?: ReadonlySet<string>;
   /** The top-level resources that one cannot run without, because of mandatory constraints. */
   readonly needs?: (resource: string) => readonly string[];
+  readonly antiColocations?: readonly Colocation[];
+  /** Whether any node has a promotion score for the primitive. */
+  readonly hasPromotionScore?: (resource: string) => boolean;
   /** Looks up who last changed a setting. */
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */

@@ -263,6 +263,9 @@ function nextStep(
     return 'No action is needed yet: the cluster is recovering it.';
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
+  const hasCause = failures.some(({ cause }) => cause !== undefined);
+  const unit = /^(?:systemd|service|lsb):(.+)$/u.exec(rows[0]?.agent ?? '')?.[1];
+  const log = unit === undefined ? sh`systole history resource ${name}` : sh`journalctl -u ${unit}`;
   if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
   if (
     !isBlocked &&
@@ -270,6 +273,7 @@ function nextStep(
     failures.length > 0 &&
     failures.every((one) => one.isSelfHealing === true)
   ) {
+    if (state !== 'up' && !hasCause) return `The cluster keeps retrying. To find the cause, run: ${log}`;
     if (state !== 'up') return `Fix it on ${where}; the cluster keeps retrying. To retry now, run: ${command}`;
     const left = nodes.filter((node) => !runsOn.includes(node));
     return left.length === 0
@@ -281,8 +285,6 @@ function nextStep(
   if (isOver && !failures.some(isBan)) return `To clear this warning, run: ${command}`;
   if (isBlocked && failures.some(({ operation }) => operation === 'stop'))
     return `Fix this and stop it manually on ${where}, then run: ${command}`;
-  if (failures.some(({ cause }) => cause !== undefined)) return `Fix this on ${where}, then run: ${command}`;
-  const unit = /^(?:systemd|service|lsb):(.+)$/u.exec(rows[0]?.agent ?? '')?.[1];
-  const log = unit === undefined ? sh`systole history resource ${name}` : sh`journalctl -u ${unit}`;
+  if (hasCause) return `Fix this on ${where}, then run: ${command}`;
   return instruction(`find the cause with ${log}, fix it, then run: ${command}`);
 }

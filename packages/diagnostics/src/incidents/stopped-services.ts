@@ -22,12 +22,15 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
       const dependents = namesOf(
         situation.claimStopped((one) => services.prerequisitesOf(one).some(({ top }) => top === clone)),
       );
+      const isUnscored = members.every(({ name }) => situation.facts.hasPromotionScore?.(name) === false);
       return {
         ...summaryOf([finding]),
         key: `resource ${clone}`,
         level: 'down',
         title: `${clone} has no primary`,
-        reason: 'it is running but has no promoted instance',
+        reason: isUnscored
+          ? 'its agent has not set a promotion score on any node'
+          : 'it is running but has no promoted instance',
         details: dependents.length === 0 ? [] : [`As a result, ${are(dependents)} stopped too.`],
         next: `To see why no instance is promoted, run: ${sh`systole explain ${clone}`}`,
         resources: distinct([clone, ...namesOf(members), ...dependents]),
@@ -121,6 +124,27 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
       reason: `${service.name} could not be probed on any node`,
       advice: `fix this on the nodes, then run: ${sh`systole resource refresh ${service.name}`}`,
     };
-  if (ticket === undefined) return undefined;
+  if (ticket === undefined) return antiColocationOf(service, situation);
   return { reason: `this site has lost ticket ${ticket}, or cannot use it`, advice: finding?.advice };
+}
+
+/** Anti-colocation is the cause only if it excludes every node that could otherwise run resources. */
+function antiColocationOf({ name, top }: Service, { report, services, facts }: Situation): Obstacle | undefined {
+  const conflicts = (facts.antiColocations ?? [])
+    .filter(({ dependent }) => dependent === name || dependent === top)
+    .flatMap(({ id, primary }) =>
+      services.all
+        .filter((other) => other.name === primary || other.top === primary)
+        .flatMap(({ runsOn }) => runsOn.map((node) => ({ id, primary, node }))),
+    );
+  const online = report.nodes.filter(({ state }) => state === 'online');
+  const free = online.filter((one) => !conflicts.some(({ node }) => node === one.name));
+  if (conflicts.length === 0 || free.some(({ standby }) => standby !== true)) return undefined;
+  const list = (key: 'id' | 'primary' | 'node'): string => inWords(distinct(conflicts.map((one) => one[key])));
+  const standby = free.length === 0 ? '' : `, and ${are(free.map((node) => node.name))} in standby`;
+  const spare = free.find(({ standbyByFailure }) => standbyByFailure !== true);
+  return {
+    reason: `${name} must not run with ${list('primary')} on ${list('node')} (colocation ${list('id')})${standby}`,
+    remedy: spare === undefined ? undefined : endStandby(spare.name),
+  };
 }
