@@ -132,10 +132,13 @@ describe('the status', { ...skipIf(tooSlow, notHere), timeout: 240_000 }, () => 
     await sh('n3', `${typo}; systemctl stop nginx`);
     await shows(
       'typo-on-one-node',
-      /^warning \| www is running on n[12] .*start on n3.*unexpected "\}".*Fix this on n3/u,
+      /^warning \| www is running on n[12] .*start on n3.*unexpected "\}".*Check that it can run on n3/u,
     );
     await everywhere(`${typo}; systemctl stop nginx`);
-    await shows('typo-on-all-nodes', /^down \| www is not running .*n1, n2 and n3 \| .*\[emerg\] unexpected "\}"/u);
+    await shows(
+      'typo-on-all-nodes',
+      /^down \| www is not running .*n1, n2 and n3 \| .*\[emerg\] unexpected "\}".*Next attempt/u,
+    );
     await everywhere('rm /etc/nginx/conf.d/shop.conf');
     await recovers('systole resource cleanup www');
 
@@ -164,7 +167,7 @@ describe('the status', { ...skipIf(tooSlow, notHere), timeout: 240_000 }, () => 
       "printf '[Service]\\nType=notify\\nExecStart=/bin/sleep infinity\\n' >/etc/systemd/system/db.service; systemctl daemon-reload",
     );
     await configure('primitive db systemd:db op start timeout=3s');
-    await shows('start-timeout', /^down \| db is not running .*n1, n2 and n3 \(timed out\).*journalctl -u db/u);
+    await shows('start-timeout', /^down \| db is .*n1, n2 and n3 \(timed out\).*journalctl -u db/u);
     await remove('db');
 
     await everywhere(

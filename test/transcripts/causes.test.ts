@@ -45,6 +45,18 @@ test('a health check draws a warning while a member runs an earlier release', as
   expect(await statusOf(cluster)).toContain('the health-check of app may be skipped');
 });
 
+test('a retry neither counts as a recovery nor restarts the duration of the outage', async () => {
+  const cluster = await clusterWith('primitive app ocf:systole:dummy op monitor interval=1s meta self-healing=true');
+  let starts = 0;
+  // The start fails on each node, and then hangs.
+  cluster.nodes.runAgent = (_node, action) => {
+    if (action === 'start') return ++starts > 3 ? undefined : 1;
+    return action === 'monitor' ? 7 : 0;
+  };
+  cluster.nodes.run(10_000);
+  expect(await statusOf(cluster)).toMatch(/app is starting on n\d: it failed to start.*Retries continue/u);
+});
+
 test.for([
   ['cannot start', true, undefined],
   ['dies immediately', true, 0],

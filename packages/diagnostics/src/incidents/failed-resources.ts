@@ -111,8 +111,12 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     : situation.claimStopped((one) => situation.services.prerequisitesOf(one).some(({ name }) => names.includes(name)));
   const [first] = failures;
   const isOver = service.state === 'up' && findings.every(({ code }) => code === 'resource.failures');
-  const summary = summaryOf(findings);
+  const { since: foundAt, ...summary } = summaryOf(findings);
   const times = failures.filter(({ last }) => last > 0).map(({ last }) => last * 1000);
+  const since = times.length === 0 ? foundAt : isOver ? Math.max(...times) : Math.min(...times);
+  const isRepeating =
+    service.state === 'crash-loop' ||
+    (isOutage(service) && blocked.length === 0 && failures.some((one) => one.isSelfHealing === true && one.count > 1));
   const remedies = distinct(alike.map((one) => one.failures[0]?.resource ?? one.service.name)).map((id) => cleanUp(id));
   const nodes = distinct([...failures.map(({ node }) => node), ...summary.nodes]).toSorted();
   // A failed probe has no fail count, so only its finding names the node.
@@ -124,21 +128,21 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     level: isOutage(service) ? 'down' : isOver || service.state === 'unwanted' ? 'warning' : 'error',
     title: titleOf(service, names, distinct(blocked.map(({ about }) => about.node))),
     ...(reason === undefined ? {} : { reason }),
-    // Only the latest failure of a crash loop has a time, which is not when the outage began.
-    ...(times.length === 0 || service.state === 'crash-loop'
-      ? {}
-      : { since: isOver ? Math.max(...times) : Math.min(...times) }),
+    // Only the latest of repeated failures has a time, which is not when the outage began.
+    ...(since === undefined || isRepeating ? {} : { since }),
     ...(service.state === 'up' || service.state === 'unwanted' ? { isPast: true } : {}),
     details: [
       ...(failures.some(({ operation }) => operation !== 'stop') ? [] : probeFailuresOf(service)),
       ...causesOf(failures),
       ...(first === undefined ? [] : hintsFor(first)),
-      ...nextAttemptOf(failures, situation.now),
       ...consequencesOf(service, failures, blocked, situation),
       ...(dependents.length === 0 ? [] : [`As a result, ${are(namesOf(dependents))} stopped too.`]),
     ],
     ...(first === undefined || first.output.length === 0 ? {} : { output: first.output }),
-    next: nextStep(service, { failures, nodes, isBlocked: blocked.length > 0, isOver }, remedies),
+    next: [
+      ...nextAttemptOf(failures, situation.now),
+      nextStep(service, { failures, nodes, isBlocked: blocked.length > 0, isOver }, remedies),
+    ].join(' '),
     remedies,
     resources: [...names, ...namesOf(dependents)],
     nodes,
@@ -259,7 +263,10 @@ function nextStep(
   { failures, nodes, isBlocked, isOver }: Circumstances,
   [remedy, ...others]: Incident['remedies'],
 ): string {
-  if (state === 'changing' && !isBlocked && !isFenceDevice)
+  const isRetry = failures.some(
+    (one) => one.isSelfHealing === true && isBan(one) && rows.some((row) => row.nodes.includes(one.node)),
+  );
+  if (state === 'changing' && !isBlocked && !isFenceDevice && !isRetry)
     return 'No action is needed yet: the cluster is recovering it.';
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
@@ -273,8 +280,9 @@ function nextStep(
     failures.length > 0 &&
     failures.every((one) => one.isSelfHealing === true)
   ) {
-    if (state !== 'up' && !hasCause) return `The cluster keeps retrying. To find the cause, run: ${log}`;
-    if (state !== 'up') return `Fix it on ${where}; the cluster keeps retrying. To retry now, run: ${command}`;
+    const retries = failures.some(({ nextAttempt }) => nextAttempt !== undefined) ? '' : 'Retries continue. ';
+    if (state !== 'up')
+      return retries + (hasCause ? `Fix it on ${where}; to retry now: ${command}` : `To find the cause, run: ${log}`);
     const left = nodes.filter((node) => !runsOn.includes(node));
     return left.length === 0
       ? `It has recovered. To clear this warning now, run: ${command}`
