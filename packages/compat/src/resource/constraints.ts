@@ -68,11 +68,10 @@ function colocationTree(
   { from, to, roleWord, title }: (typeof directions)[number],
   depth: number,
 ): readonly Branch[] {
-  const sorted = constraints.colocations
-    .toSorted(
-      (a, b) =>
-        b[to].priority - a[to].priority || complexityOf(b[to]) - complexityOf(a[to]) || byCodeUnit(a[to].id, b[to].id),
-    );
+  const sorted = constraints.colocations.toSorted(
+    (a, b) =>
+      b[to].priority - a[to].priority || complexityOf(b[to]) - complexityOf(a[to]) || byCodeUnit(a[to].id, b[to].id),
+  );
   const edges = Map.groupBy(sorted, (colocation) => colocation[from]);
   const expanded = new Set<Instance>();
   const expand = (resource: Instance, steps: number): readonly Branch[] => {
