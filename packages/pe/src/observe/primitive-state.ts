@@ -195,7 +195,15 @@ function failureState(
     ];
   });
   const lasting = all.filter(({ node }) => !setbacks.has(node));
-  const bans = [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
+  // A bundled primitive has no other node, so once it runs again, a ban would only stop it.
+  const hasRecovered =
+    subject.isBundled &&
+    subject.clone !== undefined &&
+    open.length === 0 &&
+    histories.some(({ observation }) => isActiveRole(observation.role));
+  const bans = hasRecovered
+    ? []
+    : [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
   return {
     isFailed: open.some(({ isHealthy, role, response }) => !isHealthy && (isActiveRole(role) || !isLasting(response))),
     isBlocked: blocking.length > 0,
