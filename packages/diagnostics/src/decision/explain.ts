@@ -1,5 +1,5 @@
 /** Explains why a resource runs where it does and not elsewhere, using the policy engine's own scores. */
-import { formatScore, INFINITY, type OperationRecord } from '@systole/cib';
+import { formatScore, INFINITY } from '@systole/cib';
 import { describeOutcome } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
 import type { Decision, PrimitiveInstance } from '@systole/pe';
@@ -117,12 +117,8 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
     );
   if (instance.pending !== undefined)
     found.push(`${instance.pending.operation} on ${instance.pending.node.name} is still in progress`);
-  for (const [node, entry] of instance.lastFailures) {
-    const { record } = entry as { readonly record?: OperationRecord };
-    const what = record?.operation ?? 'an operation';
-    const reason = record === undefined ? '' : `: ${describeOutcome(record)}`;
-    found.push(`${what} failed on ${node.name}${reason}`);
-  }
+  for (const [node, record] of instance.lastFailures)
+    found.push(`${record.operation} failed on ${node.name}: ${describeOutcome(record)}`);
   return found;
 }
 
