@@ -65,7 +65,15 @@ function* prepare(run: Run, node: string): Steps {
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };
     yield* moveServices(run, node, watched, Math.max(run.timeoutMs, defaultTimeoutMs));
     found = yield* check(run, node);
-  }
+  } else if (
+    firstOf(found.obstacles, 'busy') !== undefined &&
+    runsServices(found.seen, node) &&
+    hasPeers(found.seen, node)
+  )
+    yield* call(
+      'remark',
+      `warning: the cluster is busy, so it is not verified that the services of ${node} can run elsewhere`,
+    );
   const quorum = firstOf(found.obstacles, 'quorum', 'witness');
   if (quorum !== undefined && hasPeers(found.seen, node)) yield* call('remark', `warning: ${quorum}`);
   yield* run.leave('restarting the daemon', quorum !== undefined);
@@ -90,6 +98,9 @@ const dependsOnQuorum = ({ cib, status, isIdle }: Observation): boolean =>
 const canMove = ({ seen, obstacles }: Survey, node: string): boolean =>
   firstOf(obstacles, 'busy', 'maintenance', 'unmanaged', 'quorum') === undefined &&
   !clusterOption(seen.cib.configuration, 'shutdown-lock') &&
+  runsServices(seen, node);
+
+const runsServices = (seen: Observation, node: string): boolean =>
   runningOn(seen, node).some((row) => !isFenceDevice(row));
 
 function* releaseAfterRejoin(run: Run, node: string): Steps {
