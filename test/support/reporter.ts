@@ -1,7 +1,7 @@
 /** Prints progress and failures instead of a line for each file, and ends with the skipped tests and their reasons. */
 import { appendFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node';
+import { DefaultReporter, type TestCase, type TestModule, type TestSpecification, type TestSuite } from 'vitest/node';
 import { describeSkips, isAllowed, type Skip } from './skips.ts';
 import { isStrictRun } from './tier.ts';
 
@@ -10,6 +10,10 @@ const progressIntervalMs = 15_000;
 /** A file that takes longer than this is listed with its duration. */
 const slowFileMs = 30_000;
 
+/** The outermost reason counts: what a test needs is irrelevant if its whole suite belongs to another tier. */
+const reasonOf = (task: TestCase | TestSuite): string | undefined =>
+  (task.parent.type === 'suite' ? reasonOf(task.parent) : undefined) ?? task.meta().skipReason;
+
 function skipsOf(module: TestModule): readonly Skip[] {
   // After a failed hook, Vitest reports the remaining tests as skipped.
   const hasFailed = module.state() === 'failed';
@@ -17,7 +21,7 @@ function skipsOf(module: TestModule): readonly Skip[] {
   return [...module.children.allTests()].flatMap((test) => {
     const result = test.result();
     if (result.state !== 'skipped') return [];
-    const reason = result.note ?? test.meta().skipReason;
+    const reason = result.note ?? reasonOf(test);
     return reason === undefined && hasFailed ? [] : { file, reason };
   });
 }
