@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { checkPlan } from '../../packages/simulator/src/plan-check/check-plan.ts';
+import { skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
 
 const suite = join(shared, 'scheduler-suite');
@@ -67,7 +68,7 @@ function readCib(name: string): Cib {
   return imported.value.cib;
 }
 
-describe.skipIf(missing !== undefined)(`Pacemaker's 600 cases${missing === undefined ? '' : ` (${missing})`}`, () => {
+describe("Pacemaker's 600 cases", skipIf(missing), () => {
   it('are decided safely, and as Pacemaker decides them', async () => {
     const { compare } = (await import(pathToFileURL(join(suite, 'score.mjs')).href)) as Scorer;
     const differences: Record<string, string> = {};
