@@ -151,7 +151,8 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       // A cluster that grows or shrinks to two nodes enters two-node mode by itself.
       const isTwoNode =
         settings.spares === undefined ? settings.quorum === 'twoNode' : lastReport.exclusiveAt === undefined;
-      const [voter = 0, ...otherVoters] = votersIn(lastReport, world);
+      // Asking a daemon for its voters is slow, and matters only around two-node mode.
+      const [voter = 0, ...otherVoters] = isTwoNode || wereAlone.size > 0 ? votersIn(lastReport, world) : members;
       const mayBeAlone = overriddenAt !== undefined || hasWaited.has(voter);
       if (isTwoNode && otherVoters.length === 0 && mayBeAlone)
         wereAlone.set(voter, loneVoterAfter(wereAlone.get(voter), event, integrated.number));
