@@ -134,8 +134,10 @@ export function withoutAbsent(transition: Transition, cib: Cib, periods: readonl
   const members = periods.filter(({ isRemote }) => !isRemote);
   const absent = new Set(members.map(({ node }) => node));
   if (absent.size === 0) return transition;
+  // A live migration must not begin unless it can be completed.
+  const cutOff = new Set(transition.actions.filter(({ via = '' }) => absent.has(via)).map(({ node }) => node));
   const needsAbsent = ({ node, via, source, target }: TransitionAction): boolean =>
-    [node, via, source, target].some((name) => name !== undefined && absent.has(name));
+    [node, via, source, target].some((name) => name !== undefined && absent.has(name)) || cutOff.has(target);
   const here = transition.actions.filter((action) => !needsAbsent(action));
   const endings = here.filter((action) => isEnding(action) && endsActiveRole(action, cib));
   const moved = new Set(endings.map(roleKey));

@@ -142,7 +142,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
       const after = how.recordsFailures ? withJoinedFailures(cib, member, from) : member;
       const known = keepsOpen ? withJoinedHistory(cib, after, from) : after;
       if (!how.notesArrivals) return status(cib, known);
-      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from);
+      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from, how.features);
       return ok({ cib: counted(cib, unknown), forgotten: arrivals, arrivals: [] });
     }
     case 'perform': {

@@ -14,11 +14,11 @@
  * at any moment. A cleanup does not remove the migration either.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
-import { notesArrivals } from '../contract/feature-set.ts';
+import { notesArrivals, reprobesRemoteNodes } from '../contract/feature-set.ts';
 import { replicatedOption } from '../contract/replicated-options.ts';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
-import { withoutRecords } from './operations.ts';
+import { lastFailureId, withoutRecords } from './operations.ts';
 
 /** A resource, and a node at which it may have arrived. */
 export interface Arrival {
@@ -160,13 +160,18 @@ interface Outdated {
 }
 
 /**
- * Clears the history of resources that were recorded as arrived while the joining node was absent, since it knows
- * nothing of them.
+ * Clears a joining node's history of resources that may have arrived without its knowledge. Those are the ones that were
+ * recorded as arrived while it was absent. A remote node can also outlive all members, and with them every record of a
+ * migration, so its word that a resource is stopped counts only if the cluster remembers the same resource there.
  */
-export function withoutNotedArrivals(before: Cib, joined: Cib, node: string): Outdated {
-  const own = nodeState(joined, node)?.history ?? [];
-  const arrivals = (nodeState(before, node)?.history ?? [])
-    .filter(({ id, operations }) => operations.some(isNotedArrival) && own.some((one) => one.id === id && !mayRun(one)))
+export function withoutNotedArrivals(before: Cib, joined: Cib, node: string, features: number): Outdated {
+  const known = nodeState(before, node);
+  const isDoubted = known?.isRemote === true && features >= reprobesRemoteNodes;
+  const mayHaveArrived = ({ id, operations }: ResourceHistory): boolean =>
+    known?.history.find((one) => one.id === id)?.operations.some(isNotedArrival) ??
+    (isDoubted && !operations.some((record) => isPending(record) || isOpen(record) || record.id === lastFailureId(id)));
+  const arrivals = (nodeState(joined, node)?.history ?? [])
+    .filter((entry) => !mayRun(entry) && mayHaveArrived(entry))
     .map(({ id }) => ({ resource: id, node }));
   return { cib: arrivals.reduce((cib, { resource }) => withoutRecords(cib, node, resource), joined), arrivals };
 }
