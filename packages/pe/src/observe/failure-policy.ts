@@ -92,7 +92,7 @@ const isHopelessHere = (record: OperationRecord): boolean =>
 
 /** The ban that a failure causes for as long as its record exists. */
 export function banAfter({ response, record }: RecordedFailure, node: Node): Ban | undefined {
-  if (response === 'ignore') return undefined;
+  if (response === 'ignore' || (response === 'restart-container' && record.operation === 'stop')) return undefined;
   if (response === 'stop') return { node: undefined, reason: 'it failed, and on-fail keeps it stopped' };
   if (verdictOf(record) === exit.notConfigured || record.status === execution.notAnywhere)
     return { node: undefined, reason: 'it failed with a fatal error that a restart on any node cannot fix' };
@@ -100,9 +100,7 @@ export function banAfter({ response, record }: RecordedFailure, node: Node): Ban
   if (isHopelessHere(record))
     return { node, reason: 'it failed here with an error that a restart on this node cannot fix' };
   if (response === 'migrate') return { node, reason: 'it failed here, and on-fail bans it from this node' };
-  return record.operation === 'stop' && response !== 'restart-container'
-    ? { node, reason: 'its stop failed here' }
-    : undefined;
+  return record.operation === 'stop' ? { node, reason: 'its stop failed here' } : undefined;
 }
 
 /** The highest role that the resource may have while the failure is outstanding. */

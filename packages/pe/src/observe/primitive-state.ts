@@ -195,15 +195,12 @@ function failureState(
     ];
   });
   const lasting = all.filter(({ node }) => !setbacks.has(node));
-  // A bundled primitive has no other node, so once it runs again, a ban would only stop it.
-  const hasRecovered =
-    subject.isBundled &&
-    subject.clone !== undefined &&
-    open.length === 0 &&
-    histories.some(({ observation }) => isActiveRole(observation.role));
-  const bans = hasRecovered
-    ? []
-    : [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences];
+  // A bundled primitive has no other node. Once its failure has been handled, a ban there would only keep it down.
+  const isHandled = subject.isBundled && subject.clone !== undefined && open.length === 0;
+  const isRunning = histories.some(({ observation }) => isActiveRole(observation.role));
+  const bans = [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences].filter(
+    ({ node }) => !isHandled || (node === undefined && !isRunning),
+  );
   return {
     isFailed: open.some(({ isHealthy, role, response }) => !isHealthy && (isActiveRole(role) || !isLasting(response))),
     isBlocked: blocking.length > 0,

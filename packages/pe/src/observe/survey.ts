@@ -30,8 +30,10 @@ export function survey(observer: Observer): void {
     );
     for (const { subject, observation } of findings) {
       const launcher = observer.subjects.named(subject.definition.launcherId);
-      if (observation.failure?.response === 'restart-container')
-        fail(launcher, { reason: observation.failure.reason, isHealthy: true });
+      const { failure } = observation;
+      // A removed resource needs no recovery, so its machine restarts only if nothing else can stop it.
+      if (failure?.response === 'restart-container' && (!subject.isRemoved || failure.record?.operation === 'stop'))
+        fail(launcher, { reason: failure.reason, isHealthy: true });
     }
   }
 }

@@ -180,7 +180,7 @@ function notification(
 function relayOf(decisions: Decisions, step: ResourceStep): Node | undefined {
   const { connection } = step.node;
   if (connection === undefined) return undefined;
-  const before = connection.activeNodes.find(({ isOnline }) => isOnline);
+  const before = [connection.migration?.source, ...connection.activeNodes].find((host) => host?.isOnline === true);
   const after = decisions.manages(connection) ? decisions.targetOf(connection) : undefined;
   return usesOldConnection(decisions, step) ? (before ?? after) : (after ?? before);
 }

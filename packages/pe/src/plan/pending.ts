@@ -70,6 +70,14 @@ const dependents: Waiters = (operation, steps, decisions) =>
     ]),
   );
 
+/** An unmanaged resource has no stop for its prerequisites to wait for, so they wait for the operation itself. */
+const prerequisitesOfUnmanaged: Waiters = ({ instance }, steps, { manages, dependencies }) =>
+  (manages(instance) ? [] : lineage(instance))
+    .flatMap((resource) => dependencies.after.stop.get(resource) ?? [])
+    .flatMap(({ then, thenVerb, strength }) =>
+      strength === 'none' ? [] : then.flatMap((one) => steps.of(one, thenVerb)),
+    );
+
 function laterTurns(part: Instance, verb: Action): readonly Instance[] {
   if (part.parent?.kind !== 'clone' || !part.parent.isOrdered) return [];
   return part.parent.children.filter(({ index }) => (verb === 'demote' ? index < part.index : index > part.index));
@@ -129,6 +137,7 @@ const relativesOfRemoved: Waiters = ({ instance, node, record }, steps) => {
 
 const waiters: readonly Waiters[] = [
   dependents,
+  prerequisitesOfUnmanaged,
   onProvidedNode,
   movesToProvidedNode,
   interruptions,

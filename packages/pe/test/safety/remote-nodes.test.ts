@@ -1,5 +1,5 @@
 /** Remote and guest nodes keep running without a connection. They are neither assumed empty nor fenced needlessly. */
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { basics, execute, isDelayed, next, running } from '../support/running.ts';
 
 const web = 'primitive web ocf:test:web op monitor interval=10s';
@@ -20,6 +20,14 @@ describe('a remote node', () => {
   test('is not fenced because the migration of its connection was interrupted', () => {
     const cluster = execute(running(script).configure('location moved r1 inf: n2'), 'migrate_to r1 n1');
     expect(next(cluster.inject({ nodesDown: ['n2'] })).changes).toEqual(['start r1 n1', 'stop r1 n1']);
+  });
+
+  test('is emptied if all members shut down while its connection migrates', () => {
+    const cluster = execute(running(script).configure('location moved r1 inf: n2'), 'migrate_to r1 n1');
+    cluster.editNode('r1', () => ({ controller: 'online' }));
+    for (const node of ['n1', 'n2', 'n3']) cluster.setAttribute(node, 'shutdown', '1');
+    expect(next(cluster).isBefore('stop web r1', 'stop r1 n1')).toBe(true);
+    expect(next(cluster).find('stop web r1').via).toBe('n1');
   });
 
   test('that has never been seen and cannot be connected is fenced, even if it has a status entry', () => {
@@ -151,4 +159,20 @@ test('a replica has the stickiness of both its container and its connection', ()
     next(running(`${web}\nbundle box podman image=test primitive web`).configure(`location prefer box ${score}: n3`));
   expect(preferringN3(200).changes).toEqual([]);
   expect(preferringN3(201).changes).toContain('start box-podman-0 n3');
+});
+
+test('a guest keeps running if its failed connection is removed from the configuration', () => {
+  const machine = 'primitive vm ocf:test:vm';
+  const cluster = running(machine).replace(`${basics}${machine} meta remote-node=g1`);
+  cluster.complete(next(cluster).find('start g1 n1'), 1).replace(basics + machine);
+  expect(next(cluster).changes).toContain('stop g1 n1');
+  expect(next(cluster).changes).not.toContain('stop vm n1');
+});
+
+test('a bundled primitive restarts after its monitor has exited with "not installed"', () => {
+  const cluster = running('').configure(`${web}\nbundle b podman image=web network control-port=3121 primitive web`);
+  const monitor = cluster.nextActions().find(({ resource, intervalMs }) => resource === 'web' && intervalMs === 10_000);
+  assert(monitor !== undefined);
+  execute(cluster.settle().complete(monitor, 5), 'stop web:0 b-0');
+  expect(next(cluster).changes).toEqual(['start web:0 b-0']);
 });

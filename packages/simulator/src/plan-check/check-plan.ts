@@ -48,7 +48,13 @@ function obstacleTo(
     if (!isUp) return 'offline';
     if (graph.fencingOf(name).length > 0) return 'being fenced';
   } else if (hostsOf(plan, name).length === 0) {
-    if (!graph.waitsForAny(action, [...graph.find(name, 'start'), ...graph.find(name, 'migrate_from')]))
+    // After `migrate_to`, the source stays connected until the connection is stopped there.
+    const isStillConnected =
+      isUp && graph.find(name, 'stop').some((stop) => stop.node === action.via && graph.waitsForAny(stop, [action]));
+    if (
+      !isStillConnected &&
+      !graph.waitsForAny(action, [...graph.find(name, 'start'), ...graph.find(name, 'migrate_from')])
+    )
       return 'not connected';
   }
   if (!isArrival(action)) return undefined;

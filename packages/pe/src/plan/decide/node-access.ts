@@ -41,11 +41,16 @@ function isForeign(situation: Situation, node: Node): boolean {
   return isUnreached && !hasQuorum && options.noQuorumPolicy !== 'ignore' && !willConnect(situation, node);
 }
 
-function isConnected({ placement }: Situation, { isOnline, isPending, connection }: Node): boolean {
+function isConnected(
+  { state, placement, targetOf }: Situation,
+  { isOnline, isPending, connection, status }: Node,
+): boolean {
   if (!isOnline || isPending) return false;
   if (connection === undefined) return true;
+  // The source of a migration stays connected until the target takes over. If that is called off, it can still empty the node.
+  const isKept = state.options.isLive && status?.inCluster === 'true' && targetOf(connection) === undefined;
   return (
-    connection.migration === undefined &&
+    (connection.migration === undefined || isKept) &&
     connection.activeNodes.some((host) => host.isOnline && !host.isUnclean && !placement.ticketFencing.has(host))
   );
 }

@@ -19,7 +19,8 @@ export const monitorSteps = (decisions: Decisions, outcome: Outcome): readonly R
 function isWorthRunning(decisions: Decisions, outcome: Outcome, { task, node, role, callId }: MonitorChange): boolean {
   const { instance, target, start, survivesOn } = outcome;
   const startsThere = node === target && runs(start);
-  if (!isReachable(decisions, node)) return task === 'monitor' && startsThere;
+  if (!isReachable(decisions, node))
+    return task === 'monitor' && (startsThere || (node === target && outcome.migratesFrom !== undefined));
   const isObsolete = callId !== undefined;
   if (node.kind === 'remote' && node.connection !== undefined && losesQuorum(decisions, node.connection)) return false;
   if (isObsolete) return true;

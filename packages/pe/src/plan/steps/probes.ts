@@ -26,12 +26,13 @@ export function probeSteps(decisions: Decisions): readonly ResourceStep[] {
 
 /**
  * A failure that has expired may have left a copy behind, although an older result says that there is none. That
- * matters when the resource starts elsewhere, or when anything starts and the resource is a guest's machine.
+ * matters when the resource starts elsewhere, or when anything starts and the resource is a guest's machine or a
+ * surplus instance.
  */
 function doubtfulNodes(decisions: Decisions, instance: PrimitiveInstance): readonly Node[] {
   const { start, target } = decisions.outcomeOf(instance);
   const isMachine = instance.launched.length > 0 && instance.replica === undefined;
-  if (!isMachine && !(instance.isUnique && runs(start))) return [];
+  if (!isMachine && !instance.isRemoved && !(instance.isUnique && runs(start))) return [];
   return instance.histories
     .filter(
       ({ node, observation }) =>
