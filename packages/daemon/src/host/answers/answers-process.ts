@@ -8,9 +8,12 @@ import { answerQuestion, type QuestionOutcome } from '@systole/diagnostics/quest
 import { answerTimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { Cib } from '@systole/cib';
 import type { AgentPlaces } from '@systole/ra';
+import { setProcessName } from '@systole/linux/system/process-name';
 import { agentCatalog } from './agent-catalog.ts';
 import type { AnswerMessage, QuestionMessage } from './messages.ts';
 import { MemberHistory } from './member-history.ts';
+
+setProcessName('systole-queries');
 
 const agents = agentCatalog(JSON.parse(process.argv[2] ?? '') as AgentPlaces);
 let knownCib: Cib | undefined;

@@ -5,9 +5,12 @@
 import { existsSync } from 'node:fs';
 import process from 'node:process';
 import { passwordCheck } from '@systole/linux/native/pam';
+import { setProcessName } from '@systole/linux/system/process-name';
 import type { PasswordAnswer, PasswordQuestion } from './passwords.ts';
 
 /** The PAM service `systole` is used if it is configured; otherwise the rules for SSH logins apply. */
+setProcessName('systole-pam');
+
 const services = ['systole', 'sshd'];
 
 process.once('message', (message) => {

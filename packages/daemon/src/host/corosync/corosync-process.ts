@@ -14,7 +14,10 @@ import {
 } from '@systole/linux/native/process-group';
 import { becomeRealtime } from '@systole/linux/native/realtime';
 import { errorText } from '@systole/linux/system/error-text';
+import { setProcessName } from '@systole/linux/system/process-name';
 import { type FromCorosync, FrameReader, eventFrame } from './pipe-frames.ts';
+
+setProcessName('systole-cpg');
 
 const input = 0;
 const output = 1;
