@@ -86,6 +86,8 @@ export interface RemoteStart {
   /** What to do with the services after `lostAfterMs` without contact with any member. */
   readonly onLost: 'keep' | 'stop' | 'reset';
   readonly lostAfterMs: number;
+  /** Shows the executor's effects to the simulator's laws. */
+  readonly observe?: (effect: LrmEffect) => void;
   readonly now: Instant;
 }
 
@@ -339,7 +341,10 @@ export class RemoteNode {
   // ---- operations ----
 
   #stepLrm(input: LrmInput): void {
-    for (const effect of this.#lrm.step(input, this.#now)) this.#execute(effect);
+    for (const effect of this.#lrm.step(input, this.#now)) {
+      this.#start.observe?.(effect);
+      this.#execute(effect);
+    }
   }
 
   #execute(effect: LrmEffect): void {

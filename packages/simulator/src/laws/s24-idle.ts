@@ -10,7 +10,7 @@ import type { Law } from './law.ts';
 interface IdleState {
   /** When the policy engine last ran, by the daemon's wall clock. */
   askedAt: Epoch;
-  /** Fencing has failed, or a command could not be sent. The DC then retries on a timer. */
+  /** Fencing has failed or was refused, or a command could not be sent. The DC then retries on a timer. */
   isRetrying: boolean;
   /** The DC was idle until its periodic recheck. */
   isRechecking: boolean;
@@ -64,7 +64,7 @@ export function idleOnlyWhenDone(): Law {
         effect.fields['on'] === 'recheck'
       )
         state.isRechecking = true;
-      state.isRetrying ||= effect.event === 'fencing.failed' || effect.event === 'operation.refused';
+      state.isRetrying ||= ['fencing.failed', 'fencing.refused', 'operation.refused'].includes(effect.event);
       const isLate = effect.event === 'transition.started' && state.left.length > 0 && effect.fields['actions'] !== 0;
       return isLate
         ? `${world.nameOf(event.machine)} became idle with work left: ${state.left.slice(0, 8).join(', ')}`

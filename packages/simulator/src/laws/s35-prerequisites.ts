@@ -4,7 +4,6 @@
  */
 import { resourceIdOf } from '@systole/cib';
 import type { ClusterSettings } from '../plan/settings.ts';
-import { isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 
 export function keepsPrerequisites({ resources }: ClusterSettings): Law {
@@ -28,7 +27,7 @@ export function keepsPrerequisites({ resources }: ClusterSettings): Law {
         const key = `${event.daemon} ${resource}`;
         if (running.get(key) === record.operation) running.delete(key);
       }
-      if (event.type !== 'operation' || isRemoteMachine(event.machine)) return undefined;
+      if (event.type !== 'operation') return undefined;
       const { daemon, operation } = event;
       if (operation !== 'start' && operation !== 'stop') return undefined;
       const resource = resourceIdOf(event.instance);

@@ -52,6 +52,7 @@ export function rebootsInTurn(): Law {
         taken.delete(event.machine);
         rebooted.add(event.machine);
       }
+      if (event.type === 'disaster') isFaultFree = false;
       if (event.type === 'fault') {
         const { fault } = event;
         const node = fault.kind === 'operator' && fault.command.type === 'reboot' ? fault.command.node : undefined;

@@ -27,6 +27,8 @@ interface CarelessParts extends RosterParts {
   readonly arbiter: Arbiter | undefined;
 }
 
+/** After the faults, a drained daemon is started again this much later, in case its command has failed. */
+const DRAINED_MS = 25_000;
 const POLL_MS = 300;
 
 export class CarelessOperator {
@@ -99,7 +101,7 @@ export class CarelessOperator {
     const name = machineName(node);
     const progress = (): void => {
       see({ type: 'roster', machine: node, step: kind === 'add' ? 'adding' : 'retiring' });
-      if (kind !== 'add' && !this.#isQuiet) daemons.setDowntime(node, Infinity);
+      if (kind !== 'add') daemons.setDowntime(node, this.#isQuiet ? DRAINED_MS : Infinity);
     };
     const options = { killedAfter, isForced };
     const { seen } = terminal;

@@ -114,7 +114,7 @@ export class DaemonRun {
   /** The device connection has received something. `toInputs` returns the resulting inputs for the node. */
   hear(toInputs: (now: Instant) => readonly NodeInput[]): void {
     const now = instant(this.#host.now());
-    if (this.isOver && !this.#isReleasing(now)) return;
+    if (this.isOver && !this.isReleasing) return;
     for (const input of toInputs(now)) this.give(input);
     if (this.isOver) this.#connection?.turn(undefined, now);
     this.#arm();
@@ -128,7 +128,9 @@ export class DaemonRun {
     this.#connection.turn(this.#node.messagingStatus?.(now), now);
   }
 
-  #isReleasing(now: Instant): boolean {
+  /** Whether the process is still running only to release the lease. */
+  get isReleasing(): boolean {
+    const now = instant(this.#host.now());
     return now < this.#releasesUntil && this.#connection?.isReleasing?.(now) === true;
   }
 

@@ -561,16 +561,21 @@ export class Daemons {
     number: number,
     { reason, exitCode, needsWatchdog }: Extract<NodeEffect, { type: 'stop' }>,
   ): void {
-    this.#running.get(machine.id)?.daemon.releaseWitness();
+    const daemon = this.#running.get(machine.id)?.daemon;
+    daemon?.releaseWitness();
     const selfFencing = this.#over(machine, `stopped: ${reason}`);
     const restartMs = between(RESTART_MIN_MS, RESTART_MAX_MS, this.#parts.seed, 'restart', number);
     const downMs = exitCode === 0 ? (this.#downMs.get(machine.id) ?? restartMs) : restartMs;
+    const exit = (): void => {
+      if (downMs === 0 && daemon?.isReleasing === true) this.#parts.events.after(10, exit);
+      else this.#beginAgain(machine, downMs);
+    };
     if (selfFencing === undefined || exitCode !== 0 || needsWatchdog) {
       selfFencing?.stop();
-      this.#beginAgain(machine, downMs);
+      exit();
     } else {
       this.#disarmed.set(machine.id, selfFencing);
-      selfFencing.end(() => this.#beginAgain(machine, downMs));
+      selfFencing.end(exit);
     }
   }
 

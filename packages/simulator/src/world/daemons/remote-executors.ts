@@ -99,6 +99,8 @@ export class RemoteExecutors {
       hasRebooted,
       onLost: 'keep',
       lostAfterMs: 60_000,
+      observe: (effect) =>
+        this.#parts.see({ type: 'seen', machine: machine.id, daemon: number, seen: { part: 'lrm', effect } }),
       now,
     });
     const running: Running = { number, remote, links: new Map(), wakeAt: Infinity, isOver: false };
