@@ -422,6 +422,8 @@ export interface NetworkReport {
     readonly votes: number;
     /** Whether the other members would lose quorum if this one left now. Absent in release 0.4.0. */
     readonly isNeededForQuorum?: boolean;
+    /** Quorum depends on a witness's lease that this member holds. If it fails, the others must wait for the lease to expire. */
+    readonly holdsWitnessLease?: boolean;
     /** The known addresses, by link number. */
     readonly addresses: Readonly<Record<string, string>>;
   }[];

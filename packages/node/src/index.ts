@@ -58,4 +58,4 @@ export * from './routing/started-configurations.ts';
 export { FlightRecorder } from './messaging/flight-recorder.ts';
 export { siteTickets, ticketTimes, withTicketChange } from './sites/cib-tickets.ts';
 export { type DiskProbe, DiskVerdict } from './storage/disk-verdict.ts';
-export { isNeededForQuorum } from './quorum/departure.ts';
+export { isNeededForQuorum, witnessHolder } from './quorum/departure.ts';

@@ -5,7 +5,16 @@ import { call, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
 import { refused, type Run } from './run.ts';
 import { failedTakeovers } from './services.ts';
-import { awaitDeparture, awaitReturn, stateIn, survey, verify, waitForTurn, watching } from './take-out.ts';
+import {
+  abruptLossProblem,
+  awaitDeparture,
+  awaitReturn,
+  stateIn,
+  survey,
+  verify,
+  waitForTurn,
+  watching,
+} from './take-out.ts';
 
 /** Returns why the test has failed, which is nothing if it has passed. */
 export function* crashTest(run: Run, node: string, command: string): Steps<readonly string[]> {
@@ -17,7 +26,7 @@ function* steps(run: Run, node: string): Steps<readonly string[]> {
   const { seen, obstacles, stranded } = yield* survey(run, node);
   if (!seen.isIdle) throw refused('the cluster is busy; try again when it is idle (systole status wait)');
   const isVoter = seen.settings.members.some(({ name }) => name === node);
-  const quorum = isVoter ? firstOf(obstacles, 'quorum', 'witness') : undefined;
+  const quorum = isVoter ? (firstOf(obstacles, 'quorum', 'witness') ?? abruptLossProblem(seen, node)) : undefined;
   const risk = quorum ?? firstOf(obstacles, 'offline', 'placement', 'unmanaged');
   if (risk !== undefined && !run.options.isForced) throw refused(`${risk}. To run the test anyway, use --force`);
   if (risk !== undefined) yield* call('remark', `warning: ${risk}`);

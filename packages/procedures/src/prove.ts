@@ -4,7 +4,15 @@ import { sh, SystoleError } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
 import { call, type Observation, type Steps } from './host.ts';
 import { refused, type Run } from './run.ts';
-import { awaitDeparture, awaitReturn, moveServices, survey, waitForTurn, watching } from './take-out.ts';
+import {
+  abruptLossProblem,
+  awaitDeparture,
+  awaitReturn,
+  moveServices,
+  survey,
+  waitForTurn,
+  watching,
+} from './take-out.ts';
 
 const refusal = (node: string, reason: string): SystoleError =>
   refused(`cannot test the fencing of ${node}: ${reason}`);
@@ -40,6 +48,7 @@ function* steps(run: Run, node: string): Steps {
 /** A test can wait for a better moment, so it accepts no obstacle. */
 function* check(run: Run, node: string): Steps<Observation> {
   const { seen, obstacles } = yield* survey(run, node);
-  if (obstacles[0] !== undefined) throw refusal(node, obstacles[0].text);
+  const problem = obstacles[0]?.text ?? abruptLossProblem(seen, node);
+  if (problem !== undefined) throw refusal(node, problem);
   return seen;
 }

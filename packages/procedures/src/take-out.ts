@@ -85,6 +85,12 @@ export function* survey(run: Run, node: string, timeoutMs = run.timeoutMs): Step
   }
 }
 
+/** A node that is fenced or crashes cannot release a witness's lease, as one that shuts down does. */
+export const abruptLossProblem = ({ settings }: Observation, node: string): string | undefined =>
+  settings.members.some(({ name, holdsWitnessLease }) => name === node && holdsWitnessLease === true)
+    ? `${node} holds the witness's vote, so the cluster would lose quorum until its lease has expired`
+    : undefined;
+
 /** Whether the other nodes would need the vote of a witness that is not voting now. */
 function needsWitness({ members, quorum }: ClusterSettings, node: string): boolean {
   const sum = (some: typeof members): number => some.reduce((total, { votes }) => total + votes, 0);
@@ -118,7 +124,7 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
     throw new SystoleError('refused', `${secondCopy}. To stop the daemon anyway, use --force`, {
       details: { obstacle: 'secondCopy' },
     });
-  const quorum = firstOf(obstacles, 'quorum');
+  const quorum = firstOf(obstacles, 'quorum') ?? (how === 'fence' ? abruptLossProblem(seen, node) : undefined);
   if (isVoter && !hasPeers(seen, node) && runningOn(seen, node).some((row) => row.managed && !isFenceDevice(row))) {
     yield* call('remark', `warning: ${node} is the only online node, so no other node takes over its resources`);
     return true;

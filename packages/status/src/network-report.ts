@@ -1,7 +1,7 @@
 /** The cluster-wide settings in effect on this node, for the commands that change them. */
 import type { NetworkReport } from '@systole/api';
 import type { EngineStatus } from '@systole/messaging';
-import { isNeededForQuorum, type NodeConfiguration } from '@systole/node';
+import { isNeededForQuorum, type NodeConfiguration, witnessHolder } from '@systole/node';
 import { membershipOf, type MembershipSources } from './membership.ts';
 
 type Quorum = NodeConfiguration['quorum'];
@@ -22,11 +22,13 @@ export function networkReport(
     settings,
     status,
   };
+  const holder = witnessHolder(votes, status.view);
   const members = names.map((name) => ({
     name,
     isOnline: online.some((member) => member.node === name),
     votes: settings.votes?.[name] ?? 1,
     isNeededForQuorum: isNeededForQuorum(name, votes),
+    ...(name === holder ? { holdsWitnessLease: true } : {}),
     addresses: Object.fromEntries(
       links.flatMap(({ id, address: own, peers }) => {
         const address = name === self ? own : peers.find((peer) => peer.node === name)?.address;

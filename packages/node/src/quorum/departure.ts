@@ -3,7 +3,7 @@ import { type Cib, withQuorum } from '@systole/cib';
 import { nodeState, runsWithoutQuorum, transientAttributes } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { nodeIdOf } from '@systole/kernel';
-import type { EngineStatus } from '@systole/messaging';
+import type { EngineStatus, View } from '@systole/messaging';
 import { firstOf, obstaclesTo } from '@systole/procedures/obstacles';
 import { leavingNode } from '@systole/procedures/record';
 import { enoughVotes, quorumRules } from '@systole/quorum';
@@ -46,6 +46,16 @@ export function isNeededForQuorum(node: string, { members, cib, fencing, setting
   return [memory.base, { ...memory.base, voters }].some(
     (base) => !enoughVotes(others, { ...memory, base }, [], hasDeviceVote, quorumRules(settings)),
   );
+}
+
+/** The member that holds a witness's lease that the others would need, or will hold it once the current departures are over. */
+export function witnessHolder({ members, cib, fencing, settings, status }: Votes, view: View): string | undefined {
+  if ((settings.device?.kind ?? 'arbiter') === 'arbiter' || runsWithoutQuorum(cib, members)) return undefined;
+  const staying = stayingMembers(cib, members, fencing);
+  const needsWitness = (names: readonly string[]): boolean =>
+    !enoughVotes(names.map(nodeIdOf), status.memory, [], false, quorumRules(settings));
+  const [holder, ...others] = view.members.flatMap(({ node }) => staying.filter((name) => nodeIdOf(name) === node));
+  return (status.deviceLeaseMs > 0 || needsWitness(staying)) && needsWitness(others) ? holder : undefined;
 }
 
 /** Why the node must not leave now, if it must not. */
