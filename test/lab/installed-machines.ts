@@ -35,7 +35,7 @@ const link = `
 ln -s "$1/usr/lib/systole" /usr/lib/systole
 cp -P "$1"/usr/bin/* /usr/bin/
 cp "$1"/lib/systemd/system/* /lib/systemd/system/
-systemctl daemon-reload
+sh "$1/DEBIAN/postinst" configure
 `;
 
 const commandTimeoutMs = 120_000;
@@ -102,7 +102,7 @@ export async function openInstalledMachines(
     await lab.machine(node).run('sh', '-ec', install, 'install', source, modprobe, hosts);
   };
   try {
-    await run([...(usesApt ? ['cp'] : ['dpkg-deb', '--extract']), debianPackage, source]);
+    await run([...(usesApt ? ['cp'] : ['dpkg-deb', '--raw-extract']), debianPackage, source]);
     await Promise.all(nodes.map(installOn));
   } catch (error) {
     await close();

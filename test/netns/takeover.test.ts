@@ -131,7 +131,7 @@ describe('services that Pacemaker runs', skipIf(reason), () => {
       expect(await doneToServices()).toContainEqual(expect.stringMatching(/ db promote$/u));
 
       const check = await machines.systole('n1', 'takeover', 'check');
-      expect(check).toMatchObject({ code: 0, stderr: 'compared both schedulers on 7 scenarios\n' });
+      expect(check).toMatchObject({ code: 0, stderr: 'compared both policy engines on 7 scenarios\n' });
       expect(check.stdout).toMatch(/ticket site \(granted\) is carried over[^]*Nothing would be lost/u);
 
       await old.run('n1', 'crm_attribute', '--type', 'crm_config', '--name', 'maintenance-mode', '--update', 'true');

@@ -113,7 +113,7 @@ const weakPoints: readonly WeakPoint[] = [
     fencing: device('pcmk_host_list=n1,n2,n3'),
     plant: ['resource param power set pcmk_host_list n2,n3'],
     warning: unfenceable,
-    line: /n1 cannot be fenced.*\n.*add n1 to pcmk_host_list/,
+    line: /n1 cannot be fenced.*\n.*add n1 to its pcmk_host_list/,
     fix: ['resource param power set pcmk_host_list n1,n2,n3'],
   },
   {
