@@ -10,6 +10,9 @@ import { actionFacts, aspects, compare, type Difference } from './compare.ts';
 import { describeCib, shrink } from './shrink.ts';
 import { situationsOf, type Source, sources } from './situations.ts';
 
+/** The corrections in `packages/pe/DIFFERENCES.md` account for 3.5%. The margin allows for changes of the simulator. */
+const differingMaxPercent = 4;
+
 const usage = `Usage: npm run differential -- [OPTION...] [SITUATION...]
 
   SITUATION         compare only this one, such as incident-12.3
@@ -20,7 +23,7 @@ const usage = `Usage: npm run differential -- [OPTION...] [SITUATION...]
   --examples N      print a reduced example of the N most frequent kinds of difference (default: 5)
   --cache DIR       where situations and examples are stored; delete it after changing a generator
 
-Exit status: 1 if the engine crashes, a plan is unsafe, or more than 1% of the situations have different actions.`;
+Exit status: 1 if the engine crashes, a plan is unsafe, or more than ${differingMaxPercent}% of the situations have different actions.`;
 
 const { values: options, positionals: named } = parseArgs({
   allowPositionals: true,
@@ -119,7 +122,9 @@ async function compareAll(): Promise<void> {
   for (const [, [first]] of kinds.slice(0, examples)) if (first !== undefined) printExample(first);
   const total = results.reduce((sum, result) => sum + result.total, 0);
   const differing = findings.filter(({ aspect }) => aspect === 'actions').length;
-  if (differing > total / 100 || findings.some(({ aspect }) => aspect === 'crash' || aspect === 'unsafe'))
+  const percent = (100 * differing) / total;
+  if (wanted.includes('actions')) console.log(`\nSame actions in ${(100 - percent).toFixed(2)}% of ${total} situations`);
+  if (percent > differingMaxPercent || findings.some(({ aspect }) => aspect === 'crash' || aspect === 'unsafe'))
     process.exitCode = 1;
 }
 
