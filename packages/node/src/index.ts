@@ -38,18 +38,18 @@ export {
   type Files,
   filesOfRecord,
   readRecord,
+  type RecordRead,
   renamesOf,
   slotsOf,
   temporarySuffix,
 } from './storage/record-files.ts';
-export { recover, recoveryFiles } from './storage/recover.ts';
+export { recover } from './storage/recover.ts';
 export {
   decodeRecord,
-  decodeSlot,
   encodeRecord,
   encodeSlot,
   newestRecord,
-  newestSlot,
+  readSlots,
   slotBytes,
   type SlotsRead,
 } from './storage/records.ts';

@@ -39,7 +39,7 @@ export const renamesOf = (path: string, isIntact: boolean): readonly (readonly [
   ...copiesOf(path).map((copy) => [copy + temporarySuffix, copy] as const),
 ];
 
-interface RecordRead {
+export interface RecordRead {
   readonly found: Found<string>;
   /** The serial number of the newest intact copy, or 0. */
   readonly serial: number;

@@ -96,7 +96,7 @@ export function encodeSlot({ counter, content }: SlotContent): Uint8Array {
 /**
  * Decodes a slot. An interrupted write leaves two copies of different ages, of which the newer wins, or no intact copy.
  */
-export function decodeSlot(bytes: Uint8Array): Decoded<SlotContent> {
+function decodeSlot(bytes: Uint8Array): Decoded<SlotContent> {
   const copies = [bytes.subarray(0, copyBytes), bytes.subarray(copyBytes, slotBytes)].filter((copy) =>
     copy.some((byte) => byte !== 0),
   );
@@ -119,8 +119,9 @@ export interface SlotsRead {
   readonly mayBeOld: boolean;
 }
 
-/** Combines the two slots of a record. An empty slot counts as lost if the record has been written more than once. */
-export function newestSlot(slots: readonly Decoded<SlotContent>[]): SlotsRead {
+/** Decodes the two slots of a record. An empty slot counts as lost if the record has been written more than once. */
+export function readSlots(files: readonly (Uint8Array | undefined)[]): SlotsRead {
+  const slots = files.map((bytes) => decodeSlot(bytes ?? new Uint8Array()));
   const newest = slots.flatMap(({ content }) => content ?? []).toSorted((a, b) => b.counter - a.counter)[0];
   const counter = newest?.counter ?? 0;
   const mayBeOld = slots.some(({ content, isDamaged }) => content === undefined && (isDamaged || counter > 1));

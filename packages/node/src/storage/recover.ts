@@ -1,12 +1,12 @@
-/** Recovery from disk: a pure function from the bytes of the state directory and the member note to a node's state. */
+/** Recovery from disk: a pure function from the records in the state directory and the member note to a node's state. */
 import type { StateRecord } from '@systole/messaging';
 import type { CibRecord } from '../context/contract.ts';
 import { readCib } from './cib-text.ts';
 import { membershipFormat, refuseLater } from './format.ts';
 import { type KnownAtStart, knownAtStart } from './known-at-start.ts';
 import type { Noted } from './member-note.ts';
-import { type Files, filesOfRecord, type Found, readRecord, slotsOf } from './record-files.ts';
-import { decodeSlot, newestSlot } from './records.ts';
+import type { Found, RecordRead } from './record-files.ts';
+import type { SlotsRead } from './records.ts';
 
 /**
  * If a slot of the membership record is lost, it may have held a newer record than the one that remains. The node then
@@ -16,26 +16,19 @@ const numbersAhead = 1000;
 
 type Read<Content> = readonly [found: Found<Content>, problem?: string | undefined];
 
-/** The files that `recover` needs. */
-export const recoveryFiles = (directory: string): readonly string[] => [
-  ...filesOfRecord(`${directory}/cib`),
-  ...slotsOf(`${directory}/membership`),
-];
-
 /** `problems` describes the damaged files. @throws SystoleError if a later release wrote any of the state. */
 export function recover(
-  directory: string,
-  files: Files,
+  cibRecord: RecordRead,
+  membershipSlots: SlotsRead,
   noted: Noted,
 ): KnownAtStart & { readonly problems: readonly string[] } {
-  const [cib, cibProblem] = cibIn(`${directory}/cib`, files);
-  const [membership, membershipProblem] = membershipIn(`${directory}/membership`, files);
+  const [cib, cibProblem] = cibIn(cibRecord);
+  const [membership, membershipProblem] = membershipIn(membershipSlots);
   const problems = [cibProblem, membershipProblem].filter((problem) => problem !== undefined);
   return { ...knownAtStart({ cib, membership, ...noted }), problems };
 }
 
-function cibIn(path: string, files: Files): Read<CibRecord> {
-  const { found, problem } = readRecord(path, files);
+function cibIn({ found, problem }: RecordRead): Read<CibRecord> {
   if (found.type === 'missing') return [found];
   if (found.type === 'damaged')
     return [{ type: 'damaged', previous: found.previous === undefined ? undefined : readCib(found.previous) }, problem];
@@ -45,9 +38,7 @@ function cibIn(path: string, files: Files): Read<CibRecord> {
     : [{ type: 'present', content }, problem];
 }
 
-function membershipIn(path: string, files: Files): Read<StateRecord> {
-  const slots = slotsOf(path).map((slot) => decodeSlot(files.get(slot) ?? new Uint8Array()));
-  const { content, isDamaged, mayBeOld } = newestSlot(slots);
+function membershipIn({ content, isDamaged, mayBeOld }: SlotsRead): Read<StateRecord> {
   if (content === undefined) return [{ type: isDamaged ? 'damaged' : 'missing' }];
   const { format, ...record } = JSON.parse(content) as StateRecord & { readonly format?: string };
   refuseLater(format, membershipFormat, 'the membership record on disk');

@@ -8,6 +8,7 @@ import {
   encodeRecord,
   filesOfRecord,
   readRecord,
+  type RecordRead,
   refuseLater,
   renamesOf,
   temporarySuffix,
@@ -88,13 +89,14 @@ export class RecordStore {
 
   /** @throws SystoleError if a later release wrote the record. */
   async load(name: string): Promise<Loaded> {
-    const { found, problem } = await this.#read(name);
+    const { found, problem } = await this.read(name);
     if (found.type === 'damaged') return { ...found, message: problem ?? '' };
     if (problem !== undefined) this.#complain(problem);
     return found;
   }
 
-  async #read(name: string): Promise<ReturnType<typeof readRecord>> {
+  /** Like `load`, but leaves it to the caller to report damage. */
+  async read(name: string): Promise<RecordRead> {
     const path = join(this.#directory, name);
     const read = readRecord(path, await readFiles(filesOfRecord(path)));
     this.#stored.set(name, { serial: read.serial, isIntact: read.isIntact });
@@ -107,7 +109,7 @@ export class RecordStore {
       this.#prepared = undefined; // retried with the next record
       throw error;
     });
-    const stored = this.#stored.get(name) ?? (await this.#read(name));
+    const stored = this.#stored.get(name) ?? (await this.read(name));
     const serial = stored.serial + 1;
     const path = join(this.#directory, name);
     const temporaries = copiesOf(path).map((copy) => copy + temporarySuffix);

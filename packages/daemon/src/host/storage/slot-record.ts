@@ -10,7 +10,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeSlot, encodeSlot, newestSlot, slotBytes, slotsOf, type SlotsRead } from '@systole/node';
+import { encodeSlot, readSlots, slotBytes, slotsOf, type SlotsRead } from '@systole/node';
 import { readDisk } from './read-disk.ts';
 
 /** Delay before the second slot is updated. A membership change writes several times in quick succession. */
@@ -29,8 +29,7 @@ export class SlotRecord {
 
   /** Reads `NAME.0` and `NAME.1` without modifying them. */
   static async read(directory: string, name: string): Promise<SlotsRead> {
-    const slots = slotsOf(join(directory, name)).map(async (path) => decodeSlot((await readDisk(path)) ?? nothing));
-    return newestSlot(await Promise.all(slots));
+    return readSlots(await Promise.all(slotsOf(join(directory, name)).map(readDisk)));
   }
 
   /** Opens `NAME.0` and `NAME.1`, preallocates their space, and returns their content. */
@@ -81,8 +80,6 @@ export class SlotRecord {
     }, followMs);
   }
 }
-
-const nothing = new Uint8Array();
 
 async function writeSlot(slot: FileHandle, bytes: Uint8Array): Promise<void> {
   await writeWhole(slot, bytes, 0);

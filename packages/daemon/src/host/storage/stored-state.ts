@@ -6,12 +6,11 @@ import {
   type KnownAtStart,
   type Noted,
   recover,
-  recoveryFiles,
   refuseLater,
   type SavedNode,
 } from '@systole/node';
-import { readFiles } from './read-disk.ts';
 import { stateDirectoryError, type RecordStore } from './record-store.ts';
+import { SlotRecord } from './slot-record.ts';
 
 type StoredFencing = Required<Pick<SavedNode, 'fencing'>> & Pick<SavedNode, 'fencingRecords'>;
 type StoredState = KnownAtStart & StoredFencing;
@@ -26,7 +25,11 @@ interface StoredStateOptions {
 
 /** @throws SystoleError if a later release wrote any of the state. */
 export async function readStoredState({ directory, store, noted, complain }: StoredStateOptions): Promise<StoredState> {
-  const { problems, ...known } = recover(directory, await readFiles(recoveryFiles(directory)), noted);
+  const { problems, ...known } = recover(
+    await store.read('cib'),
+    await SlotRecord.read(directory, 'membership'),
+    noted,
+  );
   for (const problem of problems) complain(problem);
   return { ...known, ...(await loadFencing(store, complain)) };
 }

@@ -10,6 +10,7 @@ import {
   type KnownAtStart,
   type Noted,
   readRecord,
+  readSlots,
   recover,
   renamesOf,
   slotsOf,
@@ -111,8 +112,9 @@ export class StateDirectory {
 
   recover(noted: Noted): ReturnType<typeof recover> {
     const files = this.#read();
-    this.#isCibIntact = readRecord(cibPath, files).isIntact;
-    return recover(directory, files, noted);
+    const cib = readRecord(cibPath, files);
+    this.#isCibIntact = cib.isIntact;
+    return recover(cib, readSlots(paths.membership.map((path) => files.get(path))), noted);
   }
 
   /** Whether the text is in the CIB that a daemon would read. */
