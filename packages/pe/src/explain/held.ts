@@ -7,6 +7,8 @@ import type { Decision } from '../schedule.ts';
 export function heldBecause(decision: Decision, instance: PrimitiveInstance): readonly string[] {
   const { options, hasQuorum } = decision.clusterState;
   const found = [...whyUnmanaged(decision.clusterState, instance)];
+  if (decision.placement.frozen.has(instance))
+    found.push(`${instance.id} is blocked, because its ticket was revoked and loss-policy is freeze`);
   if (options.isFencingEnabled && !options.hasFencing)
     found.push('fencing is enabled but no fence device is configured: no resource is started or stopped');
   if (!hasQuorum && options.noQuorumPolicy !== 'ignore')
@@ -14,7 +16,9 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
   return [
     ...found,
     ...unknownGuest(decision, instance),
-    ...[...instance.lastFailures].map(([node, record]) => failureText(node, record)),
+    ...instance.histories.flatMap(({ node, observation }) =>
+      observation.failures.slice(-1).map(({ record }) => failureText(node, record)),
+    ),
   ];
 }
 
