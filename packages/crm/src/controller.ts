@@ -41,6 +41,7 @@ import { LocalExecutor } from './member/local-executor.ts';
 import { LocalNodeState } from './member/local-node-state.ts';
 import { LocalQuorum } from './member/local-quorum.ts';
 import { RemoteConnections } from './member/remote-connections.ts';
+import { UnfencedMigrations } from './member/unfenced-migrations.ts';
 import { MessageApplier } from './message-applier.ts';
 import { Agreement } from './replication/agreement.ts';
 import { MessageQueue, queuedMessagesMax } from './replication/message-queue.ts';
@@ -86,6 +87,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   readonly #applier: MessageApplier;
   readonly #executor: LocalExecutor;
   readonly #remotes: RemoteConnections;
+  readonly #migrations: UnfencedMigrations;
   readonly #tickets: TicketExpiry;
   readonly #outages: OutageWatch;
 
@@ -111,7 +113,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       isSupported: () => this.#agreement.commonFeatureSet >= supportsFencingGrace,
       isDc: () => this.#loop.dcName === options.self,
     });
-    this.#dc = new DcTransitions(options, this.#context, this.#grace);
+    this.#migrations = new UnfencedMigrations(options, this.#context);
+    this.#dc = new DcTransitions(options, this.#context, this.#grace, this.#migrations);
     this.#tickets = new TicketExpiry(this.#context, options.wallClock);
     this.#outages = new OutageWatch(
       options,
@@ -299,6 +302,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const effects = this.#context.begin(now);
     this.#handle(input);
     this.#tickets.watch();
+    this.#migrations.watch();
     this.#outages.watch(this.#applier.isSettled);
     for (const reason of this.#grace.takeEnded()) this.#loop.statusChanged(reason);
     this.#applyNoQuorumPolicy();
@@ -571,6 +575,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   #timerExpired(id: string): void {
     if (this.#loop.timerExpired(id) || this.#outages.timerExpired(id) || this.#requests.dampening.timerExpired(id))
       return;
+    if (this.#migrations.timerExpired(id)) return;
     const expired = this.#tickets.expired(id);
     if (expired !== undefined) {
       if (expired.length > 0) this.#loop.statusChanged(`not renewed in time: ticket ${expired.join(' ')}`);

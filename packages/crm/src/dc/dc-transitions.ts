@@ -13,6 +13,7 @@ import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { Fenced } from '../contract/messages.ts';
 import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
+import type { UnfencedMigrations } from '../member/unfenced-migrations.ts';
 import { isLost, nodeId, nodeState } from '../status/node-state.ts';
 import { ActionDispatcher } from './action-dispatcher.ts';
 import { Backoff } from './backoff.ts';
@@ -74,7 +75,7 @@ export class DcTransitions {
   readonly #fenceFailures = new Map<string, number>();
   #hasGivenUp = false;
 
-  constructor(options: CrmOptions, context: CrmContext, grace: FencingGrace) {
+  constructor(options: CrmOptions, context: CrmContext, grace: FencingGrace, migrations: UnfencedMigrations) {
     this.#options = options;
     this.#grace = grace;
     this.#context = context;
@@ -84,6 +85,7 @@ export class DcTransitions {
     this.pending = new PendingWork(context, {
       cib: () => asIfPresent(context.cib(), grace.forPlanning()),
       ordered: () => [...this.#running.values()],
+      unfencedMigrations: () => migrations.inFlight(),
     });
   }
 

@@ -35,7 +35,8 @@ export function holdBack(planned: Transition, inFlight: readonly InFlight[], cib
 }
 
 function directBlockers({ actions, pending }: Transition, inFlight: readonly InFlight[], cib: Cib): Blockers {
-  const byResource = Map.groupBy(inFlight, ({ resource }) => resource);
+  const exclusive = inFlight.filter(({ holdsOnlyShutdown }) => holdsOnlyShutdown !== true);
+  const byResource = Map.groupBy(exclusive, ({ resource }) => resource);
   const orphanedProbe = probeOfRemoved(actions, inFlight);
   // A resource that migrates to a remote node can be stopped only while the connection and quorum last.
   const toRemote = inFlight.filter(

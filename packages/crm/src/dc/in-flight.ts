@@ -17,6 +17,8 @@ export interface InFlight {
   readonly source?: string | undefined;
   readonly target?: string | undefined;
   readonly isProbe?: boolean;
+  /** The nodes involved must stay up, but other operations on the resource may proceed. */
+  readonly holdsOnlyShutdown?: boolean;
   /** The DC that still has to send the notifications that follow the operation. */
   readonly notifier?: string | undefined;
   /** Known only from the status, so the transition engine has no timer for it. */

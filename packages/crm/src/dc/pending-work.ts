@@ -37,6 +37,7 @@ export interface PendingWorkSources {
    */
   readonly cib: () => Cib;
   readonly ordered: () => readonly Ordered[];
+  readonly unfencedMigrations: () => readonly InFlight[];
 }
 
 export class PendingWork {
@@ -67,9 +68,10 @@ export class PendingWork {
    * is a member.
    */
   inFlight(): readonly InFlight[] {
-    return operationsInFlight(this.#sources.cib(), this.#sources.ordered()).filter(
+    const awaited = operationsInFlight(this.#sources.cib(), this.#sources.ordered()).filter(
       ({ id, operation }) => !this.#overdue.has(id) || isMigration(operation),
     );
+    return [...awaited, ...this.#sources.unfencedMigrations()];
   }
 
   /** Records the operations in flight, and returns the CIB to plan for. */

@@ -39,13 +39,15 @@ const isOfItsView = (type: ControllerMessage['type']): boolean =>
 /**
  * Chooses a message's delivery guarantee. An acknowledged change must be stored by a quorum. The status need not be,
  * because the members report it again after a restart. Traffic to and from a remote node must reach all members before
- * any acts on it, because the node keeps running if its holder is lost. What only a member knows about itself may be
- * lost with it, since it is then fenced.
+ * any acts on it, because the node keeps running if its holder is lost. So must the command for a live migration,
+ * which continues if its source is cut off. What only a member knows about itself may be lost with it,
+ * since it is then fenced.
  */
 const serviceOf = (message: ControllerMessage): Send['service'] => {
   if (message.type === 'gaveWay' || message.type === 'change') return 'durable';
-  const isForRemote = message.type === 'perform' && message.action.via !== undefined;
-  return isForRemote || message.type === 'relayed' ? 'safe' : 'agreed';
+  if (message.type === 'perform')
+    return message.action.via !== undefined || message.action.operation === 'migrate_to' ? 'safe' : 'agreed';
+  return message.type === 'relayed' ? 'safe' : 'agreed';
 };
 
 export class MessageQueue {

@@ -153,6 +153,28 @@ const withArrived = (
 const isNotedArrival = ({ operation, callId }: OperationRecord): boolean =>
   operation === 'migrate_from' && callId === 0;
 
+export interface OpenMigration {
+  readonly id: string;
+  readonly resource: string;
+  readonly source: string;
+  readonly target: string;
+  /** The source is no longer sending. */
+  readonly isOver: boolean;
+}
+
+/** The migrations whose target has not reported, including those of which only a synthetic arrival remains. */
+export const openMigrations = ({ status }: Cib): readonly OpenMigration[] =>
+  status.nodes.flatMap(({ history }) =>
+    history.flatMap(({ id: resource, agent, operations }) =>
+      operations
+        .filter((record) => (isOpen(record) || isNotedArrival(record)) && !runsNothing(agent))
+        .map((record) => {
+          const { transitionKey = '', migrateSource: source = '', migrateTarget: target = '' } = record;
+          return { id: `${resource}/${transitionKey}`, resource, source, target, isOver: !isPending(record) };
+        }),
+    ),
+  );
+
 interface Outdated {
   readonly cib: Cib;
   /** The resources whose state on these nodes is now unknown. */
