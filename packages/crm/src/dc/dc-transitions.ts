@@ -13,7 +13,7 @@ import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { Fenced } from '../contract/messages.ts';
 import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
-import type { UnfencedMigrations } from '../member/unfenced-migrations.ts';
+import type { UnfencedMigrations } from './unfenced-migrations.ts';
 import { isLost, nodeId, nodeState } from '../status/node-state.ts';
 import { ActionDispatcher } from './action-dispatcher.ts';
 import { Backoff } from './backoff.ts';

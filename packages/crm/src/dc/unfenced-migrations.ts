@@ -10,7 +10,7 @@ import { elapsed, type Instant, later } from '@systole/kernel';
 import { operationTimeoutMs, readClusterState } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import type { InFlight } from '../dc/in-flight.ts';
+import type { InFlight } from './in-flight.ts';
 import { mayRun } from '../status/may-run.ts';
 import { isLost, nodeState } from '../status/node-state.ts';
 import { type OpenMigration, openMigrations } from '../status/open-migrations.ts';
