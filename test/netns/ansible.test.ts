@@ -102,13 +102,13 @@ describe('the Ansible role', skipIf(reason), () => {
       const versionOn = async (node: string): Promise<string | undefined> =>
         (await lab.ask<{ readonly version?: string }>(node, 'GET', '/v1/status')).version;
 
-      const released = await versionOn('n1');
+      const previous = await versionOn('n1');
       const refusal = join(folder.path, 'shared', 'refusal');
       await lab
         .machine('n2')
         .run('sh', '-c', `echo 'pre-invoke=test ! -e ${refusal}' >/etc/dpkg/dpkg.cfg.d/lab; : >${refusal}`);
       expect(await tryPlay(pair, '10s')).toContain('The package could not be installed on n2');
-      expect(await versionOn('n1')).toBe(released);
+      expect(await versionOn('n1')).toBe(previous);
       await rm(refusal);
 
       lab.machine('n1').start(server, () => undefined);
