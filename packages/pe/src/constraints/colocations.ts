@@ -1,8 +1,9 @@
 /** Reduces a colocation constraint to pairs of a dependent and a primary. */
 import type { Colocation, ResourceSet, Role, Score } from '@systole/cib';
 import { fail, ok } from '@systole/kernel';
+import { adjacentPairs } from '../lists.ts';
 import type { Instance } from '../observe/cluster-state.ts';
-import { adjacentPairs, type References, type Resolved, type ResolvedSet, roleFilter, setOf } from './references.ts';
+import { type References, type Resolved, type ResolvedSet, roleFilter, setOf } from './references.ts';
 import type { ColocationRelation } from './relations.ts';
 
 type Pair = readonly [dependent: Instance, primary: Instance];

@@ -66,7 +66,3 @@ export const setOf = (id: string): ResourceSet => ({ members: [id], sequential: 
 
 export const roleFilter = (role: Role | undefined): RoleFilter =>
   role === 'Promoted' || role === 'Unpromoted' ? role : undefined;
-
-/** Each item with its successor. */
-export const adjacentPairs = <T>(items: readonly T[]): readonly (readonly [T, T])[] =>
-  items.slice(1).map((item, index) => [items[index] as T, item]);

@@ -338,6 +338,18 @@ export const isPrimitive = (instance: Instance): instance is PrimitiveInstance =
 
 export const isToBeStopped = ({ targetRole }: Instance): boolean => targetRole === 'Stopped';
 
+export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
+
+/** A replica's address is not part of the service, so the bundle's dependencies do not apply to it. */
+export const isReplicaAddress = (instance: PrimitiveInstance): boolean => instance.replica?.ip === instance;
+
+/** The instance, followed by the group, clone and bundle that contain it. */
+export function lineage(instance: Instance): readonly Instance[] {
+  const found = [instance];
+  for (let outer = instance.parent; outer !== undefined; outer = outer.parent) found.push(outer);
+  return found;
+}
+
 /** The outermost ancestor. Unless `includesBundle` is set, the search ends below a bundle. */
 export function topOf(instance: Instance, includesBundle: boolean): Instance {
   let top = instance;

@@ -1,8 +1,8 @@
 /** The second half of colocation: a primary chooses a node that also suits the resources that will follow it. */
 import { addScores, INFINITY, type Score } from '@systole/cib';
-import type { Instance, Node } from '../observe/cluster-state.ts';
+import { type Instance, isReplicated, type Node } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
-import { affectsNodes, followerOf, isMandatory, isReplicated, leadOf, type Link } from './links.ts';
+import { affectsNodes, followerOf, isMandatory, leadOf, type Link } from './links.ts';
 import type { Place } from './placement.ts';
 import { followPrimaries, primaryCopies, siteOf, sourceOf } from './primaries.ts';
 import { attributeHolder } from './promotion-score.ts';

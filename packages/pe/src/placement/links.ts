@@ -1,11 +1,13 @@
 /** Indexes the colocations, both the configured ones and those that groups, bundles and guests imply. */
 import { INFINITY, metaAttribute, type Score } from '@systole/cib';
-import { adjacentPairs } from '../constraints/references.ts';
+import { adjacentPairs, append } from '../lists.ts';
 import type { ColocationRelation } from '../constraints/relations.ts';
 import {
   type ClusterState,
   type GroupInstance,
   type Instance,
+  isReplicated,
+  none,
   type PrimitiveInstance,
 } from '../observe/cluster-state.ts';
 import { enclosingNode } from './scope.ts';
@@ -48,8 +50,6 @@ export function pairsInstances({ dependent, primary, primaryRole }: Link): boole
   return metaAttribute(dependent.meta, 'interleave') && dependent.nodeMax === primary.nodeMax;
 }
 
-export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
-
 /** The parts of a clone or bundle that each choose a node. */
 export const unitsIn = (collective: Instance): readonly Instance[] =>
   collective.kind === 'bundle' ? collective.replicas.map(({ container }) => container) : collective.children;
@@ -71,8 +71,6 @@ export function followerOf({ dependent, primary }: Link): Instance {
   const { parent } = dependent;
   return leadOf(parent?.kind === 'group' && parent.isColocated && parent !== primary.parent ? parent : dependent);
 }
-
-const none: readonly Link[] = [];
 
 /** Each list is sorted so that the link which prevails in a conflict comes first. Of two equals, the newer one does. */
 export class Links {
@@ -105,12 +103,6 @@ export class Links {
   fromDependents(instance: Instance): readonly Link[] {
     return this.#fromDependents.get(instance) ?? none;
   }
-}
-
-function append(index: Map<Instance, Link[]>, key: Instance, link: Link): void {
-  const list = index.get(key);
-  if (list === undefined) index.set(key, [link]);
-  else list.push(link);
 }
 
 function inherit(index: Map<Instance, Link[]>, parent: Instance, heir: Instance, side: Side): void {

@@ -1,10 +1,10 @@
 /** The first half of colocation: a dependent follows, or avoids, the primaries that have been placed. */
 import { INFINITY } from '@systole/cib';
 import { usesHostAttributes } from '../constraints/locations.ts';
-import type { Instance, Node } from '../observe/cluster-state.ts';
+import { type Instance, isReplicated, type Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Context } from './context.ts';
-import { isMandatory, isReplicated, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
+import { isMandatory, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
 import type { Place } from './placement.ts';
 import { attributeHolder } from './promotion-score.ts';
 import { compareEquals } from './capacity.ts';

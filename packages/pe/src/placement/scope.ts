@@ -4,11 +4,10 @@ import {
   type ClusterState,
   type Instance,
   type Node,
+  none,
   type PrimitiveInstance,
   topOf,
 } from '../observe/cluster-state.ts';
-
-const none: readonly never[] = [];
 
 /** The relations of a resource and of its ancestors, outermost first. */
 export function inherited<T>(relations: ReadonlyMap<Instance, readonly T[]>, instance: Instance): readonly T[] {

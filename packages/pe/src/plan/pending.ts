@@ -5,8 +5,7 @@
 import type { Action, OperationRecord } from '@systole/cib';
 import { operationTimeoutMs } from '../configuration/operations.ts';
 import type { PendingDependents } from '../graph/transition.ts';
-import type { Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { lineage } from './decide/lists.ts';
+import { type Instance, lineage, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import type { Decisions } from './decide/outcomes.ts';
 import { runningDigests } from './decide/renames.ts';
 import { verbs } from './decide/verbs.ts';

@@ -1,7 +1,7 @@
 /** The dependencies that order and colocation constraints create. */
 import { type Action, INFINITY } from '@systole/cib';
 import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
-import { type Instance, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
+import { type Instance, isReplicated, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
 import { type Dependency, dependency, type Strength } from './dependency.ts';
 import type { Situation } from './situation.ts';
 import { isActivation } from './verbs.ts';
@@ -34,8 +34,6 @@ function strengthOf({ kind, isSymmetric, isInverse, quorum, first, firstAction }
   if (!isSymmetric || isInverse) return 'precondition';
   return quorum === undefined ? 'lifetime' : 'presence';
 }
-
-export const isReplicated = ({ kind }: Instance): boolean => kind === 'clone' || kind === 'bundle';
 
 const isInterleaved = (instance: Instance): boolean =>
   instance.kind === 'clone'

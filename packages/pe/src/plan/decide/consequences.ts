@@ -6,12 +6,19 @@
  * is *unmet*. Facts are only ever added, each with its cause, so the work is linear and cycles are harmless.
  */
 import type { Action } from '@systole/cib';
-import { type Instance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import {
+  type Instance,
+  isReplicaAddress,
+  isReplicated,
+  lineage,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
-import { hostOf, isReplicated } from './configured-dependencies.ts';
+import { hostOf } from './configured-dependencies.ts';
 import type { Dependencies, Dependency } from './dependency.ts';
 import type { Intent } from './intents.ts';
-import { isReplicaAddress, lineage } from './lists.ts';
 import type { Obstacle } from './obstacles.ts';
 import type { Situation } from './situation.ts';
 import { isActivation, opposite, type VerbTable, verbTable } from './verbs.ts';

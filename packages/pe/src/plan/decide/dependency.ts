@@ -1,8 +1,8 @@
 /** The one relation between resources that planning knows. Constraints, groups, bundles and guests all reduce to it. */
 import type { Action } from '@systole/cib';
+import { append } from '../../lists.ts';
 import type { Instance } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
-import { append } from './lists.ts';
 import { type VerbTable, verbTable } from './verbs.ts';
 
 /** What the second operation of a dependency needs from the first. Each level includes the previous ones. */

@@ -1,5 +1,6 @@
 /** The dependencies that follow from the structure of groups, clones and bundles, and from remote and guest nodes. */
 import type { Action } from '@systole/cib';
+import { adjacentPairs } from '../../lists.ts';
 import {
   cloneOf,
   type GroupInstance,
@@ -9,7 +10,6 @@ import {
 } from '../../observe/cluster-state.ts';
 import { type Dependency, dependency, type Firmness } from './dependency.ts';
 import type { Survey } from './intents.ts';
-import { neighbors } from './lists.ts';
 import { representedBy } from './obstacles.ts';
 import { opposite } from './verbs.ts';
 
@@ -68,7 +68,7 @@ function ofGroup(
   isQuorate: boolean,
 ): readonly Dependency[] {
   const found: Dependency[] = [];
-  for (const [lower, upper] of neighbors(children)) {
+  for (const [lower, upper] of adjacentPairs(children)) {
     if (!isOrdered) {
       if (isColocated) found.push(dependency([lower, 'start'], [upper, 'start'], 'presence'));
       continue;

@@ -2,9 +2,9 @@
 import { type Action, INFINITY, startCallsName } from '@systole/cib';
 import { by, byNumber } from '@systole/kernel';
 import type { RoleFilter } from '../../constraints/relations.ts';
-import type { Instance } from '../../observe/cluster-state.ts';
+import { type Instance, isReplicated } from '../../observe/cluster-state.ts';
 import { siteOf } from '../../placement/primaries.ts';
-import { hostOf, isReplicated } from '../decide/configured-dependencies.ts';
+import { hostOf } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
 import { isActivation } from '../decide/verbs.ts';

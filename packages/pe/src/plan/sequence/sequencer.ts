@@ -1,9 +1,7 @@
 /** The vocabulary of the sequencing rules: "these steps precede those". */
 import type { Action } from '@systole/cib';
-import type { Instance } from '../../observe/cluster-state.ts';
-import { isReplicated } from '../decide/configured-dependencies.ts';
+import { type Instance, isReplicaAddress, isReplicated } from '../../observe/cluster-state.ts';
 import type { Firmness } from '../decide/dependency.ts';
-import { isReplicaAddress } from '../decide/lists.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import { verbTable } from '../decide/verbs.ts';
 import type { Steps } from '../steps/list-steps.ts';

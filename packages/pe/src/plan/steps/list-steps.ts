@@ -1,7 +1,7 @@
 /** Lists every step that will run, and indexes the list for the sequencing rules. */
+import { append } from '../../lists.ts';
 import { type CloneInstance, cloneOf, type Instance, type Node } from '../../observe/cluster-state.ts';
 import { cleanups } from '../../operations/cleanups.ts';
-import { append } from '../decide/lists.ts';
 import { type Decisions, type Outcome, runs } from '../decide/outcomes.ts';
 
 import { isReachable, lifecycleSteps } from './lifecycle.ts';

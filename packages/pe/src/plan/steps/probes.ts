@@ -1,6 +1,6 @@
 /** The probes that can run in this transition. */
+import { append } from '../../lists.ts';
 import type { Node, Observation, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import { append } from '../decide/lists.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
 import { isReachable, losesQuorum } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
