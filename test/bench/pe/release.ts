@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { policyHeap } from '../../../packages/daemon/src/host/runtime/settings.ts';
+import { median } from '../../lab/figures.ts';
 import { engineModule } from '../../support/released-engine.ts';
 import { root } from '../../support/repository.ts';
 import { fileFor, readCase } from './cases.ts';
@@ -21,6 +22,9 @@ interface ReleasePlan {
 
 const PEER_MAX_S = 10;
 
+/** The timing of compilation and garbage collection varies between processes, so each figure is a median. */
+const ROUNDS = 3;
+
 /** V8's young generation is three times the size of a semi-space. */
 const nodeFlags = ['--expose-gc', `--max-semi-space-size=${policyHeap.maxYoungGenerationSizeMb / 3}`];
 
@@ -35,13 +39,18 @@ export function measureRelease({ folder, runs, withPeer, release }: ReleasePlan,
     const file = fileFor(folder, readCase(name));
     if (file === undefined) return [];
     writeFileSync(input, JSON.stringify({ cib: readCib(file), now: at }));
-    const [own, released] = [costOf(join(root, 'packages/pe/src/index.ts')), costOf(releasedModule)];
+    const rounds = Array.from({ length: ROUNDS }, () => ({
+      own: costOf(join(root, 'packages/pe/src/index.ts')),
+      released: costOf(releasedModule),
+    }));
+    const typical = (engine: 'own' | 'released', key: keyof EngineCost): number =>
+      median(rounds.map((round) => round[engine][key]));
     const peerMs = withPeer ? peerOfFile(file, 1, PEER_MAX_S).scheduleMs : undefined;
     const cells = (['firstMs', 'warmMs', 'retainedMb', 'peakMb'] as const).flatMap((key) => [
-      figure(own[key]),
-      `${(released[key] / own[key]).toFixed(2)}×`,
+      figure(typical('own', key)),
+      `${(typical('released', key) / typical('own', key)).toFixed(2)}×`,
     ]);
-    return [[name, ...cells, figure(peerMs), ratio(peerMs, own.warmMs)]];
+    return [[name, ...cells, figure(peerMs), ratio(peerMs, typical('own', 'warmMs'))]];
   });
   const heads = ['first ms', 'warm ms', 'retained MB', 'peak MB'].flatMap((head) => [head, 'release']);
   print(
