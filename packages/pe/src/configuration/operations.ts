@@ -75,26 +75,23 @@ export const operationTimeoutMs = (
   intervalMs: number,
 ): number => resolveOperation(context, definition, { name, intervalMs }, undefined).timeoutMs;
 
-const attributeFields = Object.entries({
-  name: 'name',
-  timeout: 'timeout',
-  role: 'role',
-  'on-fail': 'onFail',
-  enabled: 'enabled',
-  'record-pending': 'recordPending',
-  'start-delay': 'startDelay',
-  'interval-origin': 'intervalOrigin',
-  description: 'description',
-  requires: 'requires',
-} as const);
-
 function writtenAttributes(configured: ConfiguredOperation | undefined): Map<string, string> {
   const values = new Map<string, string>();
   if (configured === undefined) return values;
-  for (const [name, field] of attributeFields) {
-    const value = configured.source[field];
+  const { source } = configured;
+  const add = (name: string, value: string | boolean | undefined): void => {
     if (value !== undefined) values.set(name, String(value));
-  }
+  };
+  add('name', source.name);
+  add('timeout', source.timeout);
+  add('role', source.role);
+  add('on-fail', source.onFail);
+  add('enabled', source.enabled);
+  add('record-pending', source.recordPending);
+  add('start-delay', source.startDelay);
+  add('interval-origin', source.intervalOrigin);
+  add('description', source.description);
+  add('requires', source.requires);
   return values;
 }
 

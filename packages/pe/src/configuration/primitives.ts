@@ -18,6 +18,7 @@ import {
 import type { Context } from './context.ts';
 import type { ConfiguredOperation, Definition, PrimitiveDefinition } from './definition.ts';
 import { withHealthCheck } from './health-check.ts';
+import { mayHaveRule } from './parameters.ts';
 import { readSettings } from './settings.ts';
 import { durationOf, wholeNumber } from './values.ts';
 
@@ -49,8 +50,8 @@ export function effectiveMeta(
   agent?: AgentName,
 ): ReadonlyMap<string, string> {
   const meta = new Map<string, string>();
-  const context = agent === undefined ? ruleContext : { ...ruleContext, agent };
-  for (const sets of [own, ...inherited.metaSets, cib.configuration.resourceDefaults]) mergeSets(sets, context, meta);
+  for (const sets of [own, ...inherited.metaSets, cib.configuration.resourceDefaults])
+    mergeSets(sets, agent !== undefined && sets.some(mayHaveRule) ? { ...ruleContext, agent } : ruleContext, meta);
   for (const [name, value] of inherited.fallback) if (!meta.has(name)) meta.set(name, value);
   return meta.size === 0 ? nothing : meta;
 }

@@ -14,8 +14,9 @@ export function readColocation(constraint: Colocation, references: References): 
   const { id, score = 0, nodeAttribute = '#uname', influence } = constraint;
   const relations: ColocationRelation[] = [];
   const add = (pairs: readonly Pair[], from: ResolvedSet, to: ResolvedSet, score: Score): void => {
-    if (score === 0) return;
-    const [dependentRole, primaryRole] = [roleFilter(from.role), roleFilter(to.role)];
+    if (score === 0 || pairs.length === 0) return;
+    const dependentRole = roleFilter(from.role);
+    const primaryRole = roleFilter(to.role);
     for (const [dependent, primary] of pairs) {
       const hasInfluence = influence ?? dependent.isCritical;
       relations.push({ id, dependent, dependentRole, primary, primaryRole, score, nodeAttribute, hasInfluence });

@@ -17,13 +17,12 @@ export function readOrder(constraint: Order, references: References): Resolved<O
   const sets = setsOf(constraint, references);
   if (!sets.ok) return sets;
   const kind = kindOf(constraint.orderKind, constraint.score) ?? 'mandatory';
-  return ok([
-    ...sets.value.flatMap((set) => stepsWithin(set, kind)).flatMap((step) => relationsOf(constraint, step)),
-    ...adjacentPairs(sets.value).flatMap(([earlier, later]) => {
-      const quorum = quorumOf(constraint, earlier);
-      return relationsOf(constraint, stepBetween(earlier, later, kind), quorum);
-    }),
-  ]);
+  const relations: OrderRelation[] = [];
+  for (const set of sets.value)
+    for (const step of stepsWithin(set, kind)) relations.push(...relationsOf(constraint, step));
+  for (const [earlier, later] of adjacentPairs(sets.value))
+    relations.push(...relationsOf(constraint, stepBetween(earlier, later, kind), quorumOf(constraint, earlier)));
+  return ok(relations);
 }
 
 function setsOf(constraint: Order, references: References): Resolved<ResolvedSet> {
@@ -75,6 +74,13 @@ function relationsOf({ id, symmetrical }: Order, step: Step, quorum?: Quorum): r
   const configured = { id, kind, isSymmetric, isInverse: false, first, firstAction, then, thenAction };
   const forward = quorum === undefined ? configured : { ...configured, ...quorum };
   if (!isSymmetric) return [forward];
-  const reversed = { first: then, firstAction: opposite[thenAction], then: first, thenAction: opposite[firstAction] };
-  return [forward, { ...configured, isInverse: true, ...reversed }];
+  const inverse = {
+    ...configured,
+    isInverse: true,
+    first: then,
+    firstAction: opposite[thenAction],
+    then: first,
+    thenAction: opposite[firstAction],
+  };
+  return [forward, inverse];
 }

@@ -39,11 +39,12 @@ export class References {
       const set = given.idRef === undefined ? given : this.#state.ruleContext.references.resourceSet(given.idRef);
       if (set === undefined) return fail(`resource set "${given.idRef}" does not exist`);
       const members: Instance[] = [];
-      for (const id of set.members.flatMap((member) => this.#expand(member))) {
-        const resource = this.#resource(id);
-        if (resource === undefined) return fail(`there is no resource, template or tag "${id}"`);
-        members.push(resource);
-      }
+      for (const member of set.members)
+        for (const id of this.#expand(member)) {
+          const resource = this.#resource(id);
+          if (resource === undefined) return fail(`there is no resource, template or tag "${id}"`);
+          members.push(resource);
+        }
       resolved.push({ ...set, members });
     }
     return ok(resolved);

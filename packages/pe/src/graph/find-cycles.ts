@@ -1,33 +1,31 @@
 /** Finds ordering cycles, so that they can be reported and broken instead of causing a deadlock. */
 
+/** Indexes of two vertices: the first must finish before the second begins. */
+export interface Edge {
+  readonly first: number;
+  readonly then: number;
+}
+
 /** Whether the graph has a topological order. Cheap, so call it before `cycles`. */
-export function isAcyclic(count: number, pairs: readonly (readonly [number, number])[]): boolean {
+export function isAcyclic(count: number, edges: readonly Edge[]): boolean {
   const waitsFor = new Int32Array(count);
-  const starts = new Int32Array(count + 1); // offset of each vertex's successors in `followers`
-  for (const [first, then] of pairs) {
+  // The edges that leave a vertex form a linked list, which ends in -1.
+  const head = new Int32Array(count).fill(-1);
+  const next = new Int32Array(edges.length);
+  edges.forEach(({ first, then }, index) => {
     waitsFor[then] = (waitsFor[then] as number) + 1;
-    starts[first + 1] = (starts[first + 1] as number) + 1;
-  }
-  for (let at = 0; at < count; at++) starts[at + 1] = (starts[at + 1] as number) + (starts[at] as number);
-  const followers = new Int32Array(pairs.length);
-  const next = starts.slice(0, count);
-  for (const [first, then] of pairs) {
-    const at = next[first] as number;
-    followers[at] = then;
-    next[first] = at + 1;
-  }
-  const ready: number[] = [];
-  for (let at = 0; at < count; at++) if (waitsFor[at] === 0) ready.push(at);
-  let placed = 0;
-  for (let at = ready.pop(); at !== undefined; at = ready.pop()) {
-    placed++;
-    for (let link = starts[at] as number; link < (starts[at + 1] as number); link++) {
-      const then = followers[link] as number;
+    next[index] = head[first] as number;
+    head[first] = index;
+  });
+  const sorted: number[] = [];
+  for (let at = 0; at < count; at++) if (waitsFor[at] === 0) sorted.push(at);
+  for (const vertex of sorted)
+    for (let index = head[vertex] as number; index !== -1; index = next[index] as number) {
+      const { then } = edges[index] as Edge;
       waitsFor[then] = (waitsFor[then] as number) - 1;
-      if (waitsFor[then] === 0) ready.push(then);
+      if (waitsFor[then] === 0) sorted.push(then);
     }
-  }
-  return placed === count;
+  return sorted.length === count;
 }
 
 /**

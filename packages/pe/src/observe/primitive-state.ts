@@ -164,6 +164,7 @@ export const isTroubled = ({ observation: { failure, failures, warnings } }: His
 
 function pendingOf(histories: readonly History[]): PrimitiveInstance['pending'] {
   for (const { node, observation } of histories) {
+    if (observation.pending.length === 0) continue;
     const record = observation.pending.find((one) => describesState(one) && !isProbe(one));
     if (record !== undefined) return { operation: record.operation, node };
   }

@@ -53,14 +53,14 @@ export function readClusterState(
     if (at > now && at < (recheck?.at ?? Infinity)) recheck = { at, reason };
   };
   const ruleContext: RuleContext = { now, references: references(cib.configuration), ...defined({ timeZone }) };
-  const watched: RuleContext = { ...ruleContext, noteChange: (at) => recheckAt(at, 'a rule changes its outcome') };
+  const watched: RuleContext = { noteChange: (at) => recheckAt(at, 'a rule changes its outcome'), ...ruleContext };
   const options = readOptions(cib, watched);
   const reportError = (text: string): void => void messages.push({ level: 'error', text });
   const context: ReadContext = { cib, options, ruleContext: watched, reportError };
 
   const definitions = readDefinitions(context);
   const hasQuorum = cib.header.hasQuorum === true;
-  const setting: Setting = { ...context, now, hasQuorum, recheckAt, subjects: new Subjects(context, definitions) };
+  const setting: Setting = { now, hasQuorum, recheckAt, subjects: new Subjects(context, definitions), ...context };
   const observer = observerOf(setting, mayBeMasked);
   const { nodes, nodeByName } = observer;
   survey(observer);
@@ -100,12 +100,12 @@ function observerOf(setting: Setting, mayBeMasked: boolean): Observer {
     (one) => one.kind === 'location' && (one.discovery ?? 'always') !== 'always',
   );
   return {
-    ...setting,
     nodes,
     nodeByName: new Map(nodes.map((node) => [node.name, node])),
     fencingFailures: fencingFailures(cib),
     restrictsProbes: !options.probes || limitsDiscovery,
     mayBeMasked,
+    ...setting,
   };
 }
 

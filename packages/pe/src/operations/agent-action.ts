@@ -53,8 +53,11 @@ export function resourceParameters({ state, targetOf }: Outlook, instance: Primi
 const agentText = ({ class: standard, provider, type }: AgentName): string =>
   provider === undefined ? `${standard}:${type}` : `${standard}:${provider}:${type}`;
 
-/** Probes are the most numerous actions. Unless rules are involved, those of one instance differ only in their node. */
-const modelProbes = new WeakMap<PrimitiveInstance, DraftAction>();
+/** Whether rules may give the instance's operations other parameters or attributes on each node. */
+export const mayDependOnNode = ({ cib }: ClusterState, { definition }: PrimitiveInstance): boolean =>
+  cib.configuration.operationDefaults.some(mayHaveRule) ||
+  definition.parameterSets.some((sets) => sets.some(mayHaveRule)) ||
+  definition.operations.some(({ source }) => source.meta.some(mayHaveRule) || source.parameters.some(mayHaveRule));
 
 export function agentAction(
   outlook: Outlook,
@@ -62,21 +65,6 @@ export function agentAction(
   operation: OperationName,
   node: Node,
 ): DraftAction {
-  if (operation.name !== 'monitor' || operation.intervalMs > 0) return buildAction(outlook, instance, operation, node);
-  let model = modelProbes.get(instance);
-  if (model === undefined) {
-    model = buildAction(outlook, instance, operation, node);
-    if (!mayDependOnNode(outlook.state, instance)) modelProbes.set(instance, model);
-  }
-  return Object.assign({}, model, { node: node.name, nodeId: node.id, meta: { ...model.meta } });
-}
-
-const mayDependOnNode = ({ cib }: ClusterState, { definition }: PrimitiveInstance): boolean =>
-  cib.configuration.operationDefaults.some(mayHaveRule) ||
-  definition.parameterSets.some((sets) => sets.some(mayHaveRule)) ||
-  definition.operations.some(({ source }) => source.meta.some(mayHaveRule) || source.parameters.some(mayHaveRule));
-
-function buildAction(outlook: Outlook, instance: PrimitiveInstance, operation: OperationName, node: Node): DraftAction {
   const { state } = outlook;
   const { name, intervalMs } = operation;
   const { id, historyId, isUnique } = instance;
@@ -127,7 +115,9 @@ function operationMeta(
   intervalMs: number,
 ): Record<string, string> {
   const meta: Record<string, string> = {};
-  for (const [name, value] of values) if (!notPassed.test(name)) meta[name.replaceAll('-', '_')] = value;
+  values.forEach((value, name) => {
+    if (!notPassed.test(name)) meta[name.replaceAll('-', '_')] = value;
+  });
   const delay = values.get('start-delay');
   const delayMs =
     delay === undefined ? delayFromOrigin(state, values.get('interval-origin'), intervalMs) : durationOf(delay);

@@ -1,13 +1,13 @@
 /** The second half of colocation: a primary chooses a node that also suits the resources that will follow it. */
 import { addScores, INFINITY, type Score } from '@systole/cib';
-import { type Instance, isReplicated, type Node } from '../observe/cluster-state.ts';
+import { append } from '../lists.ts';
+import { type Instance, isReplicated, type Node, none } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { affectsNodes, followerOf, isMandatory, leadOf, type Link } from './links.ts';
 import type { Place } from './placement.ts';
-import { followPrimaries, primaryCopies, siteOf, sourceOf } from './primaries.ts';
+import { followPrimaries, isByNode, primaryCopies, siteOf, sourceOf } from './primaries.ts';
 import { attributeHolder } from './promotion-score.ts';
 import { isReplicaConnection } from './scope.ts';
-import { usesHostAttributes } from '../constraints/locations.ts';
 import type { Board } from './board.ts';
 import { ScoreSheet } from './score-sheet.ts';
 
@@ -21,12 +21,13 @@ const displayedDependentsMax = 32;
 /** A resource on the path from the primary to the dependent that is being heard. */
 interface Step {
   readonly resource: Instance;
-  /** The links from its dependents that have not been followed yet, last first. */
-  readonly open: Link[];
+  /** The links from its dependents, and how many of them have been followed. */
+  readonly links: readonly Link[];
+  followed: number;
   /** The product of the scores on the path, each as a fraction of INFINITY. */
   readonly weight: number;
   readonly looseLinks: number;
-  /** By node: its own wish, plus the granted wishes of everything behind it. */
+  /** By node: its own wish, plus the granted wishes of everything behind it. Missing entries are 0. */
   readonly granted: Score[];
 }
 
@@ -48,39 +49,44 @@ export function considerDependents(
 ): ScoreSheet {
   if (links.length === 0) return given;
   let scores = given;
-  const path: Step[] = [{ resource: primary, open: links.toReversed(), weight: 1, looseLinks: 0, granted: [] }];
+  const path: Step[] = [{ resource: primary, links, followed: 0, weight: 1, looseLinks: 0, granted: [] }];
   const onPath = new Set([primary]);
-  const heard = new Map<Instance, readonly Step[]>();
+  const heard = new Map<Instance, Step[]>();
   for (let step = path.at(-1); step !== undefined; step = path.at(-1)) {
-    const link = step.open.pop();
+    const link = step.links.at(step.followed++);
     if (link === undefined) {
       path.pop();
       onPath.delete(step.resource);
-      heard.set(step.resource, [...(heard.get(step.resource) ?? []), step]);
+      append(heard, step.resource, step);
       addInto(path.at(-1)?.granted ?? [], step.granted);
       continue;
     }
     const resource = leadOf(link.dependent);
-    const earlier = heard.get(resource) ?? [];
+    const earlier = heard.get(resource) ?? none;
     if (onPath.has(resource) || earlier.length >= weightsMax || !hasInfluence(link, step.resource)) continue;
     const weight = (step.weight * link.score) / INFINITY;
-    const repeated = earlier.find((one) => one.weight === weight);
-    if (repeated?.granted.every((score) => score === 0) === true) continue;
+    const repeated = stepWithWeight(earlier, weight);
+    if (repeated?.granted.every(isNeutral) === true) continue;
     const wish = repeated?.granted ?? wishOfDependent(context, link, weight);
     const next = grant(context, scores, link, wish);
     if (next === undefined) continue;
     scores = next;
     const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
-    const further = repeated === undefined && looseLinks < looseLinksMax ? onward(resource) : [];
+    const further = repeated === undefined && looseLinks < looseLinksMax ? onward(resource) : none;
     if (further.length === 0) {
       addInto(step.granted, wish);
     } else {
-      path.push({ resource, open: further.toReversed(), weight, looseLinks, granted: [...wish] });
+      path.push({ resource, links: further, followed: 0, weight, looseLinks, granted: [...wish] });
       onPath.add(resource);
     }
   }
   return scores;
 }
+
+const stepWithWeight = (steps: readonly Step[], weight: number): Step | undefined =>
+  steps.find((step) => step.weight === weight);
+
+const isNeutral = (score: Score): boolean => score === 0;
 
 /** Adds a wish to the scores, or returns undefined to disregard it. */
 type Grant = (context: Context, scores: ScoreSheet, link: Link, wish: readonly Score[]) => ScoreSheet | undefined;
@@ -111,7 +117,7 @@ export function withSkippedDependents(context: Context, { instance, node, scores
 }
 
 function addInto(totals: Score[], scores: readonly Score[]): void {
-  for (let at = 0; at < totals.length; at++) totals[at] = addScores(totals[at] ?? 0, scores[at] ?? 0);
+  for (let at = 0; at < scores.length; at++) totals[at] = addScores(totals[at] ?? 0, scores[at] ?? 0);
 }
 
 const withWish = (
@@ -120,11 +126,13 @@ const withWish = (
   wish: readonly Score[],
   combine = addScores,
 ): ScoreSheet =>
-  scores.plus(
-    { type: 'colocation', constraint: id, other: dependent, direction: 'primary' },
-    (node) => wish[node.index] ?? 0,
-    combine,
-  );
+  wish.length === 0
+    ? scores
+    : scores.plus(
+        { type: 'colocation', constraint: id, other: dependent, direction: 'primary' },
+        (node) => wish[node.index] ?? 0,
+        combine,
+      );
 
 function hasInfluence(link: Link, primary: Instance): boolean {
   if ((isReplicated(link.primary) ? link.primary : primary).activeNodes.length === 0) return true;
@@ -184,6 +192,8 @@ export function wishOf(
   weight: number,
   makesRoom = false,
 ): readonly Score[] {
+  // Most resources have no preference. If they can run everywhere, they ask for nothing.
+  if (theirs.isBlank && isByNode(link) && board.available.length === state.nodes.length) return none;
   const theirScore = bestBySite(board, link, theirs);
   return state.nodes.map((node) => {
     const score = theirScore(node);
@@ -192,9 +202,8 @@ export function wishOf(
 }
 
 function bestBySite(board: Board, link: Link, scores: ScoreSheet): (node: Node) => Score {
-  const { nodeAttribute, dependent, primary } = link;
-  if (nodeAttribute === '#uname' && !usesHostAttributes(dependent) && !usesHostAttributes(primary))
-    return (node) => (board.slot(node).isAvailable ? scores.on(node) : -INFINITY);
+  const { dependent, primary } = link;
+  if (isByNode(link)) return (node) => (board.slot(node).isAvailable ? scores.on(node) : -INFINITY);
   const site = (node: Node) => siteOf(link, attributeHolder(board, primary, node));
   const peers = Map.groupBy(board.available, (node) => siteOf(link, attributeHolder(board, dependent, node)));
   return (node) => Math.max(-INFINITY, ...(peers.get(site(node)) ?? []).map((peer) => scores.on(peer)));

@@ -24,7 +24,7 @@ export function place(
   const board = new Board(state, loss);
   const links = new Links(state, constraints.colocations);
   const inputs = { state, constraints, board, setbacks };
-  const context: Context = { ...inputs, links, isHealing, ownScores: preferences(inputs) };
+  const context: Context = { links, isHealing, ownScores: preferences(inputs), ...inputs };
   for (const { unit, isReady } of placementSequence(context)) {
     if (isReady) placeUnit(context, unit);
     else if (unit.kind === 'primitive')

@@ -104,6 +104,10 @@ function heed(board: Board, scores: ScoreSheet, link: Link, copies: readonly Pla
 export const siteOf = ({ nodeAttribute }: Link, node: Node): Node | string | undefined =>
   nodeAttribute === '#uname' ? node : node.attributes.get(nodeAttribute)?.toLowerCase();
 
+/** Each node is a site of its own. */
+export const isByNode = ({ nodeAttribute, primary, dependent }: Link): boolean =>
+  nodeAttribute === '#uname' && !usesHostAttributes(primary) && !usesHostAttributes(dependent);
+
 export function onNodesOf(copies: readonly Place[]): (node: Node) => boolean {
   const only = copies.length === 1 ? copies[0] : undefined;
   if (only !== undefined) return (node) => node === only.node;
@@ -112,9 +116,8 @@ export function onNodesOf(copies: readonly Place[]): (node: Node) => boolean {
 }
 
 export function nearness(board: Board, link: Link, copies: readonly Place[]): (node: Node) => boolean {
-  const { nodeAttribute, primary, dependent } = link;
-  if (nodeAttribute === '#uname' && !usesHostAttributes(primary) && !usesHostAttributes(dependent))
-    return onNodesOf(copies);
+  const { primary, dependent } = link;
+  if (isByNode(link)) return onNodesOf(copies);
   const sites = new Set(
     copies.flatMap(({ node }) => (node ? [siteOf(link, attributeHolder(board, primary, node))] : [])),
   );

@@ -60,17 +60,23 @@ export class ScoreSheet {
     );
   }
 
+  /** Nothing has been added, so every score is 0. */
+  get isBlank(): boolean {
+    return this.#latest === undefined;
+  }
+
   on(node: Node): Score {
     return this.#totals[node.index] ?? -INFINITY;
   }
 
   plus(source: Term['source'], scoreOn: Term['scoreOn'], combine = addScores): ScoreSheet {
     let totals: Score[] | undefined;
-    for (const node of this.#nodes) {
-      const score = scoreOn(node);
+    // This is the innermost loop of placement. Until it is optimized, an iterator would allocate for each node.
+    for (let index = 0; index < this.#nodes.length; index++) {
+      const score = scoreOn(this.#nodes[index] as Node);
       if (score === 0) continue;
       totals ??= this.#totals.slice();
-      totals[node.index] = combine(this.on(node), score);
+      totals[index] = combine(totals[index] as Score, score);
     }
     return totals === undefined
       ? this

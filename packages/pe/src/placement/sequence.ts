@@ -62,9 +62,12 @@ function unitsOf(instance: Instance): readonly Unit[] {
 }
 
 function primariesOf({ links }: Context, unit: Unit): readonly Unit[] {
-  const all = new Set([unit, ...unit.children].flatMap((part) => links.toPrimaries(part)));
+  const all =
+    unit.kind === 'primitive'
+      ? links.toPrimaries(unit)
+      : [...new Set([unit, ...unit.children].flatMap((part) => links.toPrimaries(part)))];
   // A group is not interrupted for a resource that follows one of its members.
-  return [...all].flatMap(({ primary }) => unitsOf(primary.parent === unit.parent ? primary : topOf(primary, true)));
+  return all.flatMap(({ primary }) => unitsOf(primary.parent === unit.parent ? primary : topOf(primary, true)));
 }
 
 /** Estimates scores before anything is placed: a dependent will go where its primaries want to be. */

@@ -3,7 +3,7 @@ import { INFINITY } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { TransitionAction } from '../graph/transition.ts';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
-import { agentAction, type DraftAction } from '../operations/agent-action.ts';
+import { agentAction, type DraftAction, mayDependOnNode } from '../operations/agent-action.ts';
 import { fenceAction } from '../operations/fencing.ts';
 import { participles } from './decide/cause.ts';
 import type { Decisions } from './decide/outcomes.ts';
@@ -26,12 +26,30 @@ const pseudoAction = (operation: string, key: string): TransitionAction => ({
   meta: empty,
 });
 
-export function actionOf(decisions: Decisions, steps: Steps, step: Step): TransitionAction {
-  if (step.task === 'barrier') return pseudoAction('barrier', step.name);
-  if (step.instance === undefined) return nodeAction(decisions, step);
-  if (step.isImplied !== true) return resourceAction(decisions, steps, step);
-  return pseudoAction(step.task, `${step.instance.historyId}_${step.task}_0`);
+export function actionsOf(decisions: Decisions, steps: Steps, ordered: readonly Step[]): readonly TransitionAction[] {
+  // Probes are the most numerous actions, and those of one instance usually differ only in their node.
+  const probes = new Map<PrimitiveInstance, TransitionAction>();
+  const actions = ordered.map((step): TransitionAction => {
+    if (step.task === 'barrier') return pseudoAction('barrier', step.name);
+    if (step.instance === undefined) return nodeAction(decisions, step);
+    const { task, instance, node, reason } = step;
+    if (step.isImplied === true) return pseudoAction(task, `${instance.historyId}_${task}_0`);
+    if (!isPlainProbe(step)) return resourceAction(decisions, steps, step);
+    const known = probes.get(instance);
+    if (known !== undefined) return { ...known, node: node.name, nodeId: node.id, reason };
+    const action = resourceAction(decisions, steps, step);
+    if (!mayDependOnNode(decisions.state, instance)) probes.set(instance, action);
+    return action;
+  });
+  return actions.concat(maintenanceActions(decisions.state));
 }
+
+/** A probe that needs no relay, carries no lock and expects to find nothing. */
+const isPlainProbe = ({ task, instance, node }: ResourceStep): boolean =>
+  task === 'probe' &&
+  node.connection === undefined &&
+  instance.lock === undefined &&
+  !instance.activeNodes.includes(node);
 
 function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
   const { task, node, reason } = step;
@@ -186,7 +204,7 @@ function relayOf(decisions: Decisions, step: ResourceStep): Node | undefined {
 }
 
 /** Remote nodes have no copy of the CIB, so they must be sent their maintenance state when it changes. */
-export function maintenanceActions({ nodes }: ClusterState): readonly TransitionAction[] {
+function maintenanceActions({ nodes }: ClusterState): readonly TransitionAction[] {
   const changed = nodes.filter((node) => node.kind !== 'member' && node.isMaintenance !== node.wasInMaintenance);
   if (changed.length === 0) return [];
   const maintenance = Object.fromEntries(changed.map(({ id, isMaintenance }) => [id, isMaintenance]));

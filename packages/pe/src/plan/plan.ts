@@ -1,7 +1,7 @@
 /** The planning stage: decides what happens to each instance and node, lists the steps, and orders them. */
 import type { Transition } from '../graph/transition.ts';
 import type { Message } from '../observe/cluster-state.ts';
-import { actionOf, maintenanceActions } from './actions.ts';
+import { actionsOf } from './actions.ts';
 import { decide, type Outcomes } from './decide/outcomes.ts';
 import type { Situation } from './decide/situation.ts';
 import { pendingDependents } from './pending.ts';
@@ -20,8 +20,7 @@ export function planTransition(situation: Situation): Plan {
   const decisions = decide(situation);
   const listed = listSteps(decisions);
   const { steps, orderings, messages } = sequence(decisions, listed);
-  const actions = steps.map((step) => actionOf(decisions, listed, step));
-  actions.push(...maintenanceActions(situation.state));
+  const actions = actionsOf(decisions, listed, steps);
   const pending = situation.state.options.isLive ? pendingDependents(decisions, listed, steps) : [];
   const { accessOf, outcomeOf } = decisions;
   return {

@@ -36,7 +36,7 @@ export interface Dependency {
   /** Undefined if the dependency does not order the operations. */
   readonly order: Firmness | undefined;
   /** How many of `first` are enough; undefined if all are required. */
-  readonly quorum?: number | undefined;
+  readonly quorum: number | undefined;
   /** The dependency is between the instances of interleaved clones on one node. */
   readonly isLocal?: boolean;
   /** Why the dependency cannot be satisfied, whatever else happens. */
@@ -47,15 +47,16 @@ export interface Dependency {
 
 type Side = readonly [Instance | readonly Instance[], Action];
 
-const listOf = ([subject]: Side): readonly Instance[] => ('kind' in subject ? [subject] : subject);
+const listOf = (subject: Side[0]): readonly Instance[] => ('kind' in subject ? [subject] : subject);
 
 export const dependency = (first: Side, then: Side, strength: Strength, order?: Firmness): Dependency => ({
-  first: listOf(first),
+  first: listOf(first[0]),
   firstVerb: first[1],
-  then: listOf(then),
+  then: listOf(then[0]),
   thenVerb: then[1],
   strength,
   order,
+  quorum: undefined,
 });
 
 export interface Dependencies {

@@ -66,7 +66,7 @@ function revisedAccess({ accessOf, outcomeOf }: Decisions, node: Node): Access |
 }
 
 function decideWith(situation: Situation, unknowns: Unknowns, accessOf: AccessOf): Decisions {
-  const survey: Survey = { ...situation, accessOf, unknowns, unfencing: nodesToUnfence(situation, accessOf, unknowns) };
+  const survey: Survey = { accessOf, unknowns, unfencing: nodesToUnfence(situation, accessOf, unknowns), ...situation };
   const intents = new Map<Instance, Intent>();
   for (const instance of situation.state.primitives) intents.set(instance, intentOf(survey, instance));
   const renames = findRenames(situation);
@@ -81,7 +81,7 @@ function decideWith(situation: Situation, unknowns: Unknowns, accessOf: AccessOf
     const intent = intents.get(instance);
     return intent && conclude(situation, intent, consequences);
   });
-  return { ...survey, dependencies, renames, outcomeOf: lookupIn(outcomes) };
+  return { dependencies, renames, outcomeOf: lookupIn(outcomes), ...survey };
 }
 
 const lookupIn =
@@ -98,7 +98,8 @@ function conclude({ manages }: Situation, intent: Intent, { needed, prevented }:
     const cause = needed[verb].get(instance);
     return cause === undefined || !manages(instance) ? undefined : { cause, obstacle: prevented[verb].get(instance) };
   };
-  const [demote, stop] = [verdict('demote'), verdict('stop')];
+  const demote = verdict('demote');
+  const stop = verdict('stop');
   const start = target === undefined ? undefined : verdict('start');
   return {
     instance,

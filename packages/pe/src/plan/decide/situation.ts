@@ -29,5 +29,5 @@ export function situationOf(inputs: Omit<Situation, 'targetOf' | 'roleOf' | 'man
     if (!manages(instance)) return instance.activeNodes[0];
     return roleOf(instance) === 'Stopped' ? undefined : places[instance.index]?.node;
   };
-  return { ...inputs, roleOf, targetOf, manages };
+  return { roleOf, targetOf, manages, ...inputs };
 }

@@ -22,7 +22,7 @@ export const orderDependencies: Rule = (sequencer, steps, { dependencies }) => {
     const ends = awaited.flatMap((one) => sequencer.end(one, firstVerb));
     const beginnings = then.flatMap((one) => sequencer.beginning(one, thenVerb));
     sequencer.order(ends, beginnings, order);
-    orderMigrations(sequencer, steps, dependency);
+    if (steps.has('migrate_from')) orderMigrations(sequencer, steps, dependency);
   }
 };
 

@@ -1,7 +1,6 @@
 /** Makes the orderings acyclic, giving up the least important ones first. */
-import { cycles, isAcyclic } from '../../graph/find-cycles.ts';
+import { cycles, type Edge, isAcyclic } from '../../graph/find-cycles.ts';
 import type { Firmness } from '../decide/dependency.ts';
-import type { Edge } from './sequencer.ts';
 
 export interface Untangled {
   readonly edges: readonly Edge[];
@@ -22,7 +21,7 @@ export function untangle(
   const omitted = new Set(deadlocks.flat());
   const after = successorsIn(essential.concat(configured, optional));
   for (const vertex of omitted) for (const next of after(vertex)) omitted.add(next);
-  const remains = ([first, then]: Edge): boolean => !omitted.has(first) && !omitted.has(then);
+  const remains = ({ first, then }: Edge): boolean => !omitted.has(first) && !omitted.has(then);
   const required = merge(count, essential.filter(remains), configured.filter(remains));
   const requested = merge(count, required.edges, optional.filter(remains));
   return {
@@ -34,8 +33,8 @@ export function untangle(
 }
 
 function successorsIn(edges: readonly Edge[]): (vertex: number) => readonly number[] {
-  const outgoing = Map.groupBy(edges, ([first]) => first);
-  return (vertex) => outgoing.get(vertex)?.map(([, then]) => then) ?? [];
+  const outgoing = Map.groupBy(edges, ({ first }) => first);
+  return (vertex) => outgoing.get(vertex)?.map(({ then }) => then) ?? [];
 }
 
 /** Adds the weak edges to the acyclic firm ones, except for some that lie on cycles. */
@@ -46,7 +45,7 @@ function merge(
 ): { readonly edges: readonly Edge[]; readonly broken: Untangled['conflicts'] } {
   const broken = cycles(count, successorsIn(firm.concat(weak)));
   const cycleOf = new Map(broken.flatMap((cycle) => cycle.map((vertex) => [vertex, cycle] as const)));
-  const isOnCycle = ([first, then]: Edge): boolean => cycleOf.has(first) && cycleOf.get(first) === cycleOf.get(then);
+  const isOnCycle = ({ first, then }: Edge): boolean => cycleOf.has(first) && cycleOf.get(first) === cycleOf.get(then);
   const dropped = backwardEdges([...cycleOf.keys()], firm.filter(isOnCycle), weak.filter(isOnCycle));
   return { edges: firm.concat(weak.filter((edge) => !dropped.has(edge))), broken };
 }
@@ -73,5 +72,5 @@ function backwardEdges(vertices: readonly number[], firm: readonly Edge[], weak:
     position.set(next, position.size);
     adjust(next, -1);
   }
-  return new Set(weak.filter(([first, then]) => (position.get(first) ?? 0) >= (position.get(then) ?? 0)));
+  return new Set(weak.filter(({ first, then }) => (position.get(first) ?? 0) >= (position.get(then) ?? 0)));
 }

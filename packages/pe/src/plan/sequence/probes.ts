@@ -69,6 +69,7 @@ export const probeRenamed: Rule = (sequencer, steps, { renames }) => {
 
 /** A copy that a probe finds may have to stop, so whatever would wait for that stop waits for the probe. */
 export const probeInPlaceOfStop: Rule = (sequencer, steps, { dependencies }) => {
+  if (!steps.has('probe')) return;
   for (const dependency of dependencies.all) {
     const { first, firstVerb, then, thenVerb, order } = dependency;
     if (firstVerb !== 'stop' || order === undefined) continue;
@@ -101,7 +102,7 @@ export const probeLaterInstances: Rule = (sequencer, steps, { state }) => {
 /** If a probe finds a resource running, it need not start, and what depends on it need not be interrupted. */
 export const probeBeforeInterrupting: Rule = (sequencer, steps, decisions) => {
   const { state, dependencies } = decisions;
-  if (!steps.ofResources.some(({ task }) => task === 'stop' || task === 'demote')) return;
+  if (!steps.has('stop') && !steps.has('demote')) return;
   // One barrier for each operation that a probe can influence carries the ordering along the dependencies.
   const barriers = verbTable<readonly Step[]>();
   const reached: (readonly [Instance, Action, readonly Step[]])[] = [];

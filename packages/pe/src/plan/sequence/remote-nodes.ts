@@ -19,6 +19,7 @@ export function usesOldConnection(
 }
 
 export const orderConnections: Rule = (sequencer, steps, decisions) => {
+  if (decisions.state.nodes.every(({ connection }) => connection === undefined)) return;
   for (const step of steps.ofResources) {
     const { task, node, instance, isImplied } = step;
     const { connection } = node;

@@ -1,4 +1,6 @@
 /** Orders the steps of a plan by applying every sequencing rule once. */
+import type { Edge } from '../../graph/find-cycles.ts';
+import type { Transition } from '../../graph/transition.ts';
 import type { Message } from '../../observe/cluster-state.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import type { Steps } from '../steps/list-steps.ts';
@@ -29,7 +31,7 @@ import {
   probeReplicas,
 } from './probes.ts';
 import { orderConnections } from './remote-nodes.ts';
-import { type Edge, type Rule, Sequencer } from './sequencer.ts';
+import { type Rule, Sequencer } from './sequencer.ts';
 import { orderCleanups, orderLifecycle, orderMonitors, orderParts, orderPhases } from './within-resources.ts';
 
 const rules: readonly Rule[] = [
@@ -61,7 +63,7 @@ const rules: readonly Rule[] = [
 
 export interface Sequence {
   readonly steps: readonly Step[];
-  readonly orderings: readonly Edge[];
+  readonly orderings: Transition['orderings'];
   readonly messages: readonly Message[];
 }
 
@@ -98,13 +100,13 @@ function nameOf(step: Step): string {
 /** The barriers for which no other kind of step waits. */
 function unusedBarriers(vertices: readonly Step[], edges: readonly Edge[]): ReadonlySet<number> {
   const isBarrier = (index: number): boolean => vertices[index]?.task === 'barrier';
-  const exits = edges.filter(([first]) => isBarrier(first));
-  const used = new Set(exits.filter(([, then]) => !isBarrier(then)).map(([first]) => first));
+  const exits = edges.filter(({ first }) => isBarrier(first));
+  const used = new Set(exits.filter(({ then }) => !isBarrier(then)).map(({ first }) => first));
   const into = Map.groupBy(
-    exits.filter(([, then]) => isBarrier(then)),
-    ([, then]) => then,
+    exits.filter(({ then }) => isBarrier(then)),
+    ({ then }) => then,
   );
-  for (const index of used) for (const [first] of into.get(index) ?? []) used.add(first);
+  for (const index of used) for (const { first } of into.get(index) ?? []) used.add(first);
   return new Set(vertices.keys().filter((index) => isBarrier(index) && !used.has(index)));
 }
 
@@ -118,10 +120,11 @@ function without(
   const renumbered = vertices.map((step, index) => (removed.has(index) ? -1 : steps.push(step) - 1));
   const codes = new Float64Array(edges.length);
   edges.forEach((edge, index) => {
-    const [first = -1, then = -1] = [renumbered[edge[0]], renumbered[edge[1]]];
+    const first = renumbered[edge.first] ?? -1;
+    const then = renumbered[edge.then] ?? -1;
     codes[index] = first < 0 || then < 0 ? -1 : first * steps.length + then;
   });
-  const orderings: Edge[] = [];
+  const orderings: [number, number][] = [];
   let previous = -1;
   for (const code of codes.sort()) {
     if (code !== previous) orderings.push([Math.floor(code / steps.length) | 0, (code % steps.length) | 0]);

@@ -1,14 +1,12 @@
 /** The vocabulary of the sequencing rules: "these steps precede those". */
 import type { Action } from '@systole/cib';
+import type { Edge } from '../../graph/find-cycles.ts';
 import { type Instance, isReplicaAddress, isReplicated } from '../../observe/cluster-state.ts';
 import type { Firmness } from '../decide/dependency.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import { verbTable } from '../decide/verbs.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import { barrier, type ResourceStep, type Step } from '../steps/step.ts';
-
-/** Indexes of two steps: the first must finish before the second begins. */
-export type Edge = readonly [number, number];
 
 /** A rule only adds orderings between existing steps, so rules are independent of each other. */
 export type Rule = (sequencer: Sequencer, steps: Steps, decisions: Decisions) => void;
@@ -29,11 +27,12 @@ export class Sequencer {
 
   /** Every step of `then` waits for every step of `first`. */
   order(first: readonly Step[], then: readonly Step[], firmness: Firmness = 'essential'): void {
-    if (then.length === 0) return;
+    if (first.length === 0 || then.length === 0) return;
     const isDense = first.length * then.length > 2 * (first.length + then.length);
     for (const one of isDense ? this.afterAll(first, `join-${this.vertices.length}`) : first) {
       const index = this.#indexOf(one);
-      for (const other of then) if (one !== other) this.edges[firmness].push([index, this.#indexOf(other)]);
+      for (const other of then)
+        if (one !== other) this.edges[firmness].push({ first: index, then: this.#indexOf(other) });
     }
   }
 

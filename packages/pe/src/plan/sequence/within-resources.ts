@@ -15,7 +15,8 @@ export const orderLifecycle: Rule = (sequencer, steps) => {
   const changing = new Set<Instance>();
   for (const { task, instance } of steps.ofResources)
     if (task !== 'probe' && task !== 'monitor') changing.add(instance);
-  for (const instance of changing) sequencer.chain(lifecycle.map((task) => steps.of(instance, task)));
+  const tasks = lifecycle.filter(steps.has);
+  for (const instance of changing) sequencer.chain(tasks.map((task) => steps.of(instance, task)));
 };
 
 /** A monitor expects one role, so it must not run while the instance has another. */

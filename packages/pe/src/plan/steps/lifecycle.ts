@@ -6,7 +6,7 @@ import { type Decisions, type Outcome, type Outcomes, runs, type Verdict } from 
 import type { ResourceStep, Task } from './step.ts';
 
 export function lifecycleSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
-  return [...leavingSteps(decisions, outcome), ...arrivingSteps(decisions, outcome)];
+  return leavingSteps(decisions, outcome).concat(arrivingSteps(decisions, outcome));
 }
 
 /** A copy on an unreachable node cannot be stopped, but that is no reason to leave the other copies running. */

@@ -1,6 +1,6 @@
 /** Lists every step that will run, and indexes the list for the sequencing rules. */
 import { append } from '../../lists.ts';
-import { type CloneInstance, cloneOf, type Instance, type Node } from '../../observe/cluster-state.ts';
+import { type CloneInstance, cloneOf, type Instance, type Node, none } from '../../observe/cluster-state.ts';
 import { cleanups } from '../../operations/cleanups.ts';
 import { type Decisions, type Outcome, runs } from '../decide/outcomes.ts';
 
@@ -14,6 +14,8 @@ import type { NodeStep, ResourceStep, Task } from './step.ts';
 export interface Steps {
   readonly ofNodes: readonly NodeStep[];
   readonly ofResources: readonly ResourceStep[];
+  /** Whether any resource has such a step. */
+  readonly has: (task: Task) => boolean;
   /** The steps of a resource and of everything in it. */
   readonly of: (resource: Instance, ...tasks: readonly Task[]) => readonly ResourceStep[];
   readonly on: (node: Node, ...tasks: readonly Task[]) => readonly ResourceStep[];
@@ -24,9 +26,9 @@ export function listSteps(decisions: Decisions): Steps {
   const probes = probeSteps(decisions);
   const lifecycle = decisions.state.primitives.flatMap((one) => {
     const outcome = decisions.outcomeOf(one);
-    return [...lifecycleSteps(decisions, outcome), ...monitorSteps(decisions, outcome)];
+    return lifecycleSteps(decisions, outcome).concat(monitorSteps(decisions, outcome));
   });
-  const ofResources = [...probes, ...cleanupSteps(decisions, probes), ...lifecycle];
+  const ofResources = probes.concat(cleanupSteps(decisions, probes), lifecycle);
   const variables = new Map<CloneInstance, Readonly<Record<string, string>>>();
   for (const [clone, all] of Map.groupBy(lifecycle, ({ instance }) => cloneOf(instance))) {
     if (clone?.notifies !== true) continue;
@@ -36,8 +38,7 @@ export function listSteps(decisions: Decisions): Steps {
     for (const step of notificationSteps(decisions, clone, operations)) ofResources.push(step);
     variables.set(clone, notificationVariables(decisions, clone, operations));
   }
-  const find = lookupOf(ofResources);
-  return { ofNodes: nodeSteps(decisions), ofResources, of: find, on: find, notificationVariables: variables };
+  return { ofNodes: nodeSteps(decisions), ofResources, notificationVariables: variables, ...indexSteps(ofResources) };
 }
 
 /** Deleting a history would erase the result of a probe in the same transition. */
@@ -59,27 +60,22 @@ function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): re
 
 const stopsPermanently = ({ stop, start }: Outcome): boolean => runs(stop) && !runs(start);
 
-const none: readonly ResourceStep[] = [];
-
-function lookupOf(
-  steps: readonly ResourceStep[],
-): (owner: Instance | Node, ...tasks: readonly Task[]) => readonly ResourceStep[] {
+function indexSteps(steps: readonly ResourceStep[]): Pick<Steps, 'has' | 'of' | 'on'> {
   const byTask = new Map<Task, Map<Instance | Node, ResourceStep[]>>();
-  for (const [task, list] of Map.groupBy(steps, (step) => step.task)) {
-    const byOwner = new Map<Instance | Node, ResourceStep[]>();
-    for (const step of list) {
-      append(byOwner, step.node, step);
-      for (let owner: Instance | undefined = step.instance; owner !== undefined; owner = owner.parent)
-        append(byOwner, owner, step);
-    }
-    byTask.set(task, byOwner);
+  for (const step of steps) {
+    let byOwner = byTask.get(step.task);
+    if (byOwner === undefined) byTask.set(step.task, (byOwner = new Map<Instance | Node, ResourceStep[]>()));
+    append(byOwner, step.node, step);
+    for (let owner: Instance | undefined = step.instance; owner !== undefined; owner = owner.parent)
+      append(byOwner, owner, step);
   }
-  return (owner, ...tasks) => {
-    let found = none;
+  const find = (owner: Instance | Node, ...tasks: readonly Task[]): readonly ResourceStep[] => {
+    let found: readonly ResourceStep[] = none;
     for (const task of tasks) {
       const more = byTask.get(task)?.get(owner);
       if (more !== undefined) found = found === none ? more : found.concat(more);
     }
     return found;
   };
+  return { has: (task) => byTask.has(task), of: find, on: find };
 }
