@@ -1,7 +1,7 @@
 /** Reduces a colocation constraint to pairs of a dependent and a primary. */
 import type { Colocation, ResourceSet, Role, Score } from '@systole/cib';
 import { fail, ok } from '@systole/kernel';
-import { adjacentPairs } from '../lists.ts';
+import { adjacentPairs } from '../graph/lists.ts';
 import type { Instance } from '../observe/cluster-state.ts';
 import { type References, type Resolved, type ResolvedSet, roleFilter, setOf } from './references.ts';
 import type { ColocationRelation } from './relations.ts';

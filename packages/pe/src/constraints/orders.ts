@@ -1,7 +1,7 @@
 /** Reduces an order constraint to relations between lists of resources, and adds their inverses. */
 import type { Action, Order, OrderKind, Score } from '@systole/cib';
 import { fail, ok } from '@systole/kernel';
-import { adjacentPairs } from '../lists.ts';
+import { adjacentPairs } from '../graph/lists.ts';
 import { type References, type Resolved, type ResolvedSet, setOf } from './references.ts';
 import type { OrderRelation } from './relations.ts';
 

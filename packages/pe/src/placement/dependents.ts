@@ -1,6 +1,6 @@
 /** The second half of colocation: a primary chooses a node that also suits the resources that will follow it. */
 import { addScores, INFINITY, type Score } from '@systole/cib';
-import { append } from '../lists.ts';
+import { append } from '../graph/lists.ts';
 import { type Instance, isReplicated, type Node, none } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { affectsNodes, followerOf, isMandatory, leadOf, type Link } from './links.ts';

@@ -1,6 +1,6 @@
 /** Indexes the colocations, both the configured ones and those that groups, bundles and guests imply. */
 import { INFINITY, metaAttribute, type Score } from '@systole/cib';
-import { adjacentPairs, append } from '../lists.ts';
+import { adjacentPairs, append } from '../graph/lists.ts';
 import type { ColocationRelation } from '../constraints/relations.ts';
 import {
   type ClusterState,

@@ -1,6 +1,6 @@
 /** The one relation between resources that planning knows. Constraints, groups, bundles and guests all reduce to it. */
 import type { Action } from '@systole/cib';
-import { append } from '../../lists.ts';
+import { append } from '../../graph/lists.ts';
 import type { Instance } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
 import { type VerbTable, verbTable } from './verbs.ts';

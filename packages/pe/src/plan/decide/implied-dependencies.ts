@@ -1,6 +1,6 @@
 /** The dependencies that follow from the structure of groups, clones and bundles, and from remote and guest nodes. */
 import type { Action } from '@systole/cib';
-import { adjacentPairs } from '../../lists.ts';
+import { adjacentPairs } from '../../graph/lists.ts';
 import {
   cloneOf,
   type GroupInstance,

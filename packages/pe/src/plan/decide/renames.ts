@@ -1,6 +1,6 @@
 /** Recognizes a new resource that manages the same service as a removed one, so that the two never run together. */
 import { resourceIdOf } from '@systole/cib';
-import { append } from '../../lists.ts';
+import { append } from '../../graph/lists.ts';
 import type { ClusterState, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { startDigest } from '../../operations/changes.ts';
 import { type Dependency, dependency } from './dependency.ts';

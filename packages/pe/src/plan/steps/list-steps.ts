@@ -1,5 +1,5 @@
 /** Lists every step that will run, and indexes the list for the sequencing rules. */
-import { append } from '../../lists.ts';
+import { append } from '../../graph/lists.ts';
 import { type CloneInstance, cloneOf, type Instance, type Node, none } from '../../observe/cluster-state.ts';
 import { cleanups } from '../../operations/cleanups.ts';
 import { type Decisions, type Outcome, runs } from '../decide/outcomes.ts';

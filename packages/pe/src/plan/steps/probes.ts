@@ -1,5 +1,5 @@
 /** The probes that can run in this transition. */
-import { append } from '../../lists.ts';
+import { append } from '../../graph/lists.ts';
 import type { Node, Observation, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
 import { isReachable, losesQuorum } from './lifecycle.ts';

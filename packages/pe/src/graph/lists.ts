@@ -1,4 +1,4 @@
-/** List helpers that several stages share. */
+/** Builds the adjacency lists and chains that relate resources and steps. */
 
 export function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
   const list = lists.get(key);
