@@ -23,6 +23,8 @@ const signIns = 60;
 const log = (text: string): void => void process.stderr.write(`systole-console: ${text}\n`);
 
 async function main(): Promise<void> {
+  // `top` shows the first 15 characters.
+  process.title = ['systole-console', ...process.argv.slice(2)].join(' ');
   const { values } = parseArgs({ options: { folder: { type: 'string', default: '/run/systole/console' } } });
   if (process.getuid?.() === 0) {
     throw new Error('refusing to run as root; use systemctl start systole-console');

@@ -12,6 +12,7 @@ import { listenOnPath } from './host/remote/agent-socket.ts';
 import { runExecutor } from './host/remote/run-executor.ts';
 import { linkSocket, nodeInside, nodeVariable, runtimeInside, sharedInside } from './host/replica/layout.ts';
 import { createLogger } from '@systole/linux/system/log';
+import { setProcessName } from '@systole/linux/system/process-name';
 
 /**
  * The environment from the image and the bundle's options, before `init` removed the variables that would affect Node.
@@ -20,6 +21,8 @@ function containerEnvironment(): Readonly<Record<string, string>> {
   const settings = readFileSync(`/proc/${process.ppid}/environ`, 'utf8').matchAll(/([^=\0]+)=([^\0]*)/gu);
   return Object.fromEntries([...settings].map(([, name = '', value = '']) => [name, value]));
 }
+
+setProcessName('systole-replica');
 
 const [boot = ''] = process.argv.slice(2);
 const boots = join(sharedInside, 'boots');

@@ -8,9 +8,9 @@ import { passwordCheck } from '@systole/linux/native/pam';
 import { setProcessName } from '@systole/linux/system/process-name';
 import type { PasswordAnswer, PasswordQuestion } from './passwords.ts';
 
-/** The PAM service `systole` is used if it is configured; otherwise the rules for SSH logins apply. */
 setProcessName('systole-pam');
 
+/** The PAM service `systole` is used if it is configured; otherwise the rules for SSH logins apply. */
 const services = ['systole', 'sshd'];
 
 process.once('message', (message) => {

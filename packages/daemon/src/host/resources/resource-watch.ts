@@ -20,6 +20,10 @@ type WatchedProcess = ProcessStat & { readonly pid: number };
 /** Pause after a scan, per process scanned. This limits scanning to a twentieth of a core. */
 const pauseMsPerProcess = 0.2;
 
+/** The main process of `ocf:systole:command` is a supervisor, whose name and PID mean nothing to an operator. */
+const describeExit = ({ name, pid }: WatchedProcess, resource: string, program: string): string =>
+  program.endsWith('/agents/command/command') ? `application ${resource} exited` : `process ${name} (${pid}) ended`;
+
 export interface ResourceWatchParts extends TargetWatcherParts {
   readonly serviceManager: ServiceManager;
 }
@@ -30,7 +34,10 @@ export class ResourceWatch {
   #wanted = new Map<string, WatchResource & { readonly begin: number | undefined }>();
   #isSearching = false;
   /** The watched processes, by pid and start time. */
-  readonly #processes = new Map<string, { readonly resource: string; readonly process: WatchedProcess }>();
+  readonly #processes = new Map<
+    string,
+    { readonly resource: string; readonly process: WatchedProcess; readonly loss: string }
+  >();
   readonly #targets: TargetWatcher;
   /** Used only without kernel events. */
   #pollTimer: NodeJS.Timeout | undefined;
@@ -71,7 +78,8 @@ export class ResourceWatch {
           const own = mainProcesses(marked.get(mark) ?? [], { daemon: process.pid, program });
           const managed =
             unit === undefined || own.length > 0 ? undefined : await this.#parts.serviceManager.mainProcessOf(unit);
-          for (const one of managed === undefined ? own : [managed]) this.#watchProcess(resource, one);
+          for (const one of managed === undefined ? own : [managed])
+            this.#watchProcess(resource, one, describeExit(one, resource, program));
         }
         await sleep(scannedCount * pauseMsPerProcess, undefined, { ref: false });
       }
@@ -82,13 +90,13 @@ export class ResourceWatch {
     }
   }
 
-  #watchProcess(resource: string, one: WatchedProcess): void {
+  #watchProcess(resource: string, one: WatchedProcess, loss: string): void {
     const key = `${one.pid} ${one.startTicks}`;
     if (this.#isClosed || this.#processes.has(key)) return;
-    this.#processes.set(key, { resource, process: one });
+    this.#processes.set(key, { resource, process: one, loss });
     const ended = (): void => {
       if (!this.#processes.delete(key) || this.#isClosed) return;
-      this.#parts.onLoss(resource, `process ${one.name} (${one.pid}) ended`);
+      this.#parts.onLoss(resource, loss);
     };
     const { events } = this.#parts;
     // The process may have exited since it was found.
@@ -98,10 +106,10 @@ export class ResourceWatch {
 
   #pollAll(): void {
     this.#targets.check();
-    for (const [key, { resource, process: one }] of this.#processes) {
+    for (const [key, { resource, process: one, loss }] of this.#processes) {
       if (!isOver(one.pid, one.startTicks)) continue;
       this.#processes.delete(key);
-      this.#parts.onLoss(resource, `process ${one.name} (${one.pid}) ended`);
+      this.#parts.onLoss(resource, loss);
     }
   }
 }

@@ -14,6 +14,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { parseRules, type Rules } from './rules.ts';
 import { StateFiles } from './state-files.ts';
 
+// `top` shows the first 15 characters. The path stays, because the agent recognizes a checker by it.
+process.title = ['systole-checker', ...process.argv.slice(1)].join(' ');
+
 const [first = '', second = '', ...rest] = process.argv.slice(2);
 const input = (): string => readFileSync(0, 'utf8');
 const rulesIn = (path: string): Rules => parseRules(readFileSync(path, 'utf8'));
