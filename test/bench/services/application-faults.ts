@@ -130,7 +130,7 @@ async function measure(
     await manager.start(lab);
     await manager.load(
       lab,
-      `primitive address ${manager.addressAgent} params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=60s
+      `primitive address ${manager.addressAgent} params ip=${address} cidr_netmask=24 op monitor interval=60s
 primitive app ocf:trial:flaky params faults=${lab.folder} ${settings} op monitor interval=${intervalMs}ms timeout=20s
 group web address app
 rsc_defaults resource-stickiness=100
