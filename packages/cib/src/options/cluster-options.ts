@@ -4,7 +4,7 @@ import { boolean, choice, duration, durationBetween, durationOrNegative, integer
 
 const hourMs = 3_600_000;
 const noJoinPhases = 'nodes join as part of a membership change, whose timing is set in /etc/systole/systole.yaml';
-const fixedInputSeries = 'the number of saved policy engine inputs is fixed';
+const usePolicyInputs = 'set policy_inputs in /etc/systole/systole.yaml';
 
 export const clusterOptions = {
   // Fencing
@@ -267,9 +267,9 @@ export const clusterOptions = {
     help: 'System load above which Pacemaker throttles actions',
     unsupported: 'actions are not throttled by load; use node-action-limit or batch-limit',
   },
-  'pe-error-series-max': { type: integer(-1), help: 'Inputs with errors to keep', unsupported: fixedInputSeries },
-  'pe-warn-series-max': { type: integer(-1), help: 'Inputs with warnings to keep', unsupported: fixedInputSeries },
-  'pe-input-series-max': { type: integer(-1), help: 'Other inputs to keep', unsupported: fixedInputSeries },
+  'pe-error-series-max': { type: integer(-1), help: 'Inputs with errors to keep', unsupported: usePolicyInputs },
+  'pe-warn-series-max': { type: integer(-1), help: 'Inputs with warnings to keep', unsupported: usePolicyInputs },
+  'pe-input-series-max': { type: integer(-1), help: 'Other inputs to keep', unsupported: usePolicyInputs },
   'remove-after-stop': {
     type: boolean,
     default: 'false',
