@@ -34,14 +34,24 @@ export const readers =
     return refused === undefined ? answer(context) : refuse(context, refused);
   };
 
-/** Validates a request body of the given kind, and responds with the result of `act`. */
-export const withBody = <T>(
-  context: AppContext,
-  kind: RequestKind,
-  act: (request: T, access: CallerAccess) => Promise<Answer>,
-): Promise<Response> => withJson<T>(context, kind, (request) => answerWith(context, act(request, context.var.access)));
+/** Adds a GET route that is restricted by `readers`. */
+export function readerRoute(app: App, path: string, ...handler: Parameters<typeof readers>): void {
+  app.get(path, readers(...handler));
+}
 
-/** Like `withBody`, for handlers that build their own response. */
+/** Adds a POST route that validates a request body of the given kind, and responds with the result of `act`. */
+export function postRoute<T>(
+  app: App,
+  path: string,
+  kind: RequestKind,
+  act: (request: T, access: CallerAccess, context: AppContext) => Promise<Answer>,
+): void {
+  app.post(path, (context) =>
+    withJson<T>(context, kind, (request) => answerWith(context, act(request, context.var.access, context))),
+  );
+}
+
+/** Validates a request body of the given kind, for handlers that build their own response. */
 export async function withJson<T>(
   context: AppContext,
   kind: RequestKind,

@@ -12,19 +12,16 @@ import { type Change, diff } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { Backend } from '../request/backend.ts';
 import type { CallerAccess } from '../request/caller-access.ts';
-import { type App, type AppContext, invalid, readers, refuse, withBody } from '../request/respond.ts';
+import { type App, type AppContext, invalid, postRoute, readerRoute, refuse } from '../request/respond.ts';
 import { configurationToRestore } from '../request/rollback.ts';
 
 export function cibRoutes(app: App, backend: Backend): void {
   const { node } = backend;
   app.get(routes.cib, (context) => context.json({ cib: context.var.access.cib() }));
-  app.get(
-    routes.configurations,
-    readers('read the history of changes', (context) =>
-      context.json({
-        configurations: node.controller.replica.state.records.map(({ inverse: _inverse, ...row }) => row),
-      }),
-    ),
+  readerRoute(app, routes.configurations, 'read the history of changes', (context) =>
+    context.json({
+      configurations: node.controller.replica.state.records.map(({ inverse: _inverse, ...row }) => row),
+    }),
   );
   app.get(routes.configurationAt, (context) => {
     const earlier = node.controller.replica.configurationAt(Number(context.req.query('epoch') ?? -1));
@@ -33,34 +30,24 @@ export function cibRoutes(app: App, backend: Backend): void {
       : refuse(context, { ok: false, code: 'notFound', message: earlier.error });
   });
 
-  app.post(routes.change, (context) =>
-    withBody<ChangeRequest>(context, 'change', ({ change, ifEpoch, command }, access) =>
-      submit(context, access, change, defined({ ifEpoch, command })),
-    ),
+  postRoute<ChangeRequest>(app, routes.change, 'change', ({ change, ifEpoch, command }, access, context) =>
+    submit(context, access, change, defined({ ifEpoch, command })),
   );
-  app.post(routes.replace, (context) =>
-    withBody<ReplaceRequest>(context, 'replace', ({ configuration, ifEpoch, command }, access) =>
-      submit(context, access, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
-    ),
+  postRoute<ReplaceRequest>(app, routes.replace, 'replace', ({ configuration, ifEpoch, command }, access, context) =>
+    submit(context, access, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
   );
-  app.post(routes.undo, (context) =>
-    withBody<UndoRequest>(context, 'undo', async ({ epoch }, access) => {
-      const earlier = configurationToRestore({ node }, epoch);
-      if (!earlier.ok) return { ok: false, code: 'notFound', message: earlier.error };
-      return submit(context, access, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
-        command: `undo to ${epoch}`,
-      });
-    }),
+  postRoute<UndoRequest>(app, routes.undo, 'undo', async ({ epoch }, access, context) => {
+    const earlier = configurationToRestore({ node }, epoch);
+    if (!earlier.ok) return { ok: false, code: 'notFound', message: earlier.error };
+    return submit(context, access, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
+      command: `undo to ${epoch}`,
+    });
+  });
+  postRoute<AttributesRequest>(app, routes.attributes, 'attributes', (request, access) =>
+    access.request({ type: 'setAttributes', ...request }),
   );
-  app.post(routes.attributes, (context) =>
-    withBody<AttributesRequest>(context, 'attributes', (request, access) =>
-      access.request({ type: 'setAttributes', ...request }),
-    ),
-  );
-  app.post(routes.cleanUp, (context) =>
-    withBody<CleanUpRequest>(context, 'cleanUp', ({ isWhole = false, ...selection }, access) =>
-      access.request({ type: 'cleanUp', isWhole, ...selection }),
-    ),
+  postRoute<CleanUpRequest>(app, routes.cleanUp, 'cleanUp', ({ isWhole = false, ...selection }, access) =>
+    access.request({ type: 'cleanUp', isWhole, ...selection }),
   );
 }
 

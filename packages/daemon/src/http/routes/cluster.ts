@@ -10,7 +10,7 @@ import {
 import { networkReport } from '@systole/status/network-report';
 import type { Backend } from '../request/backend.ts';
 import { untilIdle } from '../request/until-idle.ts';
-import { answerWith, type App, invalid, refuse, withBody } from '../request/respond.ts';
+import { answerWith, type App, invalid, postRoute, refuse } from '../request/respond.ts';
 
 const nodeNamePattern = /^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/;
 
@@ -27,10 +27,8 @@ export function clusterRoutes(app: App, backend: Backend): void {
     return context.json({ isIdle: await untilIdle(backend, timeout, context.req.raw.signal) });
   });
 
-  app.post(routes.testAlerts, (context) =>
-    withBody<TestAlertsRequest>(context, 'testAlerts', ({ alert }, access) =>
-      access.request({ type: 'testAlerts', ...(alert === undefined ? {} : { alert }) }),
-    ),
+  postRoute<TestAlertsRequest>(app, routes.testAlerts, 'testAlerts', ({ alert }, access) =>
+    access.request({ type: 'testAlerts', ...(alert === undefined ? {} : { alert }) }),
   );
 
   app.get(routes.messaging, (context) =>
@@ -42,16 +40,12 @@ export function clusterRoutes(app: App, backend: Backend): void {
     return refused === undefined ? context.json({ path: await backend.recordMessaging() }) : refuse(context, refused);
   });
   app.get(routes.network, (context) => context.json(networkReport(backend)));
-  app.post(routes.network, (context) =>
-    withBody<NetworkRequest>(context, 'network', ({ change, isDryRun = false }, access) =>
-      access.request({ type: 'changeNetwork', change, isDryRun }),
-    ),
+  postRoute<NetworkRequest>(app, routes.network, 'network', ({ change, isDryRun = false }, access) =>
+    access.request({ type: 'changeNetwork', change, isDryRun }),
   );
   app.get(routes.keys, (context) => context.json(node.keyStatus));
-  app.post(routes.rotateKey, (context) =>
-    withBody<RotateKeyRequest>(context, 'rotateKey', ({ without = [] }, access) =>
-      access.request({ type: 'rotateKey', without }),
-    ),
+  postRoute<RotateKeyRequest>(app, routes.rotateKey, 'rotateKey', ({ without = [] }, access) =>
+    access.request({ type: 'rotateKey', without }),
   );
 
   app.get(routes.remoteKey, (context) => {
@@ -72,10 +66,8 @@ export function clusterRoutes(app: App, backend: Backend): void {
   );
   app.post(routes.quorumForce, (context) => answerWith(context, context.var.access.request({ type: 'quorumForce' })));
 
-  app.post(routes.readmit, (context) =>
-    withBody<ConfirmRequest>(context, 'confirm', ({ target }, access) =>
-      access.request({ type: 'readmit', node: target }),
-    ),
+  postRoute<ConfirmRequest>(app, routes.readmit, 'confirm', ({ target }, access) =>
+    access.request({ type: 'readmit', node: target }),
   );
   app.post(routes.shutDown, (context) => {
     const { access } = context.var;

@@ -3,31 +3,24 @@ import { type EventRow, routes } from '@systole/api';
 import { readClusterQuery } from '@systole/node';
 import type { Backend } from '../request/backend.ts';
 import { eventStream } from '../request/event-stream.ts';
-import { answerWith, type App, invalid, readers, refuse } from '../request/respond.ts';
+import { answerWith, type App, invalid, readerRoute, refuse } from '../request/respond.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 
 export function historyRoutes(app: App, { node, events }: Backend): void {
-  app.get(
-    routes.transitions,
-    readers('read transitions', (context) => context.json({ transitions: node.controller.transitions.records })),
+  readerRoute(app, routes.transitions, 'read transitions', (context) =>
+    context.json({ transitions: node.controller.transitions.records }),
   );
-  app.get(
-    routes.events,
-    readers('read events', (context) =>
-      context.json({ events: events.from(Number(context.req.query('since') ?? 0) || 0) }),
-    ),
+  readerRoute(app, routes.events, 'read events', (context) =>
+    context.json({ events: events.from(Number(context.req.query('since') ?? 0) || 0) }),
   );
-  app.get(
-    routes.eventStream,
-    readers('read events', (context) => {
-      const last = Number(context.req.header('last-event-id') ?? Number.NaN);
-      return eventStream((send) => {
-        const sendRow = (row: EventRow): void => send({ event: row.event, id: row.number, data: row });
-        if (Number.isSafeInteger(last)) for (const row of events.from(last + 1)) sendRow(row);
-        return events.listen(sendRow);
-      });
-    }),
-  );
+  readerRoute(app, routes.eventStream, 'read events', (context) => {
+    const last = Number(context.req.header('last-event-id') ?? Number.NaN);
+    return eventStream((send) => {
+      const sendRow = (row: EventRow): void => send({ event: row.event, id: row.number, data: row });
+      if (Number.isSafeInteger(last)) for (const row of events.from(last + 1)) sendRow(row);
+      return events.listen(sendRow);
+    });
+  });
   app.get(routes.gather, async (context) => {
     const { since, ...asked } = context.req.query();
     const question = readClusterQuery({ ...asked, since: Number(since ?? 0) || 0 });

@@ -5,10 +5,10 @@ import { SystoleError } from '@systole/kernel';
 import { networkReport } from '@systole/status/network-report';
 import type { Backend } from '../request/backend.ts';
 import { memberDifferences } from '../request/member-differences.ts';
-import { type App, readers, refuse } from '../request/respond.ts';
+import { type App, readerRoute, refuse } from '../request/respond.ts';
 import { visibleNames, withoutHistories } from '../request/visible-names.ts';
 import { withoutNames } from '../request/without-names.ts';
-import { presentOf } from '../request/present.ts';
+import { askNow, presentOf } from '../request/present.ts';
 
 export function questionRoutes(app: App, backend: Backend): void {
   const { answers, node, status } = backend;
@@ -24,8 +24,7 @@ export function questionRoutes(app: App, backend: Backend): void {
     if (!access.readsAll && !isVisible(resourceIdOf(about)))
       throw new SystoleError('notFound', `there is no resource and no node "${about}"`);
     const question = { type: 'why', about, ...(only === undefined ? {} : { node: only }) } as const;
-    const { cib, present } = presentOf(backend);
-    const outcome = await answers.ask(question, cib, present, `systole explain ${about}`);
+    const outcome = await askNow(backend, question, `systole explain ${about}`);
     if (!outcome.ok) return refuse(context, outcome);
     return context.json(withoutNames(outcome.value, access.hiddenNames()));
   });
@@ -45,23 +44,18 @@ export function questionRoutes(app: App, backend: Backend): void {
     return context.json({ version, items: outcome.value } satisfies ConfigurationText);
   });
 
-  app.get(
-    consoleRoutes.node,
-    readers('read node details', async (context) => {
-      const name = context.req.query('name') ?? node.self;
-      if (!(await status.current()).nodes.some((row) => row.name === name))
-        throw new SystoleError('notFound', `there is no node "${name}"`);
-      const addresses = Object.values(
-        networkReport(backend).members?.find((one) => one.name === name)?.addresses ?? {},
-      );
-      const answer: NodeFacts = {
-        addresses,
-        links: linksOf(backend, name),
-        ...(await memberDifferences(backend, name)),
-      };
-      return context.json(answer);
-    }),
-  );
+  readerRoute(app, consoleRoutes.node, 'read node details', async (context) => {
+    const name = context.req.query('name') ?? node.self;
+    if (!(await status.current()).nodes.some((row) => row.name === name))
+      throw new SystoleError('notFound', `there is no node "${name}"`);
+    const addresses = Object.values(networkReport(backend).members?.find((one) => one.name === name)?.addresses ?? {});
+    const answer: NodeFacts = {
+      addresses,
+      links: linksOf(backend, name),
+      ...(await memberDifferences(backend, name)),
+    };
+    return context.json(answer);
+  });
 }
 
 /** This node's links to the named node, or to all peers if the name is its own. */

@@ -2,20 +2,17 @@
 import { type ResiliencePreviewRequest, routes } from '@systole/api';
 import { checkStandbys, problemsAhead } from '../request/standby-checks.ts';
 import type { Backend } from '../request/backend.ts';
-import { type App, readers, withJson } from '../request/respond.ts';
+import { type App, readerRoute, readers, withJson } from '../request/respond.ts';
 
 const permission = 'read the resilience analysis';
 
 /** The console serves the analysis under a path of its own, which requires a session. */
 export function resilienceRoutes(app: App, backend: Backend, path: string = routes.resilience): void {
-  app.get(
-    path,
-    readers(permission, async (context) => {
-      const mode = context.req.query('wait') === 'false' ? 'background' : 'wait';
-      if (mode === 'wait') await checkStandbys(backend);
-      return context.json(await backend.status.resilience.current(mode));
-    }),
-  );
+  readerRoute(app, path, permission, async (context) => {
+    const mode = context.req.query('wait') === 'false' ? 'background' : 'wait';
+    if (mode === 'wait') await checkStandbys(backend);
+    return context.json(await backend.status.resilience.current(mode));
+  });
 }
 
 export function resiliencePreviewRoutes(app: App, backend: Backend): void {

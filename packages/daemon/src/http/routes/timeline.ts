@@ -2,8 +2,8 @@
 import { type Changes, consoleRoutes, type Difference } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
-import { presentOf } from '../request/present.ts';
-import { type App, readers, refuse } from '../request/respond.ts';
+import { askNow } from '../request/present.ts';
+import { type App, readerRoute, refuse } from '../request/respond.ts';
 import { SharedTimeline } from '../request/shared-timeline.ts';
 
 const rowsUsual = 200;
@@ -25,71 +25,54 @@ export function timelineRoutes(app: App, backend: Backend): void {
   const timeline = new SharedTimeline(backend);
   const { replica } = backend.node.controller;
 
-  app.get(
-    consoleRoutes.timeline,
-    readers('read the history', async (context) => {
-      const query = context.req.query();
-      const { about = '', level = 'info' } = query;
-      const wanted = Object.entries(levels).find(([name]) => name === level)?.[1];
-      if (wanted === undefined) throw new SystoleError('invalid', `level must be info, warn or error, not "${level}"`);
-      const before = numberIn(query, 'before');
-      const question = {
-        type: 'timeline',
-        levels: wanted,
-        limit: Math.min(rowsMax, Math.max(1, Math.floor(numberIn(query, 'limit') ?? rowsUsual))),
-        hidesProtocol: query['protocol'] === 'hide',
-        ...(about === '' ? {} : { about }),
-        ...(before === undefined ? {} : { before }),
-      } as const;
-      return context.json(await timeline.answer(question, `systole history events ${about}`.trimEnd()));
-    }),
+  readerRoute(app, consoleRoutes.timeline, 'read the history', async (context) => {
+    const query = context.req.query();
+    const { about = '', level = 'info' } = query;
+    const wanted = Object.entries(levels).find(([name]) => name === level)?.[1];
+    if (wanted === undefined) throw new SystoleError('invalid', `level must be info, warn or error, not "${level}"`);
+    const before = numberIn(query, 'before');
+    const question = {
+      type: 'timeline',
+      levels: wanted,
+      limit: Math.min(rowsMax, Math.max(1, Math.floor(numberIn(query, 'limit') ?? rowsUsual))),
+      hidesProtocol: query['protocol'] === 'hide',
+      ...(about === '' ? {} : { about }),
+      ...(before === undefined ? {} : { before }),
+    } as const;
+    return context.json(await timeline.answer(question, `systole history events ${about}`.trimEnd()));
+  });
+
+  readerRoute(app, consoleRoutes.failovers, 'read the history', async (context) => {
+    const since = numberIn(context.req.query(), 'since') ?? 0;
+    return context.json(await timeline.answer({ type: 'failovers', since }, 'systole history transitions'));
+  });
+
+  readerRoute(app, consoleRoutes.availability, 'read the history', async (context) => {
+    const since = numberIn(context.req.query(), 'since');
+    const until = numberIn(context.req.query(), 'until');
+    const question = {
+      type: 'availability',
+      ...(since === undefined ? {} : { since }),
+      ...(until === undefined ? {} : { until }),
+    } as const;
+    return context.json(await timeline.answer(question, 'systole availability'));
+  });
+
+  readerRoute(app, consoleRoutes.changes, 'read the history of changes', (context) =>
+    context.json({ changes: replica.state.records.map(({ inverse: _inverse, ...row }) => row) } satisfies Changes),
   );
 
-  app.get(
-    consoleRoutes.failovers,
-    readers('read the history', async (context) => {
-      const since = numberIn(context.req.query(), 'since') ?? 0;
-      return context.json(await timeline.answer({ type: 'failovers', since }, 'systole history transitions'));
-    }),
-  );
-
-  app.get(
-    consoleRoutes.availability,
-    readers('read the history', async (context) => {
-      const since = numberIn(context.req.query(), 'since');
-      const until = numberIn(context.req.query(), 'until');
-      const question = {
-        type: 'availability',
-        ...(since === undefined ? {} : { since }),
-        ...(until === undefined ? {} : { until }),
-      } as const;
-      return context.json(await timeline.answer(question, 'systole availability'));
-    }),
-  );
-
-  app.get(
-    consoleRoutes.changes,
-    readers('read the history of changes', (context) =>
-      context.json({ changes: replica.state.records.map(({ inverse: _inverse, ...row }) => row) } satisfies Changes),
-    ),
-  );
-
-  app.get(
-    consoleRoutes.difference,
-    readers('read the history of changes', async (context) => {
-      const epoch = numberIn(context.req.query(), 'epoch');
-      if (epoch === undefined) throw new SystoleError('invalid', 'the parameter epoch is required');
-      const [before, after] = [replica.configurationAt(epoch - 1), replica.configurationAt(epoch)];
-      if (!before.ok) throw new SystoleError('notFound', before.error);
-      if (!after.ok) throw new SystoleError('notFound', after.error);
-      const { cib, present } = presentOf(backend);
-      const outcome = await backend.answers.ask(
-        { type: 'difference', before: before.value, after: after.value },
-        cib,
-        present,
-        `systole history diff ${epoch - 1} ${epoch}`,
-      );
-      return outcome.ok ? context.json({ difference: outcome.value } satisfies Difference) : refuse(context, outcome);
-    }),
-  );
+  readerRoute(app, consoleRoutes.difference, 'read the history of changes', async (context) => {
+    const epoch = numberIn(context.req.query(), 'epoch');
+    if (epoch === undefined) throw new SystoleError('invalid', 'the parameter epoch is required');
+    const [before, after] = [replica.configurationAt(epoch - 1), replica.configurationAt(epoch)];
+    if (!before.ok) throw new SystoleError('notFound', before.error);
+    if (!after.ok) throw new SystoleError('notFound', after.error);
+    const outcome = await askNow(
+      backend,
+      { type: 'difference', before: before.value, after: after.value },
+      `systole history diff ${epoch - 1} ${epoch}`,
+    );
+    return outcome.ok ? context.json({ difference: outcome.value } satisfies Difference) : refuse(context, outcome);
+  });
 }

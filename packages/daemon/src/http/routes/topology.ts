@@ -5,7 +5,7 @@ import { SystoleError } from '@systole/kernel';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import { loadBalancersIn } from '@systole/status/load-balancers';
 import type { Backend } from '../request/backend.ts';
-import { type App, readers } from '../request/respond.ts';
+import { type App, readerRoute } from '../request/respond.ts';
 
 /** All open pages share one cluster query for this long, because each query starts a process on every director. */
 const reportsCachedMs = 2000;
@@ -15,28 +15,25 @@ export function topologyRoutes(app: App, backend: Backend): void {
 
   app.get(consoleRoutes.dependencies, (context) => context.json(dependenciesOf(context.var.access.configuration())));
 
-  app.get(
-    consoleRoutes.loadBalancers,
-    readers('read the state of load balancers', async (context) => {
-      const configured = loadBalancersIn(backend.node.cib.configuration);
-      if (configured.length === 0) return context.json({ balancers: [], missing: [] } satisfies LoadBalancers);
-      if (cached === undefined || backend.now() - cached.at > reportsCachedMs)
-        cached = { at: backend.now(), reports: queryDirectors(backend) };
-      const { parts, missing } = await cached.reports;
-      const directors = parts
-        .toSorted((a, b) => (a.node < b.node ? -1 : 1))
-        .flatMap(({ node, directors: reports = [] }) => reports.map((report) => ({ ...report, node })));
-      const balancers = configured.map(({ id, parameters }) => {
-        const drain = parameters.flatMap(({ pairs }) => pairs).find(({ name }) => name === 'drain')?.value;
-        return {
-          resource: id,
-          drain: drain?.match(/[^\s,]+/g) ?? [],
-          directors: directors.filter(({ resource }) => resource === id),
-        };
-      });
-      return context.json({ balancers, missing } satisfies LoadBalancers);
-    }),
-  );
+  readerRoute(app, consoleRoutes.loadBalancers, 'read the state of load balancers', async (context) => {
+    const configured = loadBalancersIn(backend.node.cib.configuration);
+    if (configured.length === 0) return context.json({ balancers: [], missing: [] } satisfies LoadBalancers);
+    if (cached === undefined || backend.now() - cached.at > reportsCachedMs)
+      cached = { at: backend.now(), reports: queryDirectors(backend) };
+    const { parts, missing } = await cached.reports;
+    const directors = parts
+      .toSorted((a, b) => (a.node < b.node ? -1 : 1))
+      .flatMap(({ node, directors: reports = [] }) => reports.map((report) => ({ ...report, node })));
+    const balancers = configured.map(({ id, parameters }) => {
+      const drain = parameters.flatMap(({ pairs }) => pairs).find(({ name }) => name === 'drain')?.value;
+      return {
+        resource: id,
+        drain: drain?.match(/[^\s,]+/g) ?? [],
+        directors: directors.filter(({ resource }) => resource === id),
+      };
+    });
+    return context.json({ balancers, missing } satisfies LoadBalancers);
+  });
 }
 
 /** @throws SystoleError if the members cannot be queried. */
