@@ -1,7 +1,7 @@
 /** Schemas of the requests that the web console sends. */
 import { Type } from 'typebox';
+import { strictObject } from './strict-object.ts';
 
-const strict = { additionalProperties: false } as const;
 const name = Type.String({ minLength: 1, maxLength: 1024 });
 const names = Type.Optional(Type.Array(name, { maxItems: 64 }));
 const literals = <Word extends string>(...words: readonly Word[]) =>
@@ -11,32 +11,27 @@ const literals = <Word extends string>(...words: readonly Word[]) =>
 export const draftLinesMax = 500;
 
 const draft = Type.Union([
-  Type.Object(
-    { lines: Type.Array(Type.String({ maxLength: 65_536 }), { minItems: 1, maxItems: draftLinesMax }) },
-    strict,
-  ),
-  Type.Object({ undo: Type.Integer({ minimum: 0 }) }, strict),
-  Type.Object({ act: Type.Literal('cleanUp'), resource: name, node: Type.Optional(name) }, strict),
-  Type.Object({ act: Type.Literal('testDevice'), device: name }, strict),
-  Type.Object({ act: Type.Literal('fence'), node: name, action: literals('reboot', 'off', 'on') }, strict),
-  Type.Object({ act: Type.Literal('confirmDown'), node: name }, strict),
-  Type.Object({ whatIf: Type.Object({ nodesFailed: names, nodesDown: names, nodesUp: names }, strict) }, strict),
-  Type.Object({ act: Type.Literal('forgetFencing'), node: name }, strict),
+  strictObject({ lines: Type.Array(Type.String({ maxLength: 65_536 }), { minItems: 1, maxItems: draftLinesMax }) }),
+  strictObject({ undo: Type.Integer({ minimum: 0 }) }),
+  strictObject({ act: Type.Literal('cleanUp'), resource: name, node: Type.Optional(name) }),
+  strictObject({ act: Type.Literal('testDevice'), device: name }),
+  strictObject({ act: Type.Literal('fence'), node: name, action: literals('reboot', 'off', 'on') }),
+  strictObject({ act: Type.Literal('confirmDown'), node: name }),
+  strictObject({ whatIf: strictObject({ nodesFailed: names, nodesDown: names, nodesUp: names }) }),
+  strictObject({ act: Type.Literal('forgetFencing'), node: name }),
 ]);
 
 export const consoleSchemas = {
   plan: draft,
-  do: Type.Object(
-    { draft, shown: Type.String({ minLength: 1, maxLength: 128 }), again: Type.Optional(Type.Literal(true)) },
-    strict,
-  ),
+  do: strictObject({
+    draft,
+    shown: Type.String({ minLength: 1, maxLength: 128 }),
+    again: Type.Optional(Type.Literal(true)),
+  }),
   signIn: Type.Union([
-    Type.Object({ code: Type.String({ minLength: 1, maxLength: 256 }) }, strict),
-    Type.Object(
-      { user: Type.String({ minLength: 1, maxLength: 256 }), password: Type.String({ maxLength: 1024 }) },
-      strict,
-    ),
-    Type.Object({ pass: Type.String({ minLength: 1, maxLength: 4096 }) }, strict),
+    strictObject({ code: Type.String({ minLength: 1, maxLength: 256 }) }),
+    strictObject({ user: Type.String({ minLength: 1, maxLength: 256 }), password: Type.String({ maxLength: 1024 }) }),
+    strictObject({ pass: Type.String({ minLength: 1, maxLength: 4096 }) }),
   ]),
-  signOut: Type.Object({ everywhere: Type.Optional(Type.Boolean()) }, strict),
+  signOut: strictObject({ everywhere: Type.Optional(Type.Boolean()) }),
 } as const;

@@ -6,6 +6,7 @@
 import { Type } from 'typebox';
 import { revocationsMax } from './console-notice.ts';
 import type { ConsoleCeiling } from './console.ts';
+import { strictObject } from './strict-object.ts';
 
 export const consoleFiles = {
   settings: 'settings.json',
@@ -46,8 +47,6 @@ export interface ConsoleSettings {
     readonly open: readonly OpenToAll[];
   };
 }
-
-const strict = { additionalProperties: false } as const;
 
 /** Enables the monitoring port. Omitted settings are left unchanged. */
 export interface MetricsRequest {
@@ -103,7 +102,7 @@ const name = Type.String({ minLength: 1, maxLength: 256 });
 export const consoleSettingsSchemas = {
   endPasses: Type.Object(
     { user: Type.Optional(name), all: Type.Optional(Type.Literal(true)) },
-    { ...strict, maxProperties: 1 },
+    { additionalProperties: false, maxProperties: 1 },
   ),
   consoleNotice: Type.Object({
     node: name,
@@ -117,29 +116,20 @@ export const consoleSettingsSchemas = {
       { maxItems: revocationsMax },
     ),
   }),
-  enableConsole: Type.Object(
-    {
-      listen: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })),
-      may: Type.Optional(Type.Union([Type.Literal('look'), Type.Literal('operate'), Type.Literal('configure')])),
-    },
-    strict,
-  ),
-  consoleLink: Type.Object(
-    {
-      look: Type.Optional(Type.Boolean()),
-      forMs: Type.Optional(Type.Integer({ minimum: 60_000, maximum: 34_560_000_000 })),
-    },
-    strict,
-  ),
-  enableMetrics: Type.Object(
-    {
-      listen: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })),
-      open: Type.Optional(
-        Type.Array(Type.Union([Type.Literal('here'), Type.Literal('health')]), { maxItems: 2, uniqueItems: true }),
-      ),
-    },
-    strict,
-  ),
+  enableConsole: strictObject({
+    listen: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })),
+    may: Type.Optional(Type.Union([Type.Literal('look'), Type.Literal('operate'), Type.Literal('configure')])),
+  }),
+  consoleLink: strictObject({
+    look: Type.Optional(Type.Boolean()),
+    forMs: Type.Optional(Type.Integer({ minimum: 60_000, maximum: 34_560_000_000 })),
+  }),
+  enableMetrics: strictObject({
+    listen: Type.Optional(Type.String({ minLength: 1, maxLength: 256 })),
+    open: Type.Optional(
+      Type.Array(Type.Union([Type.Literal('here'), Type.Literal('health')]), { maxItems: 2, uniqueItems: true }),
+    ),
+  }),
 } as const;
 
 /** Everything needed to configure a monitoring system. */

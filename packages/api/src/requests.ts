@@ -5,6 +5,7 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import { Type } from 'typebox';
 import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
+import { strictObject } from './strict-object.ts';
 import { takeoverSchema } from './takeover.ts';
 
 /**
@@ -162,154 +163,114 @@ const name = Type.String({ minLength: 1, maxLength: 1024 });
 const clusterName = Type.String({ pattern: '^[^\\s]{1,64}$' });
 const whole = Type.Integer({ minimum: 0 });
 const optionalName = Type.Optional(name);
-const strict = { additionalProperties: false } as const;
 const tieBreaker = Type.Union([Type.Literal('lowest'), Type.Literal('highest'), Type.Array(name, { maxItems: 32 })]);
 const enabledOrDefault = Type.Optional(Type.Union([Type.Literal(true), Type.Null()]));
 const positiveOrDefault = Type.Optional(Type.Union([Type.Integer({ minimum: 1 }), Type.Null()]));
-const quorumSettingsChange = Type.Object(
-  {
-    votes: Type.Optional(Type.Record(name, Type.Integer({ minimum: 0, maximum: 255 }))),
-    two_node: Type.Optional(Type.Union([Type.Literal('auto'), Type.Null()])),
-    wait_for_all: Type.Optional(Type.Union([Type.Boolean(), Type.Null()])),
-    auto_tie_breaker: Type.Optional(Type.Union([...tieBreaker.anyOf, Type.Null()])),
-    last_man_standing: enabledOrDefault,
-    last_man_standing_window: positiveOrDefault,
-    allow_downscale: enabledOrDefault,
-    expected_votes: positiveOrDefault,
-    device: Type.Optional(
-      Type.Union([
-        Type.Object(
-          {
-            arbiter: Type.Optional(Type.Array(name, { maxItems: 5 })),
-            disk: optionalName,
-            http: optionalName,
-            http_token: optionalName,
-            s3_credentials: optionalName,
-            algorithm: Type.Optional(Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')])),
-            votes: Type.Optional(Type.Integer({ minimum: 1, maximum: 255 })),
-            tie_breaker: Type.Optional(tieBreaker),
-          },
-          strict,
-        ),
-        Type.Null(),
-      ]),
-    ),
-  },
-  strict,
-);
-const version = Type.Object({ adminEpoch: whole, epoch: whole, updates: whole }, strict);
-
-const change = Type.Object(
-  {
-    base: version,
-    edits: Type.Array(
-      Type.Object({
-        type: Type.Union([Type.Literal('set'), Type.Literal('insert'), Type.Literal('remove')]),
-        path: Type.Array(Type.Union([name, Type.Object({ id: name }, strict)]), { minItems: 1, maxItems: 32 }),
+const quorumSettingsChange = strictObject({
+  votes: Type.Optional(Type.Record(name, Type.Integer({ minimum: 0, maximum: 255 }))),
+  two_node: Type.Optional(Type.Union([Type.Literal('auto'), Type.Null()])),
+  wait_for_all: Type.Optional(Type.Union([Type.Boolean(), Type.Null()])),
+  auto_tie_breaker: Type.Optional(Type.Union([...tieBreaker.anyOf, Type.Null()])),
+  last_man_standing: enabledOrDefault,
+  last_man_standing_window: positiveOrDefault,
+  allow_downscale: enabledOrDefault,
+  expected_votes: positiveOrDefault,
+  device: Type.Optional(
+    Type.Union([
+      strictObject({
+        arbiter: Type.Optional(Type.Array(name, { maxItems: 5 })),
+        disk: optionalName,
+        http: optionalName,
+        http_token: optionalName,
+        s3_credentials: optionalName,
+        algorithm: Type.Optional(Type.Union([Type.Literal('ffsplit'), Type.Literal('last_man_standing')])),
+        votes: Type.Optional(Type.Integer({ minimum: 1, maximum: 255 })),
+        tie_breaker: Type.Optional(tieBreaker),
       }),
-      { maxItems: 100_000 },
-    ),
-  },
-  strict,
-);
+      Type.Null(),
+    ]),
+  ),
+});
+const version = strictObject({ adminEpoch: whole, epoch: whole, updates: whole });
+
+const change = strictObject({
+  base: version,
+  edits: Type.Array(
+    Type.Object({
+      type: Type.Union([Type.Literal('set'), Type.Literal('insert'), Type.Literal('remove')]),
+      path: Type.Array(Type.Union([name, strictObject({ id: name })]), { minItems: 1, maxItems: 32 }),
+    }),
+    { maxItems: 100_000 },
+  ),
+});
 
 export const requestSchemas = {
-  change: Type.Object(
-    {
-      change,
-      ifEpoch: Type.Optional(whole),
-      command: Type.Optional(Type.String({ maxLength: 4096 })),
-    },
-    strict,
-  ),
-  resiliencePreview: Type.Object(
-    {
-      change: Type.Optional(change),
-      stoppedNode: optionalName,
-      quorum: Type.Optional(quorumSettingsChange),
-      removedLink: Type.Optional(Type.Integer({ minimum: 0, maximum: 7 })),
-    },
-    strict,
-  ),
-  replace: Type.Object(
-    {
-      configuration: Type.Object({}),
-      ifEpoch: Type.Optional(whole),
-      command: Type.Optional(Type.String({ maxLength: 4096 })),
-    },
-    strict,
-  ),
-  attributes: Type.Object(
-    {
-      node: name,
-      values: Type.Record(name, Type.Union([Type.String({ maxLength: 65_536 }), Type.Null()])),
-      dampenMs: Type.Optional(whole),
-    },
-    strict,
-  ),
-  cleanUp: Type.Object(
-    {
-      resource: optionalName,
-      node: optionalName,
-      operation: optionalName,
-      intervalMs: Type.Optional(whole),
-      isWhole: Type.Optional(Type.Boolean()),
-      isGivenAway: Type.Optional(Type.Literal(true)),
-    },
-    strict,
-  ),
-  fence: Type.Object(
-    {
-      target: name,
-      action: Type.Optional(Type.Union([Type.Literal('off'), Type.Literal('reboot'), Type.Literal('on')])),
-    },
-    strict,
-  ),
-  confirm: Type.Object({ target: name }, strict),
-  device: Type.Object(
-    {
-      device: name,
-      action: Type.Union([Type.Literal('monitor'), Type.Literal('list'), Type.Literal('status')]),
-      target: optionalName,
-      timeoutMs: Type.Optional(whole),
-    },
-    strict,
-  ),
-  trustDevice: Type.Object({ device: name, target: name }, strict),
-  testAlerts: Type.Object({ alert: optionalName }, strict),
-  undo: Type.Object({ epoch: whole }, strict),
-  network: Type.Object(
-    {
-      change: Type.Union([
-        Type.Object(
-          {
-            type: Type.Literal('setLink'),
-            link: Type.Integer({ minimum: 0, maximum: 7 }),
-            isNew: Type.Boolean(),
-            addresses: Type.Record(name, name),
-            options: Type.Record(name, Type.Union([name, Type.Number(), Type.Boolean()])),
-          },
-          strict,
-        ),
-        Type.Object({ type: Type.Literal('removeLink'), link: Type.Integer({ minimum: 0, maximum: 7 }) }, strict),
-        Type.Object({ type: Type.Literal('setValue'), name, value: Type.Union([name, Type.Number()]) }, strict),
-        Type.Object({ type: Type.Literal('rename'), name: clusterName }, strict),
-        Type.Object({ type: Type.Literal('removeNode'), name }, strict),
-        Type.Object(
-          { type: Type.Literal('addNode'), name, addresses: Type.Record(name, Type.Record(name, name)) },
-          strict,
-        ),
-        Type.Object({ type: Type.Literal('setQuorum'), settings: quorumSettingsChange }, strict),
-      ]),
-      isDryRun: Type.Optional(Type.Boolean()),
-    },
-    strict,
-  ),
-  rotateKey: Type.Object({ without: Type.Optional(Type.Array(name, { maxItems: 32 })) }, strict),
+  change: strictObject({
+    change,
+    ifEpoch: Type.Optional(whole),
+    command: Type.Optional(Type.String({ maxLength: 4096 })),
+  }),
+  resiliencePreview: strictObject({
+    change: Type.Optional(change),
+    stoppedNode: optionalName,
+    quorum: Type.Optional(quorumSettingsChange),
+    removedLink: Type.Optional(Type.Integer({ minimum: 0, maximum: 7 })),
+  }),
+  replace: strictObject({
+    configuration: Type.Object({}),
+    ifEpoch: Type.Optional(whole),
+    command: Type.Optional(Type.String({ maxLength: 4096 })),
+  }),
+  attributes: strictObject({
+    node: name,
+    values: Type.Record(name, Type.Union([Type.String({ maxLength: 65_536 }), Type.Null()])),
+    dampenMs: Type.Optional(whole),
+  }),
+  cleanUp: strictObject({
+    resource: optionalName,
+    node: optionalName,
+    operation: optionalName,
+    intervalMs: Type.Optional(whole),
+    isWhole: Type.Optional(Type.Boolean()),
+    isGivenAway: Type.Optional(Type.Literal(true)),
+  }),
+  fence: strictObject({
+    target: name,
+    action: Type.Optional(Type.Union([Type.Literal('off'), Type.Literal('reboot'), Type.Literal('on')])),
+  }),
+  confirm: strictObject({ target: name }),
+  device: strictObject({
+    device: name,
+    action: Type.Union([Type.Literal('monitor'), Type.Literal('list'), Type.Literal('status')]),
+    target: optionalName,
+    timeoutMs: Type.Optional(whole),
+  }),
+  trustDevice: strictObject({ device: name, target: name }),
+  testAlerts: strictObject({ alert: optionalName }),
+  undo: strictObject({ epoch: whole }),
+  network: strictObject({
+    change: Type.Union([
+      strictObject({
+        type: Type.Literal('setLink'),
+        link: Type.Integer({ minimum: 0, maximum: 7 }),
+        isNew: Type.Boolean(),
+        addresses: Type.Record(name, name),
+        options: Type.Record(name, Type.Union([name, Type.Number(), Type.Boolean()])),
+      }),
+      strictObject({ type: Type.Literal('removeLink'), link: Type.Integer({ minimum: 0, maximum: 7 }) }),
+      strictObject({ type: Type.Literal('setValue'), name, value: Type.Union([name, Type.Number()]) }),
+      strictObject({ type: Type.Literal('rename'), name: clusterName }),
+      strictObject({ type: Type.Literal('removeNode'), name }),
+      strictObject({ type: Type.Literal('addNode'), name, addresses: Type.Record(name, Type.Record(name, name)) }),
+      strictObject({ type: Type.Literal('setQuorum'), settings: quorumSettingsChange }),
+    ]),
+    isDryRun: Type.Optional(Type.Boolean()),
+  }),
+  rotateKey: strictObject({ without: Type.Optional(Type.Array(name, { maxItems: 32 })) }),
   takeover: takeoverSchema,
   ...consoleSchemas,
   ...consoleSettingsSchemas,
-  empty: Type.Object({}, strict),
+  empty: strictObject({}),
 } as const;
 
 export type RequestKind = keyof typeof requestSchemas;

@@ -3,6 +3,7 @@
  * command line, so the API cannot be used to run arbitrary programs on a member.
  */
 import { Type } from 'typebox';
+import { strictObject } from './strict-object.ts';
 
 /** The systemd units of the old cluster, in start order. */
 export const oldUnits = ['corosync', 'corosync-qdevice', 'pacemaker'] as const;
@@ -159,34 +160,28 @@ export function sbdStopProblem(
   };
 }
 
-const strict = { additionalProperties: false } as const;
 const literals = <T extends string>(values: readonly T[]) => Type.Union(values.map((value) => Type.Literal(value)));
 
 const act = Type.Union([
-  Type.Object(
-    { type: Type.Literal('save'), run: Type.String({ pattern: '^[\\w-]{1,64}$' }), wasInMaintenance: Type.Boolean() },
-    strict,
-  ),
-  Type.Object({ type: Type.Literal('unit'), unit: literals(oldUnits), to: literals(['running', 'stopped']) }, strict),
-  Type.Object({ type: Type.Literal('boot'), manager: literals(['pacemaker', 'systole']) }, strict),
-  Type.Object({ type: Type.Literal('close') }, strict),
-  Type.Object({ type: Type.Literal('forget') }, strict),
-  Type.Object(
-    {
-      type: Type.Literal('keepalived'),
-      step: literals(keepalivedSteps),
-      resources: Type.Optional(Type.Array(Type.String({ minLength: 1, maxLength: 256 }), { maxItems: 1024 })),
-    },
-    strict,
-  ),
+  strictObject({
+    type: Type.Literal('save'),
+    run: Type.String({ pattern: '^[\\w-]{1,64}$' }),
+    wasInMaintenance: Type.Boolean(),
+  }),
+  strictObject({ type: Type.Literal('unit'), unit: literals(oldUnits), to: literals(['running', 'stopped']) }),
+  strictObject({ type: Type.Literal('boot'), manager: literals(['pacemaker', 'systole']) }),
+  strictObject({ type: Type.Literal('close') }),
+  strictObject({ type: Type.Literal('forget') }),
+  strictObject({
+    type: Type.Literal('keepalived'),
+    step: literals(keepalivedSteps),
+    resources: Type.Optional(Type.Array(Type.String({ minLength: 1, maxLength: 256 }), { maxItems: 1024 })),
+  }),
 ]);
 
 /** A request has at most one step for each unit of each node. */
-export const takeoverSchema = Type.Object(
-  {
-    orders: Type.Array(Type.Object({ node: Type.String({ minLength: 1, maxLength: 64 }), act }, strict), {
-      maxItems: 128,
-    }),
-  },
-  strict,
-);
+export const takeoverSchema = strictObject({
+  orders: Type.Array(strictObject({ node: Type.String({ minLength: 1, maxLength: 64 }), act }), {
+    maxItems: 128,
+  }),
+});

@@ -1,41 +1,33 @@
 /** The settings file of an arbiter. */
+import { strictObject } from '@systole/api/strict-object';
 import type { Result } from '@systole/kernel';
 import { Type } from 'typebox';
 import { arbiterPort } from './address.ts';
 import { checkHost } from './check-addresses.ts';
-import { clusterName, loadSettings, optional, port, required, siteName, strict, text } from './settings-file.ts';
+import { clusterName, loadSettings, optional, port, required, siteName, text } from './settings-file.ts';
 
 export const defaultArbiterState = '/var/lib/systole-arbiter';
 
-const sitesSchema = Type.Object(
-  {
-    name: required(siteName, "This arbiter's name in the `site.voters` setting of the sites."),
-    key: required(text, 'The key file that all sites share.'),
-  },
-  strict,
-);
+const sitesSchema = strictObject({
+  name: required(siteName, "This arbiter's name in the `site.voters` setting of the sites."),
+  key: required(text, 'The key file that all sites share.'),
+});
 
-const clusterSchema = Type.Object(
-  {
-    name: required(clusterName, 'Cluster name, or its `wire_name` if it was renamed.'),
-    key: required(text, 'File that contains the output of `systole-arbiter derive` for this cluster.'),
-  },
-  strict,
-);
+const clusterSchema = strictObject({
+  name: required(clusterName, 'Cluster name, or its `wire_name` if it was renamed.'),
+  key: required(text, 'File that contains the output of `systole-arbiter derive` for this cluster.'),
+});
 
-export const arbiterSchema = Type.Object(
-  {
-    state: optional(text, 'Directory in which granted votes are saved.', '`/var/lib/systole-arbiter`'),
-    address: optional(text, 'IP address to listen on.', 'All addresses'),
-    port: optional(port, 'UDP port to listen on.', '`5416`'),
-    sites: optional(sitesSchema, 'Vote on the tickets of a multi-site cluster. Set `sites`, `clusters` or both.'),
-    clusters: optional(
-      Type.Array(clusterSchema, { minItems: 1, maxItems: 256 }),
-      'Up to 256 clusters for which this arbiter provides a quorum vote.',
-    ),
-  },
-  strict,
-);
+export const arbiterSchema = strictObject({
+  state: optional(text, 'Directory in which granted votes are saved.', '`/var/lib/systole-arbiter`'),
+  address: optional(text, 'IP address to listen on.', 'All addresses'),
+  port: optional(port, 'UDP port to listen on.', '`5416`'),
+  sites: optional(sitesSchema, 'Vote on the tickets of a multi-site cluster. Set `sites`, `clusters` or both.'),
+  clusters: optional(
+    Type.Array(clusterSchema, { minItems: 1, maxItems: 256 }),
+    'Up to 256 clusters for which this arbiter provides a quorum vote.',
+  ),
+});
 
 interface NameAndKey {
   readonly name: string;

@@ -12,7 +12,6 @@ import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument, vis
 /** The keys and indexes that lead to a setting. */
 export type SettingPath = readonly (string | number)[];
 
-export const strict = { additionalProperties: false } as const;
 export const text = Type.String({ minLength: 1, maxLength: 4096 });
 export const port = Type.Integer({ minimum: 1, maximum: 65_535 });
 export const clusterName = Type.String({ minLength: 1, maxLength: 64 });

@@ -3,6 +3,7 @@
  * loses contact.
  */
 import { hostname } from 'node:os';
+import { strictObject } from '@systole/api/strict-object';
 import { remotePort } from '@systole/cib';
 import { formatDuration, type Result } from '@systole/kernel';
 import { Type } from 'typebox';
@@ -16,32 +17,28 @@ import {
   optional,
   port,
   required,
-  strict,
   text,
 } from '../../configuration/settings-file.ts';
 
-export const remoteSchema = Type.Object(
-  {
-    cluster: required(clusterName, 'Cluster name, or its `wire_name` if it was renamed.'),
-    node: optional(nodeName, 'Name of this node in the cluster.', 'The short host name'),
-    key: optional(text, 'File that contains the output of `systole remote key`.', '`remote-key`, next to this file'),
-    address: optional(text, 'IP address to listen on.', 'All addresses'),
-    port: optional(port, 'TCP port to listen on.', '`5417`'),
-    state: optional(text, 'Directory for state that must survive a reboot.', '`/var/lib/systole-remote`'),
-    run: optional(text, 'Directory for state that is cleared at boot.', '`/run/systole-remote`'),
-    socket: optional(text, 'Unix socket through which agents query the cluster.', '`/run/systole/systole.sock`'),
-    agents: optional(Type.Array(text, { maxItems: 64 }), 'Additional directories to search for agents.'),
-    environment_file: optional(text, 'File of `NAME=value` lines for agents, as in `systole.yaml`.'),
-    on_lost: optional(
-      Type.Enum(['keep', 'stop', 'reset']),
-      'What to do after `lost_after` without contact to any member: keep the services running, stop them, or reset the machine.',
-      '`keep`',
-    ),
-    lost_after: optional(duration, 'Time without contact after which `on_lost` applies, at least 15 s.', '`60s`'),
-    log: optional(Type.Enum(['error', 'warn', 'info', 'debug']), 'Minimum level of logged events.', '`info`'),
-  },
-  strict,
-);
+export const remoteSchema = strictObject({
+  cluster: required(clusterName, 'Cluster name, or its `wire_name` if it was renamed.'),
+  node: optional(nodeName, 'Name of this node in the cluster.', 'The short host name'),
+  key: optional(text, 'File that contains the output of `systole remote key`.', '`remote-key`, next to this file'),
+  address: optional(text, 'IP address to listen on.', 'All addresses'),
+  port: optional(port, 'TCP port to listen on.', '`5417`'),
+  state: optional(text, 'Directory for state that must survive a reboot.', '`/var/lib/systole-remote`'),
+  run: optional(text, 'Directory for state that is cleared at boot.', '`/run/systole-remote`'),
+  socket: optional(text, 'Unix socket through which agents query the cluster.', '`/run/systole/systole.sock`'),
+  agents: optional(Type.Array(text, { maxItems: 64 }), 'Additional directories to search for agents.'),
+  environment_file: optional(text, 'File of `NAME=value` lines for agents, as in `systole.yaml`.'),
+  on_lost: optional(
+    Type.Enum(['keep', 'stop', 'reset']),
+    'What to do after `lost_after` without contact to any member: keep the services running, stop them, or reset the machine.',
+    '`keep`',
+  ),
+  lost_after: optional(duration, 'Time without contact after which `on_lost` applies, at least 15 s.', '`60s`'),
+  log: optional(Type.Enum(['error', 'warn', 'info', 'debug']), 'Minimum level of logged events.', '`info`'),
+});
 
 export interface RemoteSettings {
   readonly cluster: string;
