@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { SystoleError } from '@systole/kernel';
 import { decodeText } from '@systole/language/decode';
-import { readStandardInput } from './terminal.ts';
+import { readStandardInput, type Terminal } from './terminal.ts';
 
 /** Limit on the decompressed size; larger than any CIB. */
 const bytesMax = 256 * 1024 * 1024;
@@ -43,3 +43,10 @@ function bunzipped(bytes: Buffer, path: string): string {
   if (status === 0) return stdout.toString('utf8');
   throw new SystoleError('invalid', `cannot decompress ${path} with bzip2: ${error?.message ?? stderr.toString()}`);
 }
+
+/** Reads a text file that is not compressed. */
+export const readTextFile = (path: string): string => decodeText(readBytes(path), path);
+
+/** Like `readPacked`, but reads `-` through the terminal. */
+export const readFileOrInput = (terminal: Terminal, path: string): string =>
+  path === '-' ? terminal.readInput() : readPacked(path);

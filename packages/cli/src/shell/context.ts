@@ -7,7 +7,7 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Transport } from '@systole/api';
 import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
-import { printableJson, printableLines, SystoleError } from '@systole/kernel';
+import { isJson, printableJson, printableLines, SystoleError } from '@systole/kernel';
 import type { Session } from '@systole/language/session';
 import { setAgentDirectories } from './agent-directories.ts';
 import { guardDryRun } from './dry-run.ts';
@@ -188,23 +188,13 @@ interface NodeFile {
  * YAML.
  */
 function readJson(text: string): NodeFile | undefined {
-  if (!text.trimStart().startsWith('{')) return undefined;
-  try {
-    return JSON.parse(text) as NodeFile;
-  } catch {
-    return undefined;
-  }
+  return text.trimStart().startsWith('{') && isJson(text) ? (JSON.parse(text) as NodeFile) : undefined;
 }
 
 /** Reads the few settings that the shell needs. Validation is left to the daemon. */
 async function readSettings(file: string): Promise<NodeFile> {
-  let text: string;
   try {
-    text = readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);
-  }
-  try {
+    const text = readFileSync(file, 'utf8');
     return readJson(text) ?? (((await import('yaml')).parse(text) ?? {}) as NodeFile);
   } catch (error) {
     throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);

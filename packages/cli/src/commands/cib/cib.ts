@@ -1,13 +1,12 @@
 /** `systole cib`: XML export and shadow copies. Import is in `import.ts`. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { decodeText } from '@systole/language/decode';
 import { fromConfiguration } from '@systole/language/items';
-import { LanguageProblem } from '@systole/language/problem';
 import { Session } from '@systole/language/session';
 import { didYouMean } from '@systole/language/suggest';
 import { diffItems } from '@systole/diagnostics/decision/diff';
+import { readTextFile } from '../../shell/compressed-file.ts';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -20,15 +19,6 @@ export async function exportXml(context: Context, args: readonly string[]): Prom
   if (context.isJson) context.out(JSON.stringify(cib));
   else if (file === undefined || file === '-') context.out(exportCib(cib));
   else writePrivateFile(file, exportCib(cib));
-}
-
-function readText(file: string): string {
-  try {
-    return decodeText(readFileSync(file), file);
-  } catch (error) {
-    if (error instanceof LanguageProblem) throw error;
-    throw new SystoleError('notFound', `cannot read ${file}: ${(error as Error).message}`, { cause: error });
-  }
 }
 
 // --- shadow copies ---------------------------------------------------------------------------------------------
@@ -125,13 +115,13 @@ async function anyCib(context: Context, name: string | undefined): Promise<Cib> 
   if (name === undefined || name === 'live') return await liveCib(context.withoutShadow());
   if (shadowNames().includes(name)) return readShadow(name);
   if (!existsSync(name)) throw new SystoleError('notFound', `there is no shadow copy or file named "${name}"`);
-  const text = readText(name);
+  const text = readTextFile(name);
   if (/^\s*</.test(text)) {
     const result = importCib(text);
     if (!result.ok) throw new SystoleError('invalid', `${name}: ${result.error.message}`);
     return result.value.cib;
   }
-  const session = new Session(emptyCib.configuration, { readFile: readText });
+  const session = new Session(emptyCib.configuration, { readFile: readTextFile });
   session.load(text, name, 'update');
   return { ...emptyCib, configuration: session.draft.finish() };
 }

@@ -6,7 +6,7 @@ import { readCibXml } from '../../shell/cib-xml.ts';
 import type { Context } from '../../shell/context.ts';
 import { type StoredDecision, isStoredInput, readStoredDecision } from '../../shell/stored-decision.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readPacked } from '../../shell/compressed-file.ts';
+import { readFileOrInput } from '../../shell/compressed-file.ts';
 import type { After } from './adopt.ts';
 import { agreeToConnections } from './imported-connections.ts';
 import { decidedFrom, namesTransition } from '../history/policy-inputs.ts';
@@ -27,7 +27,7 @@ export async function importCopy(context: Context, args: readonly string[]): Pro
     await importDecision(context, await decidedFrom(context, file), name);
     return;
   }
-  const text = readText(context, file);
+  const text = readFileOrInput(context.terminal, file);
   if (isStoredInput(text)) {
     await importDecision(context, await readStoredDecision(text, file, Date.now()), name);
     return;
@@ -37,15 +37,12 @@ export async function importCopy(context: Context, args: readonly string[]): Pro
   else await saveShadow(context, name, cib);
 }
 
-const readText = (context: Context, file: string): string =>
-  file === '-' ? context.terminal.readInput() : readPacked(file);
-
 async function importAdopted(context: Context, [file, more]: readonly string[]): Promise<number> {
   if (file === undefined)
     throw new UsageError('cib import --adopt: missing argument FILE (the output of cibadmin --query)');
   if (more !== undefined)
     throw new UsageError(`cib import --adopt: unexpected argument "${more}"; it cannot create a shadow copy`);
-  const cib = readXml(context, file, readText(context, file));
+  const cib = readXml(context, file, readFileOrInput(context.terminal, file));
   const after = await configurationAfter(context, cib, true);
   if (after === undefined) return exitStatus.failed;
   return await (await import('./adopt.ts')).adopt(context, file, cib, after);

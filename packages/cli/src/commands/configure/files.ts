@@ -1,31 +1,18 @@
 /** Offline `configure`, which works on files without a daemon: `--base`, `--file`, `--to-xml` and `--from-xml`. */
-import { readFileSync } from 'node:fs';
 import { type Cib, emptyCib, exportCib } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
-import { decodeText } from '@systole/language/decode';
-import { LanguageProblem } from '@systole/language/problem';
 import { Session, withoutPrompt } from '@systole/language/session';
 import { readText } from '@systole/language/words';
 import { isQuitting } from '../../interpreter/script.ts';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { addedViolations } from '@systole/diagnostics/lint/rules';
 import { readCibXml } from '../../shell/cib-xml.ts';
+import { readTextFile } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
-import { readStandardInput } from '../../shell/terminal.ts';
 import { asStatement, host, printRemarks } from '../../editing/editing-session.ts';
 import { configureOptions } from '../../options/configure.ts';
 import { extractOptions } from '../../shell/command-options.ts';
 
-export function readCibFile(path: string): Cib {
-  let text: string;
-  try {
-    text = decodeText(path === '-' ? readStandardInput() : readFileSync(path), path);
-  } catch (error) {
-    if (error instanceof LanguageProblem) throw error;
-    throw new SystoleError('notFound', `cannot read ${path}: ${(error as Error).message}`, { cause: error });
-  }
-  return readCibXml(text, path).cib;
-}
+export const readCibFile = (path: string): Cib => readCibXml(readTextFile(path), path).cib;
 
 /**
  * `configure --base BASE.xml --file INPUT.crm --to-xml`: applies statements to a CIB file and prints the resulting CIB.

@@ -17,7 +17,7 @@ import type { Context } from '../../shell/context.ts';
 import { type StoredDecision, readStoredDecision, readStoredInput } from '../../shell/stored-decision.ts';
 import { UsageError } from '../../shell/failure.ts';
 import type { HistoryFilter } from '../../shell/history-filter.ts';
-import { readPacked } from '../../shell/compressed-file.ts';
+import { readFileOrInput } from '../../shell/compressed-file.ts';
 import { readSince } from './since.ts';
 import { timeline } from './timeline.ts';
 
@@ -148,6 +148,5 @@ export async function decidedFrom(context: Context, wanted: string | undefined):
 export async function inputFile(context: Context, path: string): Promise<StoredDecision> {
   if (path !== '-' && !existsSync(path))
     throw new SystoleError('notFound', `there is no transition or file named "${path}"`);
-  const text = path === '-' ? context.terminal.readInput() : readPacked(path);
-  return await readStoredDecision(text, path, Date.now());
+  return await readStoredDecision(readFileOrInput(context.terminal, path), path, Date.now());
 }

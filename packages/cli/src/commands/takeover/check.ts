@@ -5,7 +5,7 @@
 import type { Cib, Imported } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { readCibXml } from '../../shell/cib-xml.ts';
-import { readPacked } from '../../shell/compressed-file.ts';
+import { readFileOrInput } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
@@ -25,7 +25,9 @@ const heads: Readonly<Record<Head, string>> = {
 
 export async function check(context: Context, [file]: readonly string[]): Promise<number> {
   const findings =
-    file === undefined ? await findingsHere(context) : await findingsOf(context, readText(context, file), file);
+    file === undefined
+      ? await findingsHere(context)
+      : await findingsOf(context, readFileOrInput(context.terminal, file), file);
   const isLost = findings.some(({ head }) => head === 'lost');
   context.answer({ findings }, () => render(findings));
   return isLost ? exitStatus.failed : exitStatus.done;
@@ -66,9 +68,6 @@ export function pacemakersOwn(): { readonly xml: string; readonly isLive: boolea
     'no Pacemaker cluster found on this machine, or permission denied (requires root or the haclient group). To check from another machine, save the output of cibadmin --query and run: systole takeover check FILE',
   );
 }
-
-const readText = (context: Context, file: string): string =>
-  file === '-' ? context.terminal.readInput() : readPacked(file);
 
 const noteFinding = ({ kind, line, element, message }: Imported['notes'][number]): TakeoverFinding => ({
   head: kind === 'ignored' ? 'different' : 'known',
