@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { NodeIds, SystoleError } from '@systole/kernel';
+import { NodeIds, SystoleError, withErrorContext } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
 import { setProcessName } from '@systole/linux/system/process-name';
 import { type DaemonConfiguration, readConfiguration } from './configuration/configuration.ts';
@@ -64,12 +64,7 @@ async function main(): Promise<number> {
 
 /** @throws SystoleError listing every problem. */
 function load(path: string): DaemonConfiguration {
-  let content: string;
-  try {
-    content = readFileSync(path, 'utf8');
-  } catch (error) {
-    throw new SystoleError('notFound', `cannot read ${path}: ${(error as Error).message}`, { cause: error });
-  }
+  const content = withErrorContext('notFound', `cannot read ${path}`, () => readFileSync(path, 'utf8'));
   const read = readConfiguration(content, path);
   if (!read.ok) throw new SystoleError('invalid', read.error.join('\n'));
   const ids = NodeIds.of(read.value.nodes);

@@ -32,3 +32,12 @@ export class SystoleError extends Error {
     this.details = options.details ?? {};
   }
 }
+
+/** Runs `act`, and rethrows any error as a SystoleError with the message `CONTEXT: ORIGINAL MESSAGE`. */
+export function withErrorContext<Value>(code: ErrorCode, context: string, act: () => Value): Value {
+  try {
+    return act();
+  } catch (error) {
+    throw new SystoleError(code, `${context}: ${(error as Error).message}`, { cause: error });
+  }
+}

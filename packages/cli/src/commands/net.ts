@@ -1,6 +1,6 @@
 /** `systole net`: shows members and links, and changes the network settings of all nodes without downtime. */
 import { copyFileSync } from 'node:fs';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
@@ -32,11 +32,7 @@ export async function showLinks(context: Context, args: readonly string[]): Prom
 export async function record(context: Context, args: readonly string[]): Promise<void> {
   const written = await context.client.recordMessaging();
   const [file = written] = args;
-  try {
-    if (file !== written) copyFileSync(written, file);
-  } catch (error) {
-    throw new SystoleError('failed', `cannot copy ${written}: ${(error as Error).message}`, { cause: error });
-  }
+  if (file !== written) withErrorContext('failed', `cannot copy ${written}`, () => copyFileSync(written, file));
   context.answer({ file }, `saved to ${file}; inspect it with: systoled --replay ${file}`);
 }
 

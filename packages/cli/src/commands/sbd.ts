@@ -9,7 +9,7 @@ import { hostname } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SelfFencingReport } from '@systole/api';
-import { isJson, SystoleError } from '@systole/kernel';
+import { isJson, SystoleError, withErrorContext } from '@systole/kernel';
 import { type Document, parseDocument } from 'yaml';
 import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
@@ -90,16 +90,13 @@ interface NodeFile {
 
 function readNodeFile(context: Context): NodeFile {
   const path = nodeFilePath(context);
-  try {
+  return withErrorContext('notFound', 'this machine is not a cluster node', () => {
     const text = readFileSync(path, 'utf8');
     const document = parseDocument(text);
     // An empty section cannot take settings, and means the same as an absent one.
     if (document.toJS()?.disks === null) document.delete('disks');
     return { path, document, isJson: isJson(text) };
-  } catch (error) {
-    const text = `this machine is not a cluster node: ${(error as Error).message}`;
-    throw new SystoleError('notFound', text, { cause: error });
-  }
+  });
 }
 
 /**

@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { decodeText } from '@systole/language/decode';
 import { readStandardInput, type Terminal } from './terminal.ts';
 
@@ -23,19 +23,15 @@ export function readPacked(path: string): string {
 }
 
 export function readBytes(path: string): Buffer {
-  try {
-    return path === '-' ? readStandardInput() : readFileSync(path);
-  } catch (error) {
-    throw new SystoleError('notFound', `cannot read ${path}: ${(error as Error).message}`, { cause: error });
-  }
+  return withErrorContext('notFound', `cannot read ${path}`, () =>
+    path === '-' ? readStandardInput() : readFileSync(path),
+  );
 }
 
 function gunzipped(bytes: Buffer, path: string): string {
-  try {
-    return gunzipSync(bytes, { maxOutputLength: bytesMax }).toString('utf8');
-  } catch (error) {
-    throw new SystoleError('invalid', `${path} is corrupt: ${(error as Error).message}`, { cause: error });
-  }
+  return withErrorContext('invalid', `${path} is corrupt`, () =>
+    gunzipSync(bytes, { maxOutputLength: bytesMax }).toString('utf8'),
+  );
 }
 
 function bunzipped(bytes: Buffer, path: string): string {

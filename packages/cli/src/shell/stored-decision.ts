@@ -4,7 +4,7 @@
  */
 import type { StoredInput } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { type Decision, schedule, timeFor, transitionDigest } from '@systole/pe';
 import { readCibXml } from './cib-xml.ts';
 import { clusterTimeZone } from './time-zone.ts';
@@ -47,7 +47,7 @@ export async function readStoredDecision(
   remark: (text: string) => void = () => {},
 ): Promise<StoredDecision> {
   if (text.trimStart().startsWith('{')) {
-    const value = parsed(text, name);
+    const value = withErrorContext<unknown>('invalid', name, () => JSON.parse(text));
     return isStoredInput(text) ? await readStoredInput(value, name) : ofCib(await checkedCib(value, name), clock);
   }
   const { cib, notes } = readCibXml(text, name);
@@ -62,14 +62,6 @@ const ofCib = (cib: Cib, clock: number): StoredDecision => ({
   timeZone: clusterTimeZone(),
   mayBeMasked: true,
 });
-
-function parsed(text: string, name: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    throw new SystoleError('invalid', `${name}: ${(error as Error).message}`, { cause: error });
-  }
-}
 
 async function checkedCib(value: unknown, name: string): Promise<Cib> {
   // Imported lazily, because loading the schemas takes longer than most policy engine runs.

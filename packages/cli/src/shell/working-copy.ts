@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import type { ChangeRequest, StatusReport } from '@systole/api';
 import { Client, routes, type Transport, type TransportRequest } from '@systole/api/client';
 import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
 import { decodeText } from '@systole/language/decode';
 import { readCibXml } from './cib-xml.ts';
@@ -54,12 +54,10 @@ function writeCopy(copy: CopyInUse, cib: Cib): void {
   }
   // Replace the file atomically and preserve its mode.
   const aside = `${copy.file}.new`;
-  try {
+  withErrorContext('failed', `cannot write ${copy.file}`, () => {
     writeFileSync(aside, exportCib(cib), { mode: statSync(copy.file).mode & 0o777, flush: true });
     renameSync(aside, copy.file);
-  } catch (error) {
-    throw new SystoleError('failed', `cannot write ${copy.file}: ${(error as Error).message}`, { cause: error });
-  }
+  });
 }
 
 /** Serves a request from the copy. Reads that the copy cannot serve, such as the history, are passed on to `live`. */

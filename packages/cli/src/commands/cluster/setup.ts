@@ -11,7 +11,7 @@ import {
   skipEmptySections,
   withSharedSettings,
 } from '@systole/api';
-import { counted, formatDuration, parseDuration, SystoleError } from '@systole/kernel';
+import { counted, formatDuration, parseDuration, SystoleError, withErrorContext } from '@systole/kernel';
 import { type OptionValues, extractOptions, type Option, readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
@@ -308,11 +308,9 @@ ${grace}${healing}${token.isTwoNode === true ? 'quorum:\n  two_node: true\n' : '
     context.answer(facts, `would write ${joinPath(directory, 'key')} and ${file}:\n\n${text}`);
     return undefined;
   }
-  try {
-    mkdirSync(directory, { recursive: true, mode: 0o755 });
-  } catch (error) {
-    throw new SystoleError('permission', `cannot create ${directory}: ${(error as Error).message}`, { cause: error });
-  }
+  withErrorContext('permission', `cannot create ${directory}`, () =>
+    mkdirSync(directory, { recursive: true, mode: 0o755 }),
+  );
   checkNodeFile(context, file, text);
   writeKey(joinPath(directory, 'key'), token.key);
   // Remove the membership marker of any previous node on this machine: this node is new.
@@ -343,16 +341,15 @@ export async function token(context: Context, args: readonly string[]): Promise<
   }
   const file = context.options.config ?? joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   const { parse } = await import('yaml');
-  let settings: NodeFile;
-  let key: string;
-  try {
-    settings = (parse(readFileSync(file, 'utf8'), skipEmptySections) ?? {}) as NodeFile;
-    key = readFileSync(resolve(dirname(file), settings.key ?? 'key'), 'utf8');
-  } catch (error) {
-    throw new SystoleError('notFound', `this machine is not a cluster node: ${(error as Error).message}`, {
-      cause: error,
-    });
-  }
+  const notANode = 'this machine is not a cluster node';
+  const settings = withErrorContext(
+    'notFound',
+    notANode,
+    () => (parse(readFileSync(file, 'utf8'), skipEmptySections) ?? {}) as NodeFile,
+  );
+  const key = withErrorContext('notFound', notANode, () =>
+    readFileSync(resolve(dirname(file), settings.key ?? 'key'), 'utf8'),
+  );
   if (values.revoke === true) {
     if (values['single-use'] === true) throw new UsageError('--revoke cannot be combined with --single-use');
     if (context.options.isDryRun) throw new DryRunStop();

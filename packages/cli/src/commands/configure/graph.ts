@@ -1,6 +1,6 @@
 /** `systole configure graph`: exports resources and constraints as a diagram. */
 import { writeFileSync } from 'node:fs';
-import { SystoleError } from '@systole/kernel';
+import { withErrorContext } from '@systole/kernel';
 import { configurationGraph, type GraphLanguage, graphLanguages } from '../../render/configuration-graph.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -35,9 +35,5 @@ export async function graph(context: Context, args: readonly string[]): Promise<
     context.answer({ language, graph: text }, text);
     return;
   }
-  try {
-    writeFileSync(file, text);
-  } catch (error) {
-    throw new SystoleError('failed', `cannot write ${file}: ${(error as Error).message}`, { cause: error });
-  }
+  withErrorContext('failed', `cannot write ${file}`, () => writeFileSync(file, text));
 }

@@ -4,7 +4,7 @@
  */
 import { gzipSync } from 'node:zlib';
 import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { summarize } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/items';
 import { diffItems } from '@systole/diagnostics/decision/diff';
@@ -258,11 +258,7 @@ function saveFile(file: string, { cib, at, origin, mayBeMasked }: StoredDecision
 }
 
 function write(file: string, content: string | Uint8Array): void {
-  try {
-    writePrivateFile(file, content);
-  } catch (error) {
-    throw new SystoleError('failed', `cannot write ${file}: ${(error as Error).message}`, { cause: error });
-  }
+  withErrorContext('failed', `cannot write ${file}`, () => writePrivateFile(file, content));
 }
 
 /** Saves a past configuration as a shadow copy. Committing the copy restores that configuration. */

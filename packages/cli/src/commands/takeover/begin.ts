@@ -7,7 +7,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { formatEnvironment } from '@systole/ra/environment-file';
 import { stringify } from 'yaml';
 import type { Context } from '../../shell/context.ts';
@@ -96,14 +96,9 @@ function writeDropIn(context: Context, name: string, section: string, lines: rea
 }
 
 async function translated(): Promise<Translated> {
-  let text: string;
-  try {
-    text = readFileSync(corosyncConf, 'utf8');
-  } catch (error) {
-    throw new SystoleError('notFound', `no Corosync cluster found on this machine: ${(error as Error).message}`, {
-      cause: error,
-    });
-  }
+  const text = withErrorContext('notFound', 'no Corosync cluster found on this machine', () =>
+    readFileSync(corosyncConf, 'utf8'),
+  );
   const conf = parseCorosyncConf(text);
   if (!conf.ok) throw new SystoleError('invalid', `${corosyncConf}: ${conf.error}`);
   const addresses = await resolved(conf.value);

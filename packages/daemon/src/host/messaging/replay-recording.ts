@@ -1,18 +1,13 @@
 /** `systoled --replay RECORDING`: prints what messaging did, and runs it again if the recording is complete. */
 import process from 'node:process';
-import { SystoleError } from '@systole/kernel';
+import { withErrorContext } from '@systole/kernel';
 import { cryptoSeal } from '@systole/messaging';
 import { replay } from '@systole/node';
 import { readRecording } from './recordings.ts';
 
 /** Returns the exit code: 1 if the replay differs from the recording. */
 export function replayRecording(path: string): number {
-  let lines: readonly string[];
-  try {
-    lines = readRecording(path);
-  } catch (error) {
-    throw new SystoleError('notFound', `${path} cannot be read: ${(error as Error).message}`, { cause: error });
-  }
+  const lines = withErrorContext('notFound', `${path} cannot be read`, () => readRecording(path));
   const { isRun, steps, differsAt } = replay(lines, cryptoSeal.clusterTag, (text) => process.stdout.write(`${text}\n`));
   if (!isRun) return 0;
   process.stdout.write(
