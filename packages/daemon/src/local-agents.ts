@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import type { LocalAgents, ManualOperation } from '@systole/compat/call/local-agents';
-import type { ProcessEnded } from '@systole/kernel';
+import { ignoringCodes, type ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
   type AgentPlaces,
@@ -19,13 +19,9 @@ import { parse } from 'yaml';
 /** The `agents` setting of the configuration file. Only root can read that file; other users get the system's directories. */
 function configuredDirectories(): readonly string[] {
   const file = process.env['SYSTOLE_CONFIG'] ?? '/etc/systole/systole.yaml';
-  try {
-    const settings = parse(readFileSync(file, 'utf8')) as { readonly agents?: readonly string[] } | null;
-    return (settings?.agents ?? []).map((path) => resolve(dirname(file), path));
-  } catch (error) {
-    if (['ENOENT', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
-    throw error;
-  }
+  const text = ignoringCodes(['ENOENT', 'EACCES'], () => readFileSync(file, 'utf8')) ?? '';
+  const settings = parse(text) as { readonly agents?: readonly string[] } | null;
+  return (settings?.agents ?? []).map((path) => resolve(dirname(file), path));
 }
 
 function outcomeOf({ error, signal, status }: SpawnSyncReturns<unknown>): ProcessEnded['outcome'] {

@@ -41,3 +41,19 @@ export function withErrorContext<Value>(code: ErrorCode, context: string, act: (
     throw new SystoleError(code, `${context}: ${(error as Error).message}`, { cause: error });
   }
 }
+
+/** A `catch` handler that turns errors with one of these codes, such as ENOENT, into undefined. */
+export const ignoreCodes =
+  (...codes: readonly string[]) =>
+  (error: unknown): undefined => {
+    if (!codes.includes((error as { readonly code?: string }).code ?? '')) throw error;
+  };
+
+/** The synchronous form of `ignoreCodes`. */
+export function ignoringCodes<Value>(codes: readonly string[], act: () => Value): Value | undefined {
+  try {
+    return act();
+  } catch (error) {
+    return ignoreCodes(...codes)(error);
+  }
+}

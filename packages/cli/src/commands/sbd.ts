@@ -9,7 +9,7 @@ import { hostname } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SelfFencingReport } from '@systole/api';
-import { isJson, SystoleError, withErrorContext } from '@systole/kernel';
+import { ignoreCodes, isJson, SystoleError, withErrorContext } from '@systole/kernel';
 import { type Document, parseDocument } from 'yaml';
 import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
@@ -139,7 +139,7 @@ const settingsOf = (document: Document): Readonly<Record<string, unknown>> => ({
 // --- commands ----------------------------------------------------------------------------------------------------
 
 export async function status(context: Context): Promise<number> {
-  const live = await liveReport(context);
+  const live = (await context.client.status().catch(ignoreCodes('unavailable')))?.selfFencing;
   const file = live === undefined ? readNodeFile(context).document : undefined;
   const disks = live?.disks.map(({ disk }) => disk) ?? (file === undefined ? [] : devicesOf(file));
   const found = await runOnDisks(disks, { type: 'describe' });
@@ -161,15 +161,6 @@ function watchdogText(live: SelfFencingReport | undefined, file: Document | unde
   if (live === undefined) return `watchdog: ${device}, not armed`;
   const { countdownS } = live.watchdog ?? {};
   return `watchdog: ${device}, armed, ${countdownS === undefined ? 'countdown unknown' : `${countdownS} s`}`;
-}
-
-async function liveReport(context: Context): Promise<SelfFencingReport | undefined> {
-  try {
-    return (await context.client.status()).selfFencing;
-  } catch (error) {
-    if (error instanceof SystoleError && error.code === 'unavailable') return undefined;
-    throw error;
-  }
 }
 
 function diskText({ disk, header, slots = [], problem }: Found, live: SelfFencingReport | undefined): string {

@@ -152,3 +152,8 @@ function stateOf(value: unknown): string {
   const text = JSON.stringify(typeof inner === 'string' ? inner : value);
   return text.length > 60 ? `${text.slice(0, 57)}…` : text;
 }
+
+/** A `catch` handler for requests whose result is optional. Internal errors are still thrown. */
+export function ignoreRequestError(error: unknown): undefined {
+  if (!(error instanceof SystoleError)) throw error;
+}

@@ -1,8 +1,9 @@
 /** Asks the daemon what the cluster would survive, now or after a planned operation. */
 import type { Loss, Resilience, ResiliencePreviewRequest } from '@systole/api';
 import { allPrimitives, type Cib, type Configuration, diff, membersOf, type Resource } from '@systole/cib';
-import { counted, printable, SystoleError } from '@systole/kernel';
+import { counted, printable } from '@systole/kernel';
 import type { Context } from './context.ts';
+import { ignoreRequestError } from './failure.ts';
 
 const warningsMax = 3;
 
@@ -10,14 +11,7 @@ const warningsMax = 3;
  * The analysis is advisory, and must not make a command fail: the daemon may be of an earlier release, or the user may
  * read only part of the configuration. If the daemon is unavailable, the command's own request reports that.
  */
-async function ifOffered<T>(answer: Promise<T>): Promise<T | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (error instanceof SystoleError) return undefined;
-    throw error;
-  }
-}
+const ifOffered = <T>(answer: Promise<T>): Promise<T | undefined> => answer.catch(ignoreRequestError);
 
 /** Does not wait for the analysis of a large cluster. */
 export const knownResilience = (context: Context): Promise<Resilience | undefined> =>

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SystoleError } from '@systole/kernel';
+import { ignoringCodes, SystoleError } from '@systole/kernel';
 
 export const secretsDirectory = '/var/lib/pacemaker/lrm/secrets';
 
@@ -67,14 +67,7 @@ export class SecretFiles {
   }
 
   #reading(path: string): string | undefined {
-    return attempt(path, () => {
-      try {
-        return readFileSync(path, 'utf8');
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-        throw error;
-      }
-    });
+    return attempt(path, () => ignoringCodes(['ENOENT'], () => readFileSync(path, 'utf8')));
   }
 }
 

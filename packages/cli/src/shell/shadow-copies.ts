@@ -7,7 +7,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Cib } from '@systole/cib';
 import { checkCib } from '@systole/cib/schema';
-import { SystoleError } from '@systole/kernel';
+import { ignoringCodes, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 
 /** A shadow copy and the live CIB that it was created from, which allows a three-way merge on commit. */
@@ -30,17 +30,11 @@ function fileOf(name: string): string {
   return join(directory(), `${name}.json`);
 }
 
-export function shadowNames(): readonly string[] {
-  try {
-    return readdirSync(directory())
-      .filter((file) => file.endsWith('.json'))
-      .map((file) => file.slice(0, -'.json'.length))
-      .toSorted();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
-}
+export const shadowNames = (): readonly string[] =>
+  (ignoringCodes(['ENOENT'], () => readdirSync(directory())) ?? [])
+    .filter((file) => file.endsWith('.json'))
+    .map((file) => file.slice(0, -'.json'.length))
+    .toSorted();
 
 function read(name: string): ShadowFile {
   let text: string;

@@ -1,7 +1,8 @@
 /** Waits until the cluster is idle, shows progress, and reports any requested state that was not reached. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { ignoreCodes, SystoleError } from '@systole/kernel';
+import { ignoreRequestError } from './failure.ts';
 import { interruptible } from './interrupt.ts';
 import type { Context } from './context.ts';
 import type { WantedState } from './wanted-state.ts';
@@ -42,14 +43,8 @@ async function printErrors(context: Context, wanted: WantedState | undefined): P
 }
 
 /** Returns the status, or undefined if the daemon cannot provide it. */
-export async function statusNow(context: Context): Promise<StatusReport | undefined> {
-  try {
-    return await context.client.status();
-  } catch (error) {
-    if (error instanceof SystoleError) return undefined;
-    throw error;
-  }
-}
+export const statusNow = (context: Context): Promise<StatusReport | undefined> =>
+  context.client.status().catch(ignoreRequestError);
 
 /** @throws SystoleError `failed` if a resource is blocked, because the request has no effect until that is fixed. */
 async function printObstacles(context: Context, wanted: WantedState): Promise<void> {
@@ -149,12 +144,7 @@ async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
 
 /** Waits for one slice. A daemon that is too busy to respond counts as not idle. */
 async function turn(context: Context, timeoutMs: number): Promise<boolean> {
-  try {
-    return await context.client.waitUntilIdle(timeoutMs);
-  } catch (error) {
-    if (error instanceof SystoleError && error.code === 'timedOut') return false;
-    throw error;
-  }
+  return (await context.client.waitUntilIdle(timeoutMs).catch(ignoreCodes('timedOut'))) ?? false;
 }
 
 const timedOut = (timeoutMs: number): SystoleError =>

@@ -12,6 +12,7 @@ import { SystoleError, withErrorContext } from '@systole/kernel';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
 import { decodeText } from '@systole/language/decode';
 import { readCibXml } from './cib-xml.ts';
+import { ignoreRequestError } from './failure.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';
 import { clusterTimeZone } from './time-zone.ts';
 
@@ -96,12 +97,7 @@ type Identity = Pick<StatusReport, 'node' | 'cluster' | 'dc'>;
 
 /** Returns the node and cluster names, with placeholders if no daemon is running. */
 async function peerIdentity(live: Transport): Promise<Identity> {
-  try {
-    return await new Client(live).status();
-  } catch (error) {
-    if (!(error instanceof SystoleError)) throw error;
-    return { node: hostname(), cluster: 'copy' };
-  }
+  return (await new Client(live).status().catch(ignoreRequestError)) ?? { node: hostname(), cluster: 'copy' };
 }
 
 /** Builds a status report from the copy: the state when it was created, plus later configuration changes. */

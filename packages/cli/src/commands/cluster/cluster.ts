@@ -1,6 +1,6 @@
 /** `systole cluster`: starts, stops and waits for the local daemon, and reports cluster status and health. */
 import type { StatusReport } from '@systole/api';
-import { SystoleError, parseDuration } from '@systole/kernel';
+import { ignoreCodes, SystoleError, parseDuration } from '@systole/kernel';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
@@ -62,12 +62,7 @@ export async function untilGone(context: Context, node: string, timeoutMs: numbe
 }
 
 export async function statusIfRunning(context: Context): Promise<StatusReport | undefined> {
-  try {
-    return await context.client.status();
-  } catch (error) {
-    if (error instanceof SystoleError && error.code === 'unavailable') return undefined;
-    throw error;
-  }
+  return await context.client.status().catch(ignoreCodes('unavailable'));
 }
 
 export async function waitForStartup(context: Context, args: readonly string[]): Promise<void> {

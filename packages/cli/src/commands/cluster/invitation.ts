@@ -12,7 +12,7 @@ import process from 'node:process';
 import { text as readAll } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, createServer } from 'node:tls';
-import { SystoleError } from '@systole/kernel';
+import { ignoringCodes, SystoleError } from '@systole/kernel';
 
 const mark = 'systole-once1.';
 /** Pre-shared keys are bound to SHA-256, so the default cipher with SHA-384 cannot be used. */
@@ -41,12 +41,7 @@ export interface Offer extends Invitation {
 export const markerOf = (nodeFile: string, port: number | ''): string => `${nodeFile}.token-${port}`;
 
 function readMarker(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return ignoringCodes(['ENOENT'], () => readFileSync(path, 'utf8'));
 }
 
 /** Revokes the open tokens of this node, or the one on a port, and returns their number once the ports are free. */

@@ -1,16 +1,14 @@
 /** Finds the processes that an agent under test has started, including those that have detached from it. */
 import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { ignoringCodes } from '@systole/kernel';
 import type { StartedProcess } from '@systole/ra';
 
 /** Empty if the process has exited or belongs to another user. */
 function procFile(pid: string, name: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
-    throw error;
-  }
+  return (
+    ignoringCodes(['ENOENT', 'ESRCH', 'EACCES', 'EPERM'], () => readFileSync(`/proc/${pid}/${name}`, 'latin1')) ?? ''
+  );
 }
 
 export class StartedProcesses {

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { BlockList, isIP } from 'node:net';
 import { endianness } from 'node:os';
 import type { LinkProblem } from '@systole/cib';
+import { ignoringCodes } from '@systole/kernel';
 
 export interface Route {
   readonly interface: string;
@@ -17,12 +18,7 @@ export interface KernelLinks {
 
 /** Returns an empty string for a file that is absent, or that the kernel refuses to read for an interface that is down. */
 function read(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch (error) {
-    if (['ENOENT', 'EINVAL', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
-    throw error;
-  }
+  return ignoringCodes(['ENOENT', 'EINVAL', 'ENODEV'], () => readFileSync(path, 'utf8').trim()) ?? '';
 }
 
 function problemOf(name: string): LinkProblem | undefined {

@@ -5,6 +5,7 @@
 import { access, mkdir, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
+import { ignoreCodes } from '@systole/kernel';
 
 /** A node as the kernel knows it. */
 export interface KernelPeer {
@@ -26,10 +27,7 @@ async function made(path: string): Promise<boolean> {
   return true;
 }
 
-const removed = (path: string): Promise<void> =>
-  rmdir(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-  });
+const removed = (path: string): Promise<void> => rmdir(path).catch(ignoreCodes('ENOENT'));
 
 /**
  * Builds the `sockaddr_storage` that the kernel expects in a single write. The port is left at 0, since the DLM uses a

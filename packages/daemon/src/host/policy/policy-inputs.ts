@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import type { InputRow, StoredInput } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { ignoreCodes, SystoleError } from '@systole/kernel';
 
 const compress = promisify(gzip);
 const decompress = promisify(gunzip);
@@ -72,7 +72,7 @@ export async function readInputText(directory: string, transition: string): Prom
     const bytes = await decompress(await readFile(join(directory, name)), { maxOutputLength: inputBytesMax });
     return bytes.toString('utf8');
   } catch (error) {
-    if (isMissing(error)) return undefined; // deleted in the meantime
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined; // deleted in the meantime
     throw new SystoleError('failed', `${join(directory, name)} cannot be read: ${(error as Error).message}`, {
       cause: error,
     });
@@ -151,30 +151,11 @@ export class InputStore {
   }
 }
 
-const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
+const namesIn = async (directory: string): Promise<readonly string[]> =>
+  (await readdir(directory).catch(ignoreCodes('ENOENT'))) ?? [];
 
-async function namesIn(directory: string): Promise<readonly string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (isMissing(error)) return [];
-    throw error;
-  }
-}
+/** Undefined if the file was deleted in the meantime. */
+const sizeOf = async (path: string): Promise<number | undefined> =>
+  (await stat(path).catch(ignoreCodes('ENOENT')))?.size;
 
-async function sizeOf(path: string): Promise<number | undefined> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if (isMissing(error)) return undefined; // deleted in the meantime
-    throw error;
-  }
-}
-
-async function remove(path: string): Promise<void> {
-  try {
-    await unlink(path);
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-  }
-}
+const remove = (path: string): Promise<void> => unlink(path).catch(ignoreCodes('ENOENT'));

@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import process from 'node:process';
 import type { Configuration, ResourceHistory } from '@systole/cib';
 import { mayRun } from '@systole/crm';
+import { ignoreCodes } from '@systole/kernel';
 import type { UnreadyBundle } from '@systole/status/resilience/unready-bundles';
 import { programMs, runFile } from '../takeover/systemctl.ts';
 
@@ -79,10 +80,7 @@ async function lackingSoftware({
 
 /** An executor from before a reboot or an upgrade is deleted to make room for the new one. */
 async function lackingRoom(runtimes: string): Promise<Pick<UnreadyBundle, 'directory' | 'neededMb'> | undefined> {
-  const installed = await readdir(runtimes).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const installed = await readdir(runtimes).catch(ignoreCodes('ENOENT'));
   if (installed?.some((name) => !name.includes('.')) === true) return undefined;
   const directory = installed === undefined ? dirname(runtimes) : runtimes;
   const [{ bsize, bfree }, { size }] = await Promise.all([statfs(directory), stat(process.execPath)]);

@@ -7,6 +7,7 @@ import type { Stats } from 'node:fs';
 import { opendir, readFile, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { FileFacts } from '@systole/api';
+import { ignoreCodes } from '@systole/kernel';
 
 /** For all resources of a node together. The results are sent to another node in one message. */
 export const filesMax = 2000;
@@ -97,11 +98,5 @@ async function namesIn(file: string): Promise<ReadonlyMap<number, string>> {
 
 const ageOf = (stats: Stats | undefined): number => Math.max(0, Math.round(Date.now() - (stats?.ctimeMs ?? 0)));
 
-async function ifPresent<T>(operation: Promise<T>): Promise<T | undefined> {
-  try {
-    return await operation;
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
-  }
-}
+const ifPresent = <T>(operation: Promise<T>): Promise<T | undefined> =>
+  operation.catch(ignoreCodes('ENOENT', 'ENOTDIR'));

@@ -20,6 +20,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import process from 'node:process';
+import { ignoringCodes } from '@systole/kernel';
 import { bootId } from '@systole/linux/system/boot';
 
 /** Maps paths in the runtime to their sources on the host. */
@@ -101,10 +102,5 @@ function removeUnused(runtimes: string, wanted: string): void {
 }
 
 function mountsOf(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/mountinfo`, 'latin1');
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? '')) return ''; // the process has exited
-    throw error;
-  }
+  return ignoringCodes(['ENOENT', 'ESRCH', 'EINVAL'], () => readFileSync(`/proc/${pid}/mountinfo`, 'latin1')) ?? ''; // the process has exited
 }

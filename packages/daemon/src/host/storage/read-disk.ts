@@ -1,5 +1,6 @@
 /** Reads a small file despite I/O errors. An unreadable sector is treated like any other corruption. */
 import { type FileHandle, open } from 'node:fs/promises';
+import { ignoreCodes } from '@systole/kernel';
 import type { Files } from '@systole/node';
 
 const blockBytes = 4096;
@@ -9,13 +10,8 @@ export const readFiles = async (paths: readonly string[]): Promise<Files> =>
 
 /** Returns undefined if the file does not exist. Unreadable blocks are filled with a byte that no record contains. */
 export async function readDisk(path: string): Promise<Uint8Array | undefined> {
-  let file: FileHandle;
-  try {
-    file = await open(path, 'r');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const file = await open(path, 'r').catch(ignoreCodes('ENOENT'));
+  if (file === undefined) return undefined;
   try {
     return await readBlocks(file, (await file.stat()).size);
   } finally {

@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { access, mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { SystoleError } from '@systole/kernel';
+import { ignoreCodes, SystoleError } from '@systole/kernel';
 import {
   copiesOf,
   encodeRecord,
@@ -124,7 +124,7 @@ export class RecordStore {
     // If a rename fails, the next save must find out what is left.
     this.#stored.delete(name);
     for (const [from, to] of renamesOf(path, stored.isIntact))
-      await rename(from, to).catch(from === path ? unlessMissing : undefined);
+      await rename(from, to).catch(from === path ? ignoreCodes('ENOENT') : undefined);
     await flushDirectory(this.#directory);
     this.#stored.set(name, { serial, isIntact: true });
   }
@@ -132,7 +132,7 @@ export class RecordStore {
   /** Writes the directory's format file and removes the previous run's temporary files. */
   async #prepare(): Promise<void> {
     for (const name of await readdir(this.#directory))
-      if (name.endsWith(temporarySuffix)) await unlink(join(this.#directory, name)).catch(unlessMissing);
+      if (name.endsWith(temporarySuffix)) await unlink(join(this.#directory, name)).catch(ignoreCodes('ENOENT'));
     await write(join(this.#directory, formatFile), Buffer.from(`${directoryFormat}\n`));
   }
 }
@@ -146,7 +146,3 @@ export const stateDirectoryError = (directory: string, error: Error): SystoleErr
   );
 
 const write = (path: string, bytes: Uint8Array): Promise<void> => writeFile(path, bytes, { mode: 0o600, flush: true });
-
-function unlessMissing(error: unknown): void {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-}

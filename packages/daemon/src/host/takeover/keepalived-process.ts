@@ -3,6 +3,7 @@ import { lstatSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { VrrpCheck, VrrpInstance } from '@systole/api';
+import { ignoringCodes } from '@systole/kernel';
 import { parseKeepalivedChecks, parseKeepalivedDump } from './keepalived-dump.ts';
 
 const timeoutMs = 3000;
@@ -22,14 +23,7 @@ export interface Invocation {
 }
 
 /** Returns undefined if the process or file is gone. */
-function unlessGone<Value>(read: () => Value): Value | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
-  }
-}
+const unlessGone = <Value>(read: () => Value): Value | undefined => ignoringCodes(['ENOENT', 'ESRCH'], read);
 
 const sharesNamespace = (pid: number, kind: 'net' | 'pid'): boolean =>
   unlessGone(() => readlinkSync(`/proc/${pid}/ns/${kind}`)) === readlinkSync(`/proc/self/ns/${kind}`);
