@@ -1,7 +1,7 @@
 /** Builds the node's configuration from the configuration file, the keys and the agent paths. */
-import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
+import { textOrEmpty } from '@systole/linux/system/optional-file';
 import { protocolRange } from '@systole/messaging';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import type { NodeConfiguration } from '@systole/node';
@@ -24,12 +24,8 @@ function watchdogOf({ watchdog, watchdogS }: DaemonConfiguration): Pick<NodeConf
 
 function driversCountdownS(device: string): number | undefined {
   const name = basename(device) === 'watchdog' ? 'watchdog0' : basename(device);
-  try {
-    const seconds = Number(readFileSync(`/sys/class/watchdog/${name}/timeout`, 'utf8'));
-    return seconds > 0 ? seconds : undefined;
-  } catch {
-    return undefined; // the kernel or the device does not expose it
-  }
+  const seconds = Number(textOrEmpty(`/sys/class/watchdog/${name}/timeout`));
+  return seconds > 0 ? seconds : undefined; // not every kernel or device exposes it
 }
 
 export function nodeConfigurationOf(

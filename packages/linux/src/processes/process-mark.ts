@@ -12,6 +12,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { textOrEmpty } from '../system/optional-file.ts';
 import { hasExited, type ProcessStat, statOf } from './process-stat.ts';
 
 /** Number of processes scanned before yielding to the event loop; about 1 ms of work. */
@@ -131,11 +132,7 @@ const marksByBirth = (
  * indefinitely.
  */
 function commandOf(pid: number): readonly string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').filter(Boolean);
-  } catch {
-    return []; // it has exited
-  }
+  return textOrEmpty(`/proc/${pid}/cmdline`).split('\0').filter(Boolean);
 }
 
 const digits = Buffer.alloc(24);

@@ -17,6 +17,7 @@ import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorText } from '@systole/linux/system/error-text';
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
+import { textOrEmpty } from '@systole/linux/system/optional-file';
 import { hex } from './address-packets.ts';
 import {
   type Announcement,
@@ -27,7 +28,7 @@ import {
   refreshes,
 } from './announcement-file.ts';
 import { ClaimListener } from './claim-listener.ts';
-import { bytesOf, contentOf, Links } from './links.ts';
+import { bytesOf, Links } from './links.ts';
 
 /** How long to wait for replies after each duplicate address probe. */
 const probeWaitsMs = [300, 300, 400];
@@ -77,7 +78,7 @@ export class Announcer {
    * the addresses were announced before this process started.
    */
   follow(path: string, isKnown = false): boolean {
-    const text = contentOf(path);
+    const text = textOrEmpty(path);
     const previous = this.#jobs.get(path);
     if (previous?.text === text) return true;
     this.#jobs.delete(path);
@@ -85,7 +86,7 @@ export class Announcer {
     const wanted = readAnnouncement(text);
     if (wanted?.by !== this.#self) return false;
     // A finding from before the restart is checked again, so that it can clear.
-    const duplicate = isKnown ? contentOf(`${path}.finding`).trim() : '';
+    const duplicate = isKnown ? textOrEmpty(`${path}.finding`).trim() : '';
     const findings = { announcing: '', duplicate };
     const job: Job = {
       path,
@@ -122,7 +123,7 @@ export class Announcer {
   }
 
   #isCurrent(job: Job): boolean {
-    return this.#jobs.get(job.path) === job && contentOf(job.path) === job.text;
+    return this.#jobs.get(job.path) === job && textOrEmpty(job.path) === job.text;
   }
 
   #record(job: Job, kind: keyof Job['findings'], finding: string): void {

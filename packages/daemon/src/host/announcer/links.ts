@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
+import { textOrEmpty } from '@systole/linux/system/optional-file';
 import {
   addressBytes,
   announcements,
@@ -14,14 +15,6 @@ import {
   question,
 } from './address-packets.ts';
 import type { PlacedAddress } from './announcement-file.ts';
-
-export function contentOf(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return ''; // a missing file is the same as an empty one
-  }
-}
 
 export const bytesOf = (address: string): Uint8Array => addressBytes(address) ?? new Uint8Array();
 
@@ -80,7 +73,7 @@ function readLink(name: string): Link | undefined {
   return {
     hardware: bytes('address'),
     linkType,
-    isRouter: contentOf(`/proc/sys/net/ipv6/conf/${name}/forwarding`).trim() === '1',
+    isRouter: textOrEmpty(`/proc/sys/net/ipv6/conf/${name}/forwarding`).trim() === '1',
     index: Number(read('ifindex')),
     broadcast: bytes('broadcast'),
   };

@@ -3,13 +3,14 @@
  * shared settings in the configuration file. `systole cluster diff` compares the profiles of all members.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import { release } from 'node:os';
 import process from 'node:process';
 import { numberedLinks } from '@systole/api';
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { localTimeZone } from '@systole/kernel';
 import { firstExisting, readFileBounded } from '@systole/linux/system/bounded-files';
+import { textOrEmpty } from '@systole/linux/system/optional-file';
 import { type AgentName, type AgentPlaces, formatAgentName, locateAgent, unitName } from '@systole/ra';
 import { readConfiguration } from '../../configuration/configuration.ts';
 
@@ -31,19 +32,11 @@ export function nodeProfile(
     systole: version,
     'node.js': process.version,
     kernel: release(),
-    system: systemName(),
+    system: /^PRETTY_NAME="?([^"\n]*)/m.exec(textOrEmpty('/etc/os-release'))?.[1] ?? 'unknown',
     'time zone': localTimeZone(readlinkSync, process.env['TZ']),
     ...settings(path),
     ...agents(configuration, places),
   };
-}
-
-function systemName(): string {
-  try {
-    return /^PRETTY_NAME="?([^"\n]*)/m.exec(readFileSync('/etc/os-release', 'utf8'))?.[1] ?? 'unknown';
-  } catch {
-    return 'unknown';
-  }
 }
 
 function settings(path: string): Readonly<Record<string, string>> {

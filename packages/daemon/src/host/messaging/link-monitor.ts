@@ -6,9 +6,9 @@
  * Links are checked when a send fails and when the thread calls `checkIfNeeded`. The monitor has no timer of its own, to
  * avoid waking the thread.
  */
-import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { isIPv6 } from 'node:net';
+import { textOrEmpty } from '@systole/linux/system/optional-file';
 import { type Datagram, Link, type LinkSockets, type Outgoing, type UdpEvents } from './udp.ts';
 
 export interface LinkMonitorEvents extends UdpEvents {
@@ -176,10 +176,4 @@ function placeOf(wanted: LinkSockets): { readonly address: string; readonly devi
 const longestPacket = 65_535;
 
 /** Reads an interface's MTU. If it is unknown, only the link's own setting applies. */
-function mtuOf(device: string): number {
-  try {
-    return Number(readFileSync(`/sys/class/net/${device}/mtu`, 'utf8')) || longestPacket;
-  } catch {
-    return longestPacket; // not Linux, or the interface has just disappeared
-  }
-}
+const mtuOf = (device: string): number => Number(textOrEmpty(`/sys/class/net/${device}/mtu`)) || longestPacket;
