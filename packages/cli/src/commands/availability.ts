@@ -3,11 +3,12 @@ import { monthOf } from '@systole/api/console';
 import { type Availability, outageCount, verdictOn } from '@systole/api/availability';
 import { mergeTimelines } from '@systole/diagnostics/history/timeline';
 import { servicesOf } from '@systole/pe/services';
-import { parseDuration, SystoleError } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/suggest';
 import { measure } from '@systole/diagnostics/history/availability';
 import { table } from '../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
+import { durationArgument } from '../shell/arguments.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
@@ -19,7 +20,7 @@ export async function availability(context: Context, args: readonly string[]): P
   if (target !== undefined && !(target > 0 && target <= 100))
     throw new UsageError(`--target must be a percentage such as 99.99, not "${values.target ?? ''}"`);
   const now = Date.now();
-  const since = values.since === undefined ? undefined : now - span(values.since);
+  const since = values.since === undefined ? undefined : now - durationArgument(values.since, '--since');
   const month = values.month === undefined ? undefined : monthOf(values.month);
   if (values.month !== undefined && (month === undefined || month.since > now))
     throw new UsageError(`--month must be the current or a past month, such as 2026-11, not "${values.month}"`);
@@ -94,9 +95,3 @@ export async function availability(context: Context, args: readonly string[]): P
 }
 
 const verdictTexts = { met: 'met', missed: 'MISSED', partial: 'partial data', unknown: 'UNKNOWN' };
-
-function span(text: string): number {
-  const duration = parseDuration(text);
-  if (!duration.ok) throw new UsageError(`--since: ${duration.error}`);
-  return duration.value;
-}

@@ -1,6 +1,7 @@
 /** `systole console`: enables and disables the web console on this node, and creates and revokes sign-ins. */
 import type { ConsoleAccess, ConsoleCeiling } from '@systole/api';
-import { parseDuration, SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
+import { durationArgument } from '../shell/arguments.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
@@ -34,12 +35,8 @@ export async function disableConsole(context: Context): Promise<void> {
 
 export async function link(context: Context, args: readonly string[], advice = ''): Promise<void> {
   const { look, for: span } = readCommandOptions(args, consoleLinkOptions).values;
-  const limit = span === undefined ? undefined : parseDuration(span);
-  if (limit?.ok === false) throw new UsageError(limit.error);
-  const made = await context.client.consoleLink({
-    ...(look === true ? { look } : {}),
-    ...(limit === undefined ? {} : { forMs: limit.value }),
-  });
+  const forMs = span === undefined ? undefined : durationArgument(span);
+  const made = await context.client.consoleLink(defined({ look, forMs }));
   context.answer(
     made,
     () => `${made.url}\n\nThis sign-in link is single-use and expires in ten minutes.${about(made)}${advice}`,

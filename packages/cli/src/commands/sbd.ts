@@ -12,6 +12,7 @@ import type { SelfFencingReport } from '@systole/api';
 import { ignoreCodes, isJson, SystoleError, withErrorContext } from '@systole/kernel';
 import { type Document, parseDocument } from 'yaml';
 import { table } from '../render/table.ts';
+import { pairArgument } from '../shell/arguments.ts';
 import type { Context } from '../shell/context.ts';
 import { nodeFilePath } from '../shell/node-file.ts';
 import { UsageError } from '../shell/failure.ts';
@@ -183,7 +184,7 @@ function diskText({ disk, header, slots = [], problem }: Found, live: SelfFencin
 
 export function configure(context: Context, args: readonly string[]): void {
   const file = readNodeFile(context);
-  const pairs = args.filter((word) => word !== 'show').map(pair);
+  const pairs = args.filter((word) => word !== 'show').map(pairArgument);
   if (pairs.length === 0) {
     const settings = settingsOf(file.document);
     context.answer(settings, () =>
@@ -207,12 +208,6 @@ export function configure(context: Context, args: readonly string[]): void {
   writeNodeFile(context, file);
 }
 
-function pair(word: string): readonly [string, string] {
-  const at = word.indexOf('=');
-  if (at < 1) throw new UsageError(`expected NAME=VALUE, found "${word}"`);
-  return [word.slice(0, at), word.slice(at + 1)];
-}
-
 const timeNames: Readonly<Record<string, keyof Times>> = {
   'watchdog-timeout': 'watchdogS',
   'allocate-timeout': 'allocateS',
@@ -222,7 +217,7 @@ const timeNames: Readonly<Record<string, keyof Times>> = {
 
 function readTimes(words: readonly string[]): Times {
   const given: Record<string, number> = {};
-  for (const [name, value] of words.map(pair)) {
+  for (const [name, value] of words.map(pairArgument)) {
     const field = timeNames[name];
     if (field === undefined)
       throw new UsageError(`unknown timeout "${name}"; expected one of ${Object.keys(timeNames).join(', ')}`);

@@ -2,12 +2,13 @@
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Resilience, StatusReport } from '@systole/api';
-import { parseDuration, SystoleError } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { didYouMean } from '@systole/language/suggest';
 import { healthOf, simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
+import { durationArgument } from '../shell/arguments.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { knownResilience } from '../shell/resilience.ts';
@@ -39,7 +40,7 @@ export async function status(context: Context, args: readonly string[]): Promise
   const [first, ...rest] = args;
   if (first === 'wait') {
     const { waitUntilIdle } = await import('../shell/wait.ts');
-    return await waitUntilIdle(context, rest[0] === undefined ? 3_600_000 : readDuration(rest[0]));
+    return await waitUntilIdle(context, rest[0] === undefined ? 3_600_000 : durationArgument(rest[0]));
   }
   if (first === 'query') return await query(context, rest);
   const { values, positionals: words } = extractOptions(args, statusOptions);
@@ -59,12 +60,6 @@ export async function status(context: Context, args: readonly string[]): Promise
 
 /** The JSON output: the status report plus the findings that the text output shows at the top. */
 const withFindings = (report: StatusReport): object => ({ ...report, troubles: statusFindings(report, Date.now()) });
-
-function readDuration(text: string): number {
-  const duration = parseDuration(text);
-  if (!duration.ok) throw new UsageError(duration.error);
-  return duration.value;
-}
 
 /** Exit status by the monitoring plugin convention. */
 const pluginExit = { OK: 0, WARNING: 1, CRITICAL: 2 };

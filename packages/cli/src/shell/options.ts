@@ -1,5 +1,5 @@
 /** Global options. They may appear anywhere on the command line before `--`. */
-import { parseDuration } from '@systole/kernel';
+import { durationArgument } from './arguments.ts';
 import { UsageError } from './failure.ts';
 
 export interface GlobalOptions {
@@ -84,7 +84,8 @@ export function readOptions(
       const value = equals === -1 ? args[at] : arg.slice(equals + 1);
       if (value === undefined) throw new UsageError(`${name} requires a value`);
       values[key] = value;
-    } else if (name === '--wait' || arg === '-w') waitMs = equals === -1 ? WAIT_MS : readWait(arg.slice(equals + 1));
+    } else if (name === '--wait' || arg === '-w')
+      waitMs = equals === -1 ? WAIT_MS : durationArgument(arg.slice(equals + 1), '--wait');
     else if (arg === '--json') values.format = 'json';
     else if (arg === '--force' || arg === '-F') isForced = true;
     else if (arg === '--dry-run' || arg === '-n') isDryRun = true;
@@ -107,10 +108,4 @@ export function readOptions(
     wantsVersion,
   };
   return { options, words };
-}
-
-function readWait(text: string): number {
-  const duration = parseDuration(text);
-  if (!duration.ok) throw new UsageError(`--wait: ${duration.error}`);
-  return duration.value;
 }

@@ -1,12 +1,13 @@
 /** `systole cluster`: starts, stops and waits for the local daemon, and reports cluster status and health. */
 import type { StatusReport } from '@systole/api';
-import { ignoreCodes, SystoleError, parseDuration } from '@systole/kernel';
+import { ignoreCodes, SystoleError } from '@systole/kernel';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
+import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
 import { until } from '../../shell/until.ts';
-import { UsageError, exitStatus } from '../../shell/failure.ts';
+import { exitStatus } from '../../shell/failure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { emptied } from '../../shell/wanted-state.ts';
 import { controlDaemon, type ServiceAction } from './daemon-service.ts';
@@ -67,11 +68,9 @@ export async function statusIfRunning(context: Context): Promise<StatusReport | 
 
 export async function waitForStartup(context: Context, args: readonly string[]): Promise<void> {
   const [text = '60'] = args;
-  const limit = parseDuration(text);
-  if (!limit.ok) throw new UsageError(limit.error);
   const what = 'quorum and a DC';
   let report: StatusReport | undefined;
-  const isReady = await until({ what, timeoutMs: limit.value }, async () => {
+  const isReady = await until({ what, timeoutMs: durationArgument(text) }, async () => {
     report = await statusIfRunning(context);
     return report?.dc !== undefined && report.quorate;
   });

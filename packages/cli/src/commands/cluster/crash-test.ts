@@ -5,9 +5,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { StatusReport } from '@systole/api';
-import { parseDuration, sh, SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { formatSpan } from '@systole/diagnostics/text/time';
 import { crashTest as procedure } from '@systole/procedures/crash-test';
+import { durationArgument } from '../../shell/arguments.ts';
 import { type Context, findSocket } from '../../shell/context.ts';
 import { until } from '../../shell/until.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -106,9 +107,7 @@ async function killDaemon(context: Context): Promise<Failure> {
 }
 
 async function cutOff(context: Context, word: string | undefined): Promise<Failure> {
-  const duration = word === undefined ? undefined : parseDuration(word);
-  if (duration?.ok === false) throw new UsageError(duration.error);
-  const cutMs = Math.min(CUT_MAX_MS, duration?.value ?? CUT_MS);
+  const cutMs = word === undefined ? CUT_MS : Math.min(CUT_MAX_MS, durationArgument(word));
   const { node } = await context.client.status();
   const question = `Isolate ${node} from the cluster for ${formatSpan(cutMs)}? The other nodes will fence it.`;
   return { node, question, inject: () => blockTraffic(context, cutMs) };

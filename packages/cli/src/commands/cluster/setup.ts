@@ -12,6 +12,7 @@ import {
   withSharedSettings,
 } from '@systole/api';
 import { counted, formatDuration, parseDuration, SystoleError, withErrorContext } from '@systole/kernel';
+import { durationArgument } from '../../shell/arguments.ts';
 import { type OptionValues, extractOptions, type Option, readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
@@ -147,9 +148,8 @@ export async function init(context: Context, args: readonly string[]): Promise<v
  */
 function initialGrace(given: string | undefined): { readonly ms: number; readonly text: string } | undefined {
   if (given !== undefined) {
-    const parsed = parseDuration(given);
-    if (!parsed.ok) throw new UsageError(`--fencing-grace: ${parsed.error}`);
-    return { ms: parsed.value, text: `The cluster starts with fencing-grace=${formatDuration(parsed.value)}.` };
+    const ms = durationArgument(given, '--fencing-grace');
+    return { ms, text: `The cluster starts with fencing-grace=${formatDuration(ms)}.` };
   }
   const platform = detectPlatform();
   if (platform === undefined) return undefined;
@@ -398,11 +398,9 @@ const isEstablished = (file: string): boolean =>
 const lifetimeMaxMs = 24 * 3_600_000;
 
 function readLifetime(text: string): number {
-  const parsed = parseDuration(text);
-  if (!parsed.ok) throw new UsageError(`--expires: ${parsed.error}`);
-  if (parsed.value <= 0 || parsed.value > lifetimeMaxMs)
-    throw new UsageError('--expires must be more than 0, and at most 24h');
-  return parsed.value;
+  const ms = durationArgument(text, '--expires');
+  if (ms <= 0 || ms > lifetimeMaxMs) throw new UsageError('--expires must be more than 0, and at most 24h');
+  return ms;
 }
 
 /** The fields of the configuration file that go into a join token. The daemon has already validated the file. */

@@ -6,8 +6,8 @@ import { agentCommand, type AgentDescription, type AgentName, formatAgentName, l
 import { run } from '@systole/ra/installed';
 import { Draft } from '@systole/language/draft';
 import { table } from '../../render/table.ts';
+import { pairArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
 import { readValues } from '@systole/language/values';
 import {
   agentNamed,
@@ -119,13 +119,7 @@ function runAction(
 
 export function validate(context: Context, args: readonly string[]): number {
   const [name = '', ...pairs] = args;
-  const parameters = Object.fromEntries(
-    pairs.map((pair) => {
-      const at = pair.indexOf('=');
-      if (at < 1) throw new UsageError(`expected NAME=VALUE, found "${pair}"`);
-      return [pair.slice(0, at), pair.slice(at + 1)];
-    }),
-  );
+  const parameters = Object.fromEntries(pairs.map(pairArgument));
   const result = runAction(agentNamed(name), 'validate-all', 'validate', parameters);
   return printResult(context, 'validate-all', result);
 }

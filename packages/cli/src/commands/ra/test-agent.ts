@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import { type AgentCommand, checkAgent, type Finding, formatAgentName, type Run } from '@systole/ra';
 import { table } from '../../render/table.ts';
+import { pairArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
 import { agentPlaces, findAgent } from '../../shell/installed-agents.ts';
 import { StartedProcesses } from './started-processes.ts';
 
@@ -26,11 +26,7 @@ const marks = { kept: 'ok', broken: 'FAILED', warning: 'warning' } as const;
  */
 export async function test(context: Context, args: readonly string[]): Promise<number> {
   const [name = '', ...pairs] = args;
-  const given = pairs.map((pair): readonly [string, string] => {
-    const at = pair.indexOf('=');
-    if (at < 1) throw new UsageError(`expected NAME=VALUE, found "${pair}"`);
-    return [pair.slice(0, at), pair.slice(at + 1)];
-  });
+  const given = pairs.map(pairArgument);
   const { agent, located } = findAgent(name);
   if (agent.class === 'stonith') {
     throw new SystoleError(

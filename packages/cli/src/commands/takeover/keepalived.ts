@@ -4,7 +4,7 @@
  */
 import { type Cib, type Configuration, resourceIdOf } from '@systole/cib';
 import { describeChange, plannedChanges } from '@systole/diagnostics/decision/plan';
-import { parseDuration, SystoleError } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import { Session } from '@systole/language/session';
 import {
   adoptedRoles,
@@ -19,6 +19,7 @@ import {
 import type { Difference } from '@systole/takeover/keepalived-differences';
 import { host } from '../../editing/editing-session.ts';
 import { keepalivedOptions } from '../../options/takeover.ts';
+import { durationArgument } from '../../shell/arguments.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -35,9 +36,8 @@ export function takeOver(context: Context, args: readonly string[]): Promise<num
   const [file, extra] = positionals;
   if (file === undefined) throw new UsageError('takeover keepalived: missing argument FILE');
   if (extra !== undefined) throw new UsageError(`takeover keepalived: unexpected argument "${extra}"`);
-  const watchMs = parseDuration(values.watch ?? '10s');
-  if (!watchMs.ok) throw new UsageError(`--watch: ${watchMs.error}`);
-  return alone(context, () => takeOverAlone(context, file, watchMs.value));
+  const watchMs = durationArgument(values.watch ?? '10s', '--watch');
+  return alone(context, () => takeOverAlone(context, file, watchMs));
 }
 
 async function takeOverAlone(context: Context, file: string, watchMs: number): Promise<number> {

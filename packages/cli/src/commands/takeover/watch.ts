@@ -3,9 +3,9 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseDuration } from '@systole/kernel';
+import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
-import { exitStatus, UsageError } from '../../shell/failure.ts';
+import { exitStatus } from '../../shell/failure.ts';
 import { interruptible } from '../../shell/interrupt.ts';
 import type { TakeoverFinding } from '@systole/takeover/finding';
 import { findingsOf, pacemakersOwn } from './check.ts';
@@ -18,9 +18,7 @@ const POLL_INTERVAL_MS = 2000;
 const AGAIN_MS = 60_000;
 
 export async function watch(context: Context, [text]: readonly string[]): Promise<number> {
-  const limit = text === undefined ? undefined : parseDuration(text);
-  if (limit?.ok === false) throw new UsageError(`takeover watch: ${limit.error}`);
-  const end = limit === undefined ? Infinity : performance.now() + limit.value;
+  const end = text === undefined ? Infinity : performance.now() + durationArgument(text, 'takeover watch');
   const known = new Map<string, TakeoverFinding>();
   let [seen, askedAt, questions] = ['', -Infinity, 0];
   while (performance.now() < end) {

@@ -1,0 +1,16 @@
+/** Parsers for argument values that several commands accept. Each throws a UsageError for an invalid value. */
+import { parseDuration } from '@systole/kernel';
+import { UsageError } from './failure.ts';
+
+/** Returns milliseconds. `label` names the option in the error message. */
+export function durationArgument(text: string, label?: string): number {
+  const duration = parseDuration(text);
+  if (!duration.ok) throw new UsageError(label === undefined ? duration.error : `${label}: ${duration.error}`);
+  return duration.value;
+}
+
+export function pairArgument(word: string): readonly [name: string, value: string] {
+  const at = word.indexOf('=');
+  if (at < 1) throw new UsageError(`expected NAME=VALUE, found "${word}"`);
+  return [word.slice(0, at), word.slice(at + 1)];
+}
