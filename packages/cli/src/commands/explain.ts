@@ -4,9 +4,8 @@
  */
 import type { InstanceAnswer } from '@systole/api';
 import { withClusterFacts } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
 import { type Decision, schedule } from '@systole/pe';
-import { didYouMean } from '@systole/language/suggest';
+import { noSuch } from '@systole/language/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
 import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
@@ -32,8 +31,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   const { cib, at: then, timeZone, mayBeMasked } = await readInput(context, values);
   const decision = schedule(cib, { now: at ?? then, timeZone, mayBeMasked });
   const nodes = decision.clusterState.nodes.map((each) => each.name);
-  if (only !== undefined && !nodes.includes(only))
-    throw new SystoleError('notFound', `there is no node "${only}"${didYouMean(only, nodes)}`);
+  if (only !== undefined && !nodes.includes(only)) throw noSuch('node', only, nodes);
   const answers = await withLockWaits(context, values, decision, explainResource(decision, name));
   if (answers.length > 0) {
     context.answer(answers, () => renderExplanation(answers, only));
@@ -41,7 +39,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   }
   if (!nodes.includes(name)) {
     const names = [...decision.clusterState.instances.map((instance) => instance.configId), ...nodes];
-    throw new SystoleError('notFound', `there is no resource or node named "${name}"${didYouMean(name, names)}`);
+    throw noSuch('resource or node named', name, names);
   }
   const answer = explainNode(decision, name);
   context.answer(answer, () =>

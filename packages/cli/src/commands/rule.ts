@@ -1,9 +1,8 @@
 /** `systole rule check`: evaluates rules on each node. */
 import { evaluateRule, type Rule } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
 import { schedule } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/items';
-import { didYouMean } from '@systole/language/suggest';
+import { noSuch } from '@systole/language/suggest';
 import { clusterTimeZone } from '../shell/time-zone.ts';
 import { mapRules } from '@systole/language/walk';
 import { table } from '../render/table.ts';
@@ -42,13 +41,8 @@ export async function checkRules(context: Context, args: readonly string[]): Pro
       ),
     }));
   if (rows.length === 0 && wanted !== undefined) {
-    throw new SystoleError(
-      'notFound',
-      `there is no rule for "${wanted}"${didYouMean(
-        wanted,
-        found.map(({ owner }) => owner),
-      )}`,
-    );
+    const owners = found.map(({ owner }) => owner);
+    throw noSuch('rule for', wanted, owners);
   }
   context.answer(rows, () =>
     table(

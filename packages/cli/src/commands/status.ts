@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Resilience, StatusReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean, noSuch } from '@systole/language/suggest';
 import { healthOf, simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
@@ -165,14 +165,8 @@ async function query(context: Context, args: readonly string[]): Promise<number>
     throw new UsageError('status query requires a resource and a query', usage);
   const { resources } = await context.client.status();
   const rows = rowsNamed(resources, id);
-  if (rows.length === 0)
-    throw new SystoleError(
-      'notFound',
-      `there is no resource "${id}"${didYouMean(
-        id,
-        resources.map((row) => row.id),
-      )}`,
-    );
+  const ids = resources.map((row) => row.id);
+  if (rows.length === 0) throw noSuch('resource', id, ids);
   if (question === 'get-nodes') {
     const nodes = [...new Set(rows.flatMap((row) => row.nodes))];
     context.answer({ resource: id, nodes }, nodes.join('\n'));

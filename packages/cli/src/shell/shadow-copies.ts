@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Cib } from '@systole/cib';
 import { checkCib } from '@systole/cib/schema';
 import { ignoringCodes, SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean, noSuch } from '@systole/language/suggest';
 
 /** A shadow copy and the live CIB that it was created from, which allows a three-way merge on commit. */
 interface ShadowFile {
@@ -72,7 +72,6 @@ function save(name: string, file: ShadowFile): void {
 }
 
 export function deleteShadow(name: string): void {
-  if (!shadowNames().includes(name))
-    throw new SystoleError('notFound', `there is no shadow copy "${name}"${didYouMean(name, shadowNames())}`);
+  if (!shadowNames().includes(name)) throw noSuch('shadow copy', name, shadowNames());
   rmSync(fileOf(name));
 }

@@ -2,7 +2,7 @@
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { type Cib, withAssignment } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '../suggest.ts';
+import { noSuch } from '../suggest.ts';
 
 export interface OperationFacts {
   /** Unix time in milliseconds. */
@@ -52,8 +52,7 @@ export class ArgumentError extends SystoleError {
   }
 }
 
-export const noNode = (name: string, names: readonly string[]): SystoleError =>
-  new SystoleError('notFound', `there is no node "${name}"${didYouMean(name, names)}`);
+export const noNode = (name: string, names: readonly string[]): SystoleError => noSuch('node', name, names);
 
 /** Validates node names; defaults to the local node. @throws SystoleError `notFound` */
 export function namedNodes(args: readonly string[], { node, nodes }: OperationFacts): readonly string[] {

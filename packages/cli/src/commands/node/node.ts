@@ -15,12 +15,7 @@ export async function show(context: Context, args: readonly string[]): Promise<v
   const { fromConfiguration } = await import('@systole/language/items');
   const items = fromConfiguration(cib.configuration).filter((item) => item.kind === 'node');
   const [wanted] = args;
-  const rows = wanted === undefined ? status.nodes : status.nodes.filter((node) => node.name === wanted);
-  if (rows.length === 0 && wanted !== undefined)
-    throw noNode(
-      wanted,
-      status.nodes.map((node) => node.name),
-    );
+  const rows = wanted === undefined ? status.nodes : [nodeNamed(status.nodes, wanted)];
   const described = rows.map((node) => {
     const item = items.find((each) => each.id === node.name);
     return { ...node, attributes: item === undefined ? {} : Object.fromEntries(readValues(item, 'attributes')) };
@@ -38,6 +33,13 @@ export async function show(context: Context, args: readonly string[]): Promise<v
       ]),
     ),
   );
+}
+
+function nodeNamed(nodes: readonly NodeRow[], name: string): NodeRow {
+  const names = nodes.map((node) => node.name);
+  const found = nodes[names.indexOf(name)];
+  if (found === undefined) throw noNode(name, names);
+  return found;
 }
 
 const stateOf = (node: NodeRow): string =>
@@ -117,13 +119,9 @@ const outOfStandby = (nodes: readonly string[]): WantedState => ({
 export async function fence(context: Context, args: readonly string[]): Promise<void> {
   const [target = '', action = 'reboot'] = args;
   const { nodes, resources } = await context.client.status();
-  if (!nodes.some((node) => node.name === target))
-    throw noNode(
-      target,
-      nodes.map((node) => node.name),
-    );
+  const node = nodeNamed(nodes, target);
   const bundle = resources.find(({ id, inside }) => id === target && inside !== undefined)?.within;
-  const machine = bundle ?? nodes.find((node) => node.name === target)?.machine;
+  const machine = bundle ?? node.machine;
   if (machine !== undefined)
     throw new SystoleError(
       'refused',
@@ -146,12 +144,7 @@ export async function fence(context: Context, args: readonly string[]): Promise<
 export async function clearState(context: Context, args: readonly string[]): Promise<void> {
   const [target = ''] = args;
   const { nodes } = await context.client.status();
-  const node = nodes.find((each) => each.name === target);
-  if (node === undefined)
-    throw noNode(
-      target,
-      nodes.map((each) => each.name),
-    );
+  const node = nodeNamed(nodes, target);
   if (node.state === 'online') throw new SystoleError('refused', `cannot confirm that ${target} is down: it is online`);
   const question = `If ${target} is still running resources, they will run twice and may corrupt data. Are you sure that it is powered off?`;
   if (!(await context.confirm(question))) return;

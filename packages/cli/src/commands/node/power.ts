@@ -1,6 +1,6 @@
 /** `systole node power`: switches a node's power through its fence devices, or shows its state. */
 import { SystoleError } from '@systole/kernel';
-import { noNode } from '@systole/language/edits/operation';
+import { needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { fence } from './node.ts';
@@ -15,8 +15,7 @@ export async function power(context: Context, args: readonly string[]): Promise<
 
 /** @returns 1 if no device reports the state. */
 async function showPower(context: Context, target: string): Promise<number> {
-  const names = (await context.client.status()).nodes.map(({ name }) => name);
-  if (!names.includes(target)) throw noNode(target, names);
+  await needNode(context, target);
   const { devices: own, otherDevices = [], problem } = await context.client.devices(target);
   if (own.length + otherDevices.length === 0)
     throw new SystoleError(

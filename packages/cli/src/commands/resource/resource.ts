@@ -5,7 +5,7 @@ import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel
 import { Draft } from '@systole/language/draft';
 import { fromConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
-import { didYouMean } from '@systole/language/suggest';
+import { noSuch } from '@systole/language/suggest';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
@@ -59,7 +59,7 @@ function rowsOf(resources: StatusReport['resources'], id: string): readonly Reso
   const rows = rowsNamed(resources, id);
   if (rows.length > 0) return rows;
   const names = resources.flatMap((row) => [row.id, row.within ?? row.id]);
-  throw new SystoleError('notFound', `there is no resource "${id}"${didYouMean(id, names)}`);
+  throw noSuch('resource', id, names);
 }
 
 export async function locate(context: Context, args: readonly string[]): Promise<number> {
@@ -77,14 +77,8 @@ export async function locate(context: Context, args: readonly string[]): Promise
 export async function constraints(context: Context, args: readonly string[]): Promise<void> {
   const [id = ''] = args;
   const items = fromConfiguration((await context.client.cib()).configuration);
-  if (!items.some((item) => item.id === id))
-    throw new SystoleError(
-      'notFound',
-      `there is no resource "${id}"${didYouMean(
-        id,
-        items.map((item) => item.id),
-      )}`,
-    );
+  const ids = items.map((item) => item.id);
+  if (!ids.includes(id)) throw noSuch('resource', id, ids);
   const found = items.filter((item) => item.kind === 'constraint' && namedResources(item.value).includes(id));
   context.answer(
     found.map((item) => item.value),
