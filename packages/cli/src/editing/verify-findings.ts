@@ -4,7 +4,6 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { allPrimitives, type Configuration, emptyConfiguration } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { type Finding, formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { missingGrace } from '@systole/diagnostics/lint/grace';
@@ -67,7 +66,7 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
     { lintAlerts },
     { lintParameters },
     { lintTimeouts },
-    { describeAgent, agentFileProblem, localValidator },
+    { describeIfInstalled, agentFileProblem, localValidator },
     own,
   ] = await Promise.all([
     import('@systole/diagnostics/lint/alerts'),
@@ -79,15 +78,7 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
   const known = new Map<string, AgentDescription | undefined>();
   const describe = (agent: AgentName): AgentDescription | undefined => {
     const name = formatAgentName(agent);
-    if (!known.has(name)) {
-      let description: AgentDescription | undefined;
-      try {
-        description = describeAgent(agent);
-      } catch (error) {
-        if (!(error instanceof SystoleError)) throw error;
-      }
-      known.set(name, description);
-    }
+    if (!known.has(name)) known.set(name, describeIfInstalled(agent));
     return known.get(name);
   };
   const byMetadata = lintParameters(configuration, describe);

@@ -26,10 +26,12 @@ const packages = above.find((directory) => existsSync(join(directory, 'ra', 'age
 /** The agent search paths, the same as the daemon's. */
 export const agentPlaces = (): AgentPlaces =>
   searchedFirst(agentDirectories(), standardPlaces({ ra: join(packages, 'ra'), stonith: join(packages, 'stonith') }));
-const places = agentPlaces;
+
+export const locateInstalled = (agent: AgentName): LocatedAgent | undefined =>
+  locateAgent(agent, agentPlaces(), (paths) => paths.find((path) => existsSync(path)));
 
 /** Lists all agents on this machine. */
-export const installedAgents = (): readonly AgentName[] => agentsIn(places());
+export const installedAgents = (): readonly AgentName[] => agentsIn(agentPlaces());
 
 export const noAgent = (name: string): SystoleError => {
   const installed = installedAgents();
@@ -64,15 +66,12 @@ export function agentNamed(text: string): AgentName {
  */
 export function absenceOf(agent: AgentName): string | undefined {
   if (agent.class !== 'ocf' && agent.class !== 'stonith') return undefined;
-  const located = locateAgent(agent, places(), (paths) => paths.find((path) => existsSync(path)));
+  const located = locateInstalled(agent);
   return located === undefined ? noAgent(formatAgentName(agent)).message : undefined;
 }
 
 /** Returns the path of an agent's executable or metadata, or undefined if it is not installed. */
-export function pathOf(agent: AgentName): string | undefined {
-  const located = locateAgent(agent, places(), (paths) => paths.find((path) => existsSync(path)));
-  return located?.path;
-}
+export const pathOf = (agent: AgentName): string | undefined => locateInstalled(agent)?.path;
 
 /** Why an installed agent cannot be executed on this machine, if so. */
 export function agentFileProblem(agent: AgentName): LaunchProblem | undefined {
@@ -101,26 +100,27 @@ export function findAgent(text: string): Found {
     return { agent, located: { kind: 'ocf', path } };
   }
   const agent = agentNamed(text);
-  const all = places();
-  const located = locateAgent(agent, all, (paths) => paths.find((path) => existsSync(path)));
+  const located = locateInstalled(agent);
   if (located === undefined) throw noAgent(formatAgentName(agent));
   // All systemd units share one executable, so check for the unit file.
-  if (located.kind === 'systemd' && !hasUnit(agent.type, all, existsSync)) throw noAgent(formatAgentName(agent));
+  if (located.kind === 'systemd' && !hasUnit(agent.type, agentPlaces(), existsSync))
+    throw noAgent(formatAgentName(agent));
   return { agent, located };
 }
 
 /** @throws SystoleError if the agent is not installed or returns no valid metadata. */
 export const describeAgent = (agent: AgentName): AgentDescription => describeFound(findAgent(formatAgentName(agent)));
 
-export const describeFound = ({ agent, located }: Found): AgentDescription => describeLocated(agent, located, places());
+export const describeFound = ({ agent, located }: Found): AgentDescription =>
+  describeLocated(agent, located, agentPlaces());
 
 /** Returns what admission control needs to know about a local agent. */
 export function agentMetadata(agent: AgentName): AgentMetadata {
-  const located = locateAgent(agent, places(), (paths) => paths.find((path) => existsSync(path)));
+  const located = locateInstalled(agent);
   if (located === undefined) return { type: 'absent', installed: () => installedAgents().map(formatAgentName) };
   if (agent.class !== 'ocf' && agent.class !== 'stonith') return { type: 'failed', reason: 'it takes no parameters' };
   try {
-    return { type: 'described', description: describeLocated(agent, located, places(), metadataTimeoutMs) };
+    return { type: 'described', description: describeLocated(agent, located, agentPlaces(), metadataTimeoutMs) };
   } catch (error) {
     if (error instanceof SystoleError) return { type: 'failed', reason: error.message };
     throw error;
@@ -132,4 +132,14 @@ const validationsMs = 30_000;
 
 export const localValidator = (): ReturnType<typeof parameterValidator> =>
   // The system's own Node.js may be too old for the programs that the agents validate with.
-  parameterValidator({ ...places(), node: process.execPath }, () => performance.now(), validationsMs);
+  parameterValidator({ ...agentPlaces(), node: process.execPath }, () => performance.now(), validationsMs);
+
+/** Undefined if the agent is not installed on this machine, or its metadata cannot be read. */
+export function describeIfInstalled(agent: AgentName): AgentDescription | undefined {
+  try {
+    return describeAgent(agent);
+  } catch (error) {
+    if (error instanceof SystoleError) return undefined;
+    throw error;
+  }
+}

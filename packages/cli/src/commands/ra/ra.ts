@@ -1,8 +1,7 @@
 /** `systole ra`: lists and describes the agents installed on this machine, and runs single actions manually. */
-import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { exitCodeWord, SystoleError } from '@systole/kernel';
-import { agentCommand, type AgentDescription, type AgentName, formatAgentName, locateAgent } from '@systole/ra';
+import { agentCommand, type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { run } from '@systole/ra/installed';
 import { Draft } from '@systole/language/draft';
 import { table } from '../../render/table.ts';
@@ -15,6 +14,7 @@ import {
   describeFound,
   findAgent,
   installedAgents,
+  locateInstalled,
   noAgent,
 } from '../../shell/installed-agents.ts';
 
@@ -104,7 +104,7 @@ function runAction(
   parameters: Readonly<Record<string, string>>,
 ): ReturnType<typeof run> {
   const all = places();
-  const located = locateAgent(agent, all, (paths) => paths.find((path) => existsSync(path)));
+  const located = locateInstalled(agent);
   if (located === undefined) throw noAgent(formatAgentName(agent));
   const node = hostname();
   return run(

@@ -33,8 +33,9 @@ export async function move(context: Context, args: readonly string[]): Promise<v
     () => wanted,
   );
   if (planned !== undefined) {
-    const { describeInstalled, whyNoMigration } = await import('./why-no-migration.ts');
-    for (const text of whyNoMigration(planned, await describeInstalled())) context.remark(text);
+    const { describeIfInstalled } = await import('../../shell/installed-agents.ts');
+    const { whyNoMigration } = await import('./why-no-migration.ts');
+    for (const text of whyNoMigration(planned, describeIfInstalled)) context.remark(text);
   }
   if (committed === undefined || !isTemporary) return;
   context.committed = committed.version;

@@ -1,6 +1,5 @@
 /** Explains why a move would stop and start a resource instead of live-migrating it. */
 import { type Cib, resourceIdOf, withClusterFacts } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 
@@ -32,20 +31,4 @@ export function whyNoMigration(after: Cib, describe: Describe): readonly string[
             : 'a resource that it depends on is also being stopped or moved';
     return [`${rsc} would be stopped and started instead of live-migrated: ${why}`];
   });
-}
-
-/**
- * Returns a function that looks up an agent's metadata, or returns undefined if the agent is not installed on this
- * machine.
- */
-export async function describeInstalled(): Promise<Describe> {
-  const { describeAgent } = await import('../../shell/installed-agents.ts');
-  return (agent) => {
-    try {
-      return describeAgent(agent);
-    } catch (error) {
-      if (error instanceof SystoleError) return undefined;
-      throw error;
-    }
-  };
 }
