@@ -5,8 +5,8 @@
 import process from 'node:process';
 import { version } from '@systole/kernel/version';
 import { Context, findSocket } from './shell/context.ts';
-import { describeFailure, exitStatus } from './shell/failure.ts';
-import { type GlobalOptions, readOptions } from './shell/options.ts';
+import { exitStatus, reportFailure } from './shell/failure.ts';
+import { readOptions } from './shell/options.ts';
 import { topOf } from './interpreter/command-tree.ts';
 import { unquoted } from './interpreter/find.ts';
 import { runWords } from './interpreter/run.ts';
@@ -35,19 +35,6 @@ async function main(args: readonly string[]): Promise<number> {
   return await runScript(context, root, options.file ?? '-');
 }
 
-/** Prints an error to standard error, as text or as one JSON object. @returns the exit status. */
-function report(error: unknown, format: GlobalOptions['format']): number {
-  const failure = describeFailure(error);
-  if (failure === undefined) {
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    terminal.error(`systole: internal error; please report this as a bug\n${text}\n`);
-    return exitStatus.failed;
-  }
-  const { status, code, message, details = {}, text } = failure;
-  terminal.error(format === 'json' ? `${JSON.stringify({ error: { code, message, details } })}\n` : `${text}\n`);
-  return status;
-}
-
 const isJson = (args: readonly string[]): boolean =>
   args.includes('--json') || args.includes('--format=json') || args[args.indexOf('--format') + 1] === 'json';
 
@@ -55,7 +42,7 @@ async function run(args: readonly string[]): Promise<void> {
   try {
     process.exitCode = await main(args);
   } catch (error) {
-    process.exitCode = report(error, isJson(args) ? 'json' : 'text');
+    process.exitCode = reportFailure(terminal, error, isJson(args) ? 'json' : 'text');
   }
 }
 

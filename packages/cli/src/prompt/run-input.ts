@@ -1,7 +1,7 @@
 /** Executes interactive input: typed statements one by one, and a paste as a unit. */
 import { readText, type Statement, type Text } from '@systole/language/words';
 import type { Context } from '../shell/context.ts';
-import { describeFailure, exitStatus } from '../shell/failure.ts';
+import { exitStatus, reportFailure } from '../shell/failure.ts';
 import { findEntry, type Position } from '../interpreter/command-tree.ts';
 import { isQuitting, step, withPlace } from '../interpreter/script.ts';
 
@@ -22,7 +22,8 @@ export async function runTyped(context: Context, shell: Shell, text: string): Pr
     for (const statement of read.statements) status = await runStatement(context, shell, statement);
     return status;
   } catch (error) {
-    return reportError(context, error);
+    // Internal errors are caught too, so that a bug does not cost the user their uncommitted edits.
+    return reportFailure(context.terminal, error);
   }
 }
 
@@ -64,7 +65,7 @@ export async function runPaste(context: Context, shell: Shell, text: string, pro
     }
     return status;
   } catch (error) {
-    status = reportError(context, error);
+    status = reportFailure(context.terminal, error);
     const hadEdits = context.session?.session.isChanged === true;
     context.session = before;
     shell.position = position;
@@ -107,16 +108,4 @@ async function runStatement(context: Context, shell: Shell, statement: Statement
 function topicOf(words: readonly string[], { level, path }: Position): readonly string[] {
   const entry = words[0] === undefined ? level : findEntry(level, words[0]);
   return entry === undefined || entry === 'ambiguous' ? words : [...path, ...words];
-}
-
-/** Prints an error. Internal errors are caught too, so that a bug does not cost the user their uncommitted edits. */
-function reportError(context: Context, error: unknown): number {
-  const failure = describeFailure(error);
-  if (failure === undefined) {
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    context.terminal.error(`systole: internal error; please report this as a bug\n${text}\n`);
-    return exitStatus.failed;
-  }
-  context.terminal.error(`${failure.text}\n`);
-  return failure.status;
 }

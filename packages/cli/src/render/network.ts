@@ -117,13 +117,7 @@ const refusals: Readonly<Record<string, string>> = {
 /** A link and the state of each peer on it. */
 export interface LinkRow {
   readonly link: number;
-  readonly peers: readonly {
-    readonly name: string;
-    readonly isUp: boolean;
-    readonly path?: string;
-    readonly rttMs?: number;
-    readonly loss?: number;
-  }[];
+  readonly peers: readonly (Omit<LinkState, 'link' | 'up'> & { readonly name: string; readonly isUp: boolean })[];
 }
 
 export function linksOf(facts: Facts): readonly LinkRow[] {

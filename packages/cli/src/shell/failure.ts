@@ -1,9 +1,11 @@
 /** Error formatting and exit statuses. Scripts rely on the numbers; `docs/reference/shell.md` lists them. */
+import type { Conflict } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { StatusFinding } from '@systole/api';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
 import { ArgumentError } from '@systole/language/edits/operation';
+import type { Terminal } from './terminal.ts';
 
 export const exitStatus = {
   done: 0,
@@ -110,12 +112,6 @@ function findingsText({ outages, troubles: findings }: Readonly<Record<string, u
     .join('');
 }
 
-interface Conflict {
-  readonly path: string;
-  readonly expected?: unknown;
-  readonly found?: unknown;
-}
-
 /** Maximum number of conflicts listed. */
 const MAX_CONFLICTS_SHOWN = 10;
 
@@ -156,4 +152,17 @@ function stateOf(value: unknown): string {
 /** A `catch` handler for requests whose result is optional. Internal errors are still thrown. */
 export function ignoreRequestError(error: unknown): undefined {
   if (!(error instanceof SystoleError)) throw error;
+}
+
+/** Prints an error, and returns its exit status. */
+export function reportFailure(terminal: Terminal, error: unknown, format: 'text' | 'json' = 'text'): number {
+  const failure = describeFailure(error);
+  if (failure === undefined) {
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    terminal.error(`systole: internal error; please report this as a bug\n${text}\n`);
+    return exitStatus.failed;
+  }
+  const { status, code, message, details = {}, text } = failure;
+  terminal.error(format === 'json' ? `${JSON.stringify({ error: { code, message, details } })}\n` : `${text}\n`);
+  return status;
 }

@@ -7,6 +7,7 @@
  * messages interrupted by a view change are resent in the next view. An empty change through the same daemon therefore
  * acts as a barrier. When it completes, every earlier change is either in the history or never will be.
  */
+import { formatVersion } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 import { until } from './until.ts';
@@ -61,9 +62,7 @@ async function queryOutcome(
     await context.client.change({ base: version, edits: [] });
     const rows = await context.client.configurations();
     const row = rows.findLast((each) => each.version.epoch > since && each.command === command);
-    if (row === undefined) return absent;
-    const { adminEpoch, epoch, updates } = row.version;
-    return `${adminEpoch}.${epoch}.${updates}`;
+    return row === undefined ? absent : formatVersion(row.version);
   } catch (error) {
     if (error instanceof SystoleError) return undefined;
     throw error;

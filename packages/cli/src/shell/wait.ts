@@ -125,7 +125,8 @@ const MAX_FINDINGS_SHOWN = 5;
 
 async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
   const end = performance.now() + timeoutMs;
-  const progress = new Progress(context);
+  const showsProgress = context.terminal.isTerminal && !context.isJson;
+  let isProgressShown = false;
   try {
     await sleep(SETTLE_MS);
     for (let calm = 0; calm < 2;) {
@@ -135,10 +136,14 @@ async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
       const isIdle = await interruptible(turn(context, Math.min(left, 2000)), INTERRUPTED);
       calm = isIdle ? calm + 1 : 0;
       if (calm === 1) await sleep(SETTLE_MS / 2);
-      if (!isIdle) await progress.show();
+      if (isIdle || !showsProgress) continue;
+      const { done = 0, pending } = (await context.client.status()).transition;
+      const steps = pending === undefined ? '' : `: ${done} done, ${pending} pending`;
+      context.terminal.progress(`waiting for the cluster${steps}`);
+      isProgressShown = true;
     }
   } finally {
-    progress.end();
+    if (isProgressShown) context.terminal.progress();
   }
 }
 
@@ -152,26 +157,3 @@ const timedOut = (timeoutMs: number): SystoleError =>
     'timedOut',
     `timed out after ${Math.round(timeoutMs / 1000)} s waiting for the cluster to become idle; see systole status`,
   );
-
-/** A progress line that is updated in place. Prints nothing unless output is a terminal. */
-class Progress {
-  readonly #context: Context;
-  #isShown = false;
-
-  constructor(context: Context) {
-    this.#context = context;
-  }
-
-  async show(): Promise<void> {
-    if (!this.#context.terminal.isTerminal || this.#context.isJson) return;
-    const { transition } = await this.#context.client.status();
-    const steps =
-      transition.pending === undefined ? '' : `: ${transition.done ?? 0} done, ${transition.pending} pending`;
-    this.#context.terminal.progress(`waiting for the cluster${steps}`);
-    this.#isShown = true;
-  }
-
-  end(): void {
-    if (this.#isShown) this.#context.terminal.progress();
-  }
-}

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join as joinPath, resolve } from 'node:path';
 import {
+  type FileLink,
   type FileSettings,
   joiningNote,
   restoredNote,
@@ -409,12 +410,6 @@ interface NodeFile extends FileSettings {
   readonly node?: string;
   readonly initial_fencing_grace?: string | number;
   readonly initial_self_healing?: boolean;
-  readonly links?: readonly {
-    readonly address?: string;
-    readonly interface?: string;
-    readonly multicast?: string;
-    readonly peers?: readonly string[];
-    readonly port?: number;
-  }[];
+  readonly links?: readonly (FileLink & { readonly multicast?: string; readonly port?: number })[];
   readonly quorum?: { readonly two_node?: boolean | 'auto' };
 }

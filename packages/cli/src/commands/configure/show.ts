@@ -18,7 +18,7 @@ import {
   secretNamePattern,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration, type Item, toConfiguration } from '@systole/language/items';
+import { fromConfiguration, type Item, membersOf, toConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 import { selectItems } from '@systole/language/select';
 import { Session } from '@systole/language/session';
@@ -47,46 +47,27 @@ export async function show(context: Context, args: readonly string[]): Promise<v
   const isXml = format === 'xml';
   const isJson = format === 'json' || context.isJson;
   const selection = (isXml || format === 'json' ? words.slice(1) : words).filter((word) => word !== '');
-  const { items, all, draft } = await shownItems(context, values['from-xml'], selection);
+  const file = values['from-xml'];
+  const session =
+    file === undefined ? await openSession(context) : new Session(readCibFile(file).configuration, host(context));
+  const selectors = selection.filter((word) => !word.startsWith('obscure:'));
+  const items = selectItems(session.draft, selectors, session.baseItems);
+  const all = session.draft.items;
   if (isJson) context.out(JSON.stringify(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else if (isXml) context.out(shownXml(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else {
     const text = printItems(items, all);
-    context.out(context.terminal.isTerminal && draft ? hideSecrets(text, selection) : text);
+    context.out(context.terminal.isTerminal && file === undefined ? hideSecrets(text, selection) : text);
   }
-}
-
-async function shownItems(
-  context: Context,
-  file: string | undefined,
-  selection: readonly string[],
-): Promise<{ readonly items: readonly Item[]; readonly all: readonly Item[]; readonly draft: boolean }> {
-  const words = selection.filter((word) => !word.startsWith('obscure:'));
-  if (file !== undefined) {
-    const session = new Session(readCibFile(file).configuration, host(context));
-    return { items: selectItems(session.draft, words, session.baseItems), all: session.draft.items, draft: false };
-  }
-  const session = await openSession(context);
-  return { items: selectItems(session.draft, words, session.baseItems), all: session.draft.items, draft: true };
 }
 
 /** Adds the members of groups, clones and bundles, which cannot be serialized without them. */
 function withMembers(items: readonly Item[], all: readonly Item[]): readonly Item[] {
   const wanted = new Set(items);
   const byId = new Map(all.map((item) => [item.id, item]));
-  const add = (id: string): void => {
-    const item = byId.get(id);
-    if (item !== undefined) wanted.add(item);
-  };
-  for (const item of items) {
-    if (item.kind === 'group') item.value.members.forEach(add);
-    if (item.kind === 'clone') {
-      add(item.value.member);
-      const inner = byId.get(item.value.member);
-      if (inner?.kind === 'group') inner.value.members.forEach(add);
-    }
-    if (item.kind === 'bundle' && item.value.primitive !== undefined) add(item.value.primitive);
-  }
+  // The iteration also visits the items that it adds, such as a group in a clone.
+  for (const item of wanted)
+    for (const member of membersOf(item).flatMap((id) => byId.get(id) ?? [])) wanted.add(member);
   return all.filter((item) => wanted.has(item));
 }
 

@@ -6,6 +6,7 @@ import { instancesOf, type KeepalivedNodes } from '@systole/takeover/keepalived'
 import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
+import { withoutWaiting } from '../../shell/operations.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
 
 export const IDLE_MS = 120_000;
@@ -70,8 +71,7 @@ export async function reconfigure(
   const live = await liveCib(context);
   const after = { ...live, configuration: edit(live.configuration) };
   // --wait applies only to keepalived's election.
-  const { waitMs: _waitMs, ...options } = context.options;
-  if (diff(live, after).edits.length > 0) await commit(context.withOptions(options), command, live, after);
+  if (diff(live, after).edits.length > 0) await commit(withoutWaiting(context), command, live, after);
   await waitUntilIdle(context, IDLE_MS);
 }
 

@@ -23,6 +23,7 @@ import { alone } from './alone.ts';
 import { findingsHere } from './check.ts';
 import { withCorosyncGrace } from './grace.ts';
 import { backToKeepalived, forgetKeepalived, hasReplacedKeepalived } from './keepalived-back.ts';
+import { listSteps } from './keepalived-steps.ts';
 import { LivePort } from './live-port.ts';
 
 const IDLE_MS = 300_000;
@@ -240,11 +241,7 @@ export async function forget(context: Context): Promise<number> {
       'refused',
       'Pacemaker still manages the services; run systole takeover switch to migrate, or systole cluster stop to abandon the takeover',
     );
-  if (context.options.isDryRun) {
-    const acts = open.map((node) => ({ node, command: 'rm -r /var/lib/systole/takeover' }));
-    context.answer({ acts }, acts.map(({ node, command }) => `${node}: ${command}`).join('\n'));
-    return exitStatus.done;
-  }
+  if (context.options.isDryRun) return listSteps(context, [[open, 'rm -r /var/lib/systole/takeover']]);
   if (
     !(await context.confirm(
       'This deletes the saved Pacemaker state, and you will no longer be able to roll back. Continue?',
