@@ -11,6 +11,7 @@ import { linkTrackingAttribute, lowSpaceAttribute } from '@systole/status/machin
 import { nameProblemAttribute } from '@systole/status/name-problems';
 import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
 import type { DiskWatch } from './storage/disk-watch.ts';
+import type { RecordEvent } from './storage/event-log.ts';
 
 const checkEveryMs = 5000;
 /** Maximum number of names listed. When DNS is down, all names fail the same way. */
@@ -26,7 +27,7 @@ interface HealthReporterParts {
   readonly cib: () => Cib;
   /** Resolves once all members have the attributes, or the update has failed. */
   readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
-  readonly record: (level: 'info' | 'warn', event: string, text: string, fields: { readonly node: string }) => void;
+  readonly record: RecordEvent;
 }
 
 function describeNames(problems: readonly NameProblem[]): string | undefined {

@@ -4,10 +4,9 @@ import process from 'node:process';
 import { localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { cryptoSeal } from '@systole/messaging';
-import { type AgentPlaces, formatAgentName } from '@systole/ra';
+import { formatAgentName } from '@systole/ra';
 import { firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
 import { agentsIn } from '@systole/ra/installed';
-import type { Registry } from 'prom-client';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { nodeConfigurationOf } from '../host/node-configuration.ts';
 import { bootToken } from '@systole/linux/processes/boot-token';
@@ -21,15 +20,12 @@ import { AvailabilityRecorder } from '../host/availability-recorder.ts';
 import { AvailabilityFile } from '../host/storage/availability-file.ts';
 import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
-import type { ClusterNames } from '../host/names/cluster-names.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import type { ClusterKey } from '@systole/messaging';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
-import type { NodeHistory } from '../host/storage/node-history.ts';
 import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
 import { beginCib } from '../host/storage/stored-state.ts';
-import type { AddressHost } from '../host/addresses/address-tracker.ts';
 import { agentPlaces, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { readKeys, writeKeyRing } from '../configuration/key-file.ts';
@@ -47,7 +43,6 @@ import { resetSelf, SelfFencing } from '../host/self-fencing/self-fencing.ts';
 import { NetworkFile } from '../host/messaging/network-changes.ts';
 import { corosyncConfWriter } from '../host/takeover/corosync-conf-file.ts';
 import type { Takeover } from '../host/takeover/takeover.ts';
-import type { Backend } from '../http/request/backend.ts';
 import { Answers } from '../host/answers/answers.ts';
 import { quorumOn } from '@systole/status/disk-problems';
 import { ownMetrics } from '../http/metrics.ts';
@@ -66,28 +61,7 @@ export interface Startup {
   readonly log: Logger;
 }
 
-export interface StartedNode {
-  readonly version: string;
-  readonly packages: string;
-  readonly disk: DiskWatch;
-  readonly standbyChecks: LocalStandbyChecks;
-  readonly hostNames: ClusterNames;
-  readonly answers: Answers;
-  readonly places: AgentPlaces;
-  readonly consolePeers: ConsolePeers;
-  readonly daemon: Daemon;
-  readonly timeZone: string;
-  readonly messaging: MessagingClient;
-  readonly networkFile: NetworkFile;
-  readonly selfFencing: SelfFencing;
-  readonly availability: AvailabilityRecorder;
-  readonly history: NodeHistory;
-  readonly isQuorum: Backend['isQuorum'];
-  readonly metrics: Registry;
-  readonly log: Logger;
-  readonly dialer: RemoteDialer;
-  readonly addresses: AddressHost;
-}
+export type StartedNode = Awaited<ReturnType<typeof startNode>>;
 
 const corosyncSettings = ({ wireName, node, nodes, timing, isRealtime }: DaemonConfiguration): CorosyncSettings => ({
   group: `systole:${wireName}`,
@@ -100,7 +74,7 @@ const corosyncSettings = ({ wireName, node, nodes, timing, isRealtime }: DaemonC
 export async function startNode(
   configuration: DaemonConfiguration,
   { path, packages, version, takeover, storage, log }: Startup,
-): Promise<StartedNode> {
+) {
   const { node: self } = configuration;
   const { keys, rotation, store, note, known, knownConsoles, hostNames, memory, previousRun } = storage;
   const { resources, survivors, hasBooted, history } = storage;
@@ -322,6 +296,10 @@ export async function startNode(
     disk,
     hostNames,
     standbyChecks,
-    addresses: { events, agentState: places.agentState ?? '', announceAgain: (id) => announcer?.announceAgain(id) },
+    addresses: {
+      events,
+      agentState: places.agentState ?? '',
+      announceAgain: (id: string) => announcer?.announceAgain(id),
+    },
   };
 }

@@ -3,7 +3,7 @@
  * with the earliest timestamp. Each row lists the nodes that reported it, because an event that only one node saw is
  * often the key to a problem.
  */
-import type { EventRow, GatheredPart, TimelineRow } from '@systole/api';
+import type { EventRow, GatheredPart, TimelineRow, TransitionRow } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 
 export type { TimelineRow };
@@ -42,20 +42,10 @@ export function concerns(row: EventRow, word: string): boolean {
   return row.event.includes(word) || row.text.split(/[\s,:()]+/).includes(word);
 }
 
-export interface TransitionRecord {
-  readonly id: string;
+/** A transition reconstructed from events. Unlike in `TransitionRow`, times are Unix time in milliseconds. */
+export interface TransitionRecord extends Omit<TransitionRow, 'number'> {
   readonly number: string;
   readonly leader: string;
-  /** Unix time in milliseconds. */
-  readonly startedAt: number;
-  readonly endedAt?: number;
-  readonly actions: number;
-  readonly cause: string;
-  readonly outcome?: string;
-  readonly reason?: string;
-  readonly done?: number;
-  readonly failed?: number;
-  readonly skipped?: number;
 }
 
 const word = (value: unknown): string => (typeof value === 'string' ? value : '');

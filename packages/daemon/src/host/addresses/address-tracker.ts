@@ -29,7 +29,7 @@ const pollIntervalMs = 500;
 /** Minimum interval between checks. A machine with many containers can produce floods of changes. */
 const checkIntervalMinMs = 10;
 
-export interface AddressHost {
+interface AddressHost {
   readonly events: KernelEvents | undefined;
   /** The directory in which agents keep their state. */
   readonly agentState: string;

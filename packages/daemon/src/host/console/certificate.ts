@@ -75,7 +75,7 @@ async function ensureAuthority(
   cluster: string,
   makeKey: () => Promise<KeyObject>,
   now: number,
-): Promise<{ readonly certificate: string; readonly key: string }> {
+): Promise<Certificate> {
   const place = { certificate: join(directory, 'authority.pem'), key: join(directory, 'authority-key.pem') };
   const existing = await readPair(place.certificate, place.key);
   const leftMs = existing === undefined ? 0 : Date.parse(new X509Certificate(existing.certificate).validTo) - now;
@@ -102,10 +102,7 @@ async function ensureAuthority(
   return { certificate, key };
 }
 
-async function signed(
-  { cluster, node, names }: Holder,
-  authority: { readonly certificate: string; readonly key: string },
-): Promise<Certificate> {
+async function signed({ cluster, node, names }: Holder, authority: Certificate): Promise<Certificate> {
   const key = pem(generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).privateKey);
   const places = names.map((name) => `${isIP(name) === 0 ? 'DNS' : 'IP'}:${name}`).join(',');
   const certificate = await withKeyFiles(async (file) => {
@@ -149,10 +146,7 @@ function isGood(certificate: string, authority: string, { names }: Holder, now: 
   );
 }
 
-async function readPair(
-  certificate: string,
-  key: string,
-): Promise<{ readonly certificate: string; readonly key: string } | undefined> {
+async function readPair(certificate: string, key: string): Promise<Certificate | undefined> {
   if (existsBounded(certificate) === false || existsBounded(key) === false) return undefined;
   return { certificate: await readFile(certificate, 'utf8'), key: await readFile(key, 'utf8') };
 }

@@ -12,6 +12,7 @@ import { createSocket, type RemoteInfo, type Socket, type SocketOptions } from '
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { isIP, isIPv4, isIPv6 } from 'node:net';
+import type { EngineInput } from '@systole/messaging';
 import { knownAddress } from '../names/known-addresses.ts';
 import { batchDatagrams, type NativeUdp, nativeUdp } from '@systole/linux/native/udp';
 
@@ -32,15 +33,7 @@ export interface LinkSockets {
   readonly isLoopback: boolean;
 }
 
-export interface Datagram {
-  readonly type: 'datagram';
-  readonly link: number;
-  readonly via: 'multicast' | 'unicast';
-  readonly from: { readonly host: string; readonly port: number };
-  readonly bytes: Uint8Array;
-  /** For a non-urgent datagram, how long it waited before being read. */
-  readonly waitedMs?: number;
-}
+export type Datagram = Extract<EngineInput, { type: 'datagram' }>;
 
 export interface Outgoing {
   readonly to: To;

@@ -18,13 +18,9 @@ import {
   type GrantRecord,
 } from '@systole/quorum';
 import type { HostClock } from '@systole/linux/system/clock';
+import type { HostAndPort } from '../../configuration/address.ts';
 import type { RecordStore } from '../storage/record-store.ts';
 import { Alarm } from '@systole/linux/system/clock';
-
-interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 interface ArbiterServiceOptions {
   readonly cluster: string;
@@ -32,7 +28,7 @@ interface ArbiterServiceOptions {
   readonly store: RecordStore;
   readonly clock: HostClock;
   readonly random: Random;
-  readonly send: (to: Address, datagram: Uint8Array) => void;
+  readonly send: (to: HostAndPort, datagram: Uint8Array) => void;
   readonly log: (event: string, text: string, fields: Readonly<Record<string, unknown>>) => void;
 }
 
@@ -44,7 +40,7 @@ export class ArbiterService {
   readonly #parts: ArbiterServiceOptions;
   readonly #channel: ArbiterChannel;
   readonly #server: ArbiterServer;
-  readonly #addresses = new Map<number, Address>();
+  readonly #addresses = new Map<number, HostAndPort>();
   readonly #alarm = new Alarm(() => this.#queue(() => this.#server.step({ type: 'tick' }, this.#now())));
   readonly #refusals = new Map<DatagramRefusal | 'malformed', number>();
   #turn: Promise<void> = Promise.resolve();
@@ -88,7 +84,7 @@ export class ArbiterService {
   }
 
   /** Handles a datagram. Returns false if it does not belong to this cluster. */
-  received(datagram: Uint8Array, from: Address): boolean {
+  received(datagram: Uint8Array, from: HostAndPort): boolean {
     const now = this.#now();
     const isConfirmed = (body: Uint8Array): boolean => this.#server.isConfirmed(decodeReport(body), now);
     const opened = this.#channel.open(datagram, { host: from.host, now, isConfirmed });

@@ -67,15 +67,7 @@ export class RemoteDialer {
   }
 
   /** Checks whether the node responds and which member holds it, without taking it over. */
-  async probe({
-    node,
-    server,
-    port,
-  }: {
-    readonly node: string;
-    readonly server: string;
-    readonly port: number;
-  }): Promise<RemoteReach> {
+  async probe({ node, server, port }: Pick<Dial, 'node' | 'server' | 'port'>): Promise<RemoteReach> {
     const began = performance.now();
     this.#probeCount += 1;
     const link = -this.#probeCount;

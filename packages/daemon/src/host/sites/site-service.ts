@@ -3,6 +3,7 @@
  * CIB. Messages go to all nodes of a site, but only its DC acts, and only while it has quorum.
  */
 import { createSocket, type Socket } from 'node:dgram';
+import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SiteReport } from '@systole/api';
@@ -17,6 +18,7 @@ import type { SiteSettings } from '../../configuration/configuration.ts';
 import { type ClusterNode, type NodeRequest, siteTickets, ticketTimes, withTicketChange } from '@systole/node';
 import { familyOf, knownAddress } from '../names/known-addresses.ts';
 import { Alarm, type HostClock } from '@systole/linux/system/clock';
+import type { RecordEvent } from '../storage/event-log.ts';
 import { TicketChannel } from './ticket-channel.ts';
 
 interface SiteServiceOptions {
@@ -29,12 +31,7 @@ interface SiteServiceOptions {
   readonly request: (request: NodeRequest) => Promise<Answer>;
   /** Checks quorum directly with the messaging thread. */
   readonly isQuorumHeldNow: () => boolean;
-  readonly record: (
-    level: 'warn' | 'info',
-    event: string,
-    text: string,
-    fields: Readonly<Record<string, unknown>>,
-  ) => void;
+  readonly record: RecordEvent;
 }
 
 /** The range of request numbers per view. A later DC has a later view, so its numbers are always higher. */
@@ -70,14 +67,8 @@ export class SiteService {
   static async open(parts: SiteServiceOptions): Promise<SiteService> {
     const service = new SiteService(parts);
     for (const socket of service.#sockets) {
-      await new Promise<void>((resolve, reject) => {
-        socket.once('error', reject);
-        socket.bind(parts.settings.port, () => {
-          socket.off('error', reject);
-          socket.on('error', () => undefined); // requests to an unreachable site are repeated
-          resolve();
-        });
-      });
+      await once(socket.bind(parts.settings.port), 'listening');
+      socket.on('error', () => undefined); // requests to an unreachable site are repeated
     }
     return service;
   }

@@ -58,3 +58,6 @@ export class EventLog {
     return () => this.#listeners.delete(listener);
   }
 }
+
+/** Logs an event and adds it to the history. */
+export type RecordEvent = (level: 'warn' | 'info', event: string, text: string, fields: EventRow['fields']) => void;

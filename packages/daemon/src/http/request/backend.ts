@@ -12,6 +12,7 @@ import type {
 import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
 import type { NodeRequest } from '@systole/node';
+import type { RecordEvent } from '../../host/storage/event-log.ts';
 import type { SignIn } from '../sessions/sign-in.ts';
 import type { EventSource } from '@systole/status/change-times';
 import type { SharedStatus } from '@systole/status/shared-status';
@@ -40,12 +41,7 @@ export interface Backend extends StatusSources {
   /** Identifies the sender of a request. `claimed` is the name that the client supplies. */
   readonly identify: (incoming: IncomingMessage | undefined, claimed: string) => Promise<Caller>;
   /** Writes an entry to the log and the event history. */
-  readonly record: (
-    level: 'warn' | 'info',
-    event: string,
-    text: string,
-    fields: Readonly<Record<string, unknown>>,
-  ) => void;
+  readonly record: RecordEvent;
   /** The contents of a remote node's key file. */
   readonly remoteKey: (node: string) => RemoteKey;
   readonly metrics: () => Promise<string>;
