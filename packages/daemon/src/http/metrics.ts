@@ -40,6 +40,7 @@ const collected = <Metric extends Gauge | Counter>(
 
 export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sources): Registry {
   const nameOf = (id: number): string => node.nodeName(id) ?? String(id);
+  const messaging = () => node.messagingStatus(now());
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopWatchMs });
   const gauge = (name: string, help: string, labels: readonly string[], read: (gauge: Gauge) => void): void =>
@@ -65,7 +66,7 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   const transitions = (): number => node.controller.transitions.records.at(-1)?.number ?? 0;
   counter('dc_transitions_total', 'transitions executed by this node as DC', [], (one) => one.inc(transitions()));
   simple('transitions_total', 'deprecated: use systole_dc_transitions_total', transitions);
-  const messagingCounts = () => Object.entries(node.messagingStatus(now()).counters);
+  const messagingCounts = () => Object.entries(messaging().counters);
   counter('messaging_events_total', 'events counted by messaging', ['event'], (one) => {
     for (const [event, value] of messagingCounts()) one.inc({ event }, value);
   });
@@ -73,23 +74,23 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
     for (const [name, value] of messagingCounts()) one.set({ counter: name }, value);
   });
   duration('peer_silence', 'time since a peer was last heard from', ['peer'], (set) => {
-    for (const peer of node.messagingStatus(now()).peers) {
+    for (const peer of messaging().peers) {
       if (peer.silenceMs !== undefined) set({ peer: nameOf(peer.node) }, peer.silenceMs);
     }
   });
   duration('link_rtt', 'smoothed round-trip time to a peer on a link', ['peer', 'link'], (set) => {
-    for (const peer of node.messagingStatus(now()).peers) {
+    for (const peer of messaging().peers) {
       for (const { link, rttMs } of peer.links) {
         if (rttMs !== undefined) set({ peer: nameOf(peer.node), link: String(link) }, rttMs);
       }
     }
   });
   gauge('link_loss_ratio', 'fraction of a peer’s heartbeats lost on a link', ['peer', 'link'], (one) => {
-    for (const peer of node.messagingStatus(now()).peers) {
+    for (const peer of messaging().peers) {
       for (const { link, loss } of peer.links) one.set({ peer: nameOf(peer.node), link: String(link) }, loss);
     }
   });
-  const messaging = () => node.messagingStatus(now());
+
   gauge('messaging_queue_entries', 'messages from this node that are waiting to be ordered', [], (one) =>
     one.set(messaging().order.pendingEntries),
   );

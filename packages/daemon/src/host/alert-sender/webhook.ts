@@ -29,7 +29,7 @@ const answerCharactersMax = 200;
 export async function sendWebhook(job: AlertJob): Promise<void> {
   const { settings } = job;
   const to = settings.get('to') || (settings.get('url') ?? '');
-  const url = URL.canParse(to) ? new URL(to) : undefined;
+  const url = URL.parse(to);
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
     throw new Error(`"${to}" is not a URL that begins with http:// or https://`);
   const format = settings.get('format') ?? 'json';

@@ -76,11 +76,10 @@ export class DiskWatch {
   /** Resolves once all disks have been read or the initial wait has expired. Check `refusal` afterwards. */
   static async start(options: DiskWatchOptions, events: DiskEvents): Promise<DiskWatch> {
     const watch = new DiskWatch(options, events);
-    const end = monotonicMs() + firstPollMs;
     // A failing disk may only be late, as with iSCSI. A reset message on it is then executed after the node has joined.
     const isOpen = (): boolean =>
       watch.#refusal === undefined && watch.#disks.some(({ header }) => header === undefined);
-    while (isOpen() && monotonicMs() < end) await watch.#change(end - monotonicMs());
+    await watch.#until(() => !isOpen(), firstPollMs);
     return watch;
   }
 

@@ -6,6 +6,7 @@ import { access, mkdir, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { ignoreCodes } from '@systole/kernel';
+import { bytesOf } from '../announcer/links.ts';
 
 /** A node as the kernel knows it. */
 export interface KernelPeer {
@@ -43,11 +44,7 @@ export function socketAddress(address: string): Buffer {
   buffer.writeUInt16LE(10, 0);
   const [plain = ''] = address.split('%');
   // The URL parser normalizes every IPv6 notation and never outputs an embedded IPv4 part.
-  const [head = '', tail] = new URL(`http://[${plain}]/`).hostname.slice(1, -1).split('::');
-  const groups = (text: string): readonly string[] => (text === '' ? [] : text.split(':'));
-  const [first, last] = [groups(head), groups(tail ?? '')];
-  const all = [...first, ...Array.from({ length: 8 - first.length - last.length }, () => '0'), ...last];
-  for (const [index, group] of all.entries()) buffer.writeUInt16BE(Number.parseInt(group, 16), 8 + 2 * index);
+  buffer.set(bytesOf(plain), 8);
   return buffer;
 }
 

@@ -171,9 +171,10 @@ export class MessagingClient implements MessagingPort {
   /** Writes the flight recorder to a file and returns its path. @throws SystoleError if it cannot be written. */
   record(): Promise<string> {
     const id = this.#nextRecording++;
-    const path = new Promise<string>((resolve, reject) => this.#recordings.set(id, { resolve, reject }));
+    const recording = Promise.withResolvers<string>();
+    this.#recordings.set(id, recording);
     this.#post({ type: 'record', id });
-    return path;
+    return recording.promise;
   }
 
   #recorded({ id, path, problem }: Extract<FromThread, { type: 'recorded' }>): void {
@@ -184,10 +185,7 @@ export class MessagingClient implements MessagingPort {
     else waiting?.resolve(path);
   }
 
-  readonly #recordings = new Map<
-    number,
-    { readonly resolve: (path: string) => void; readonly reject: (error: Error) => void }
-  >();
+  readonly #recordings = new Map<number, PromiseWithResolvers<string>>();
   #nextRecording = 1;
 
   /** Opens and closes sockets to match `links`. Resolves once that has been attempted. */

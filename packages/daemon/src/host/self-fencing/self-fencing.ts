@@ -124,7 +124,7 @@ export class SelfFencing {
     const { watchdog: path, watchdogS, disks, log } = this.#settings;
     const wantedS = this.#disks?.watchdogS ?? watchdogS;
     if (path !== undefined) {
-      const watchdog = await this.#openWatchdog(path, wantedS);
+      const watchdog = await (this.#settings.openWatchdog?.(path, wantedS) ?? Watchdog.open(path, wantedS));
       this.#watchdog = watchdog;
       const countdown =
         watchdog.countdownS === undefined ? 'its driver does not report the timeout' : `${watchdog.countdownS} s`;
@@ -161,14 +161,6 @@ export class SelfFencing {
     this.#stopFeeding(this.#settings.hasBooted && this.#resetReason === undefined);
     await this.#disks.close();
     throw new SystoleError('refused', problem);
-  }
-
-  #openWatchdog(
-    path: string,
-    wantedS: number | undefined,
-  ): ReturnType<NonNullable<SelfFencingSettings['openWatchdog']>> {
-    const { openWatchdog } = this.#settings;
-    return openWatchdog === undefined ? Watchdog.open(path, wantedS) : openWatchdog(path, wantedS);
   }
 
   /** Notes on the disks whether this node has a watchdog, for peers that write messages. */

@@ -3,6 +3,7 @@
  * is checked against the ACLs in the configuration (`@systole/cib`). Otherwise anyone who can open the socket has full
  * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
+import { defined } from '@systole/kernel';
 import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { type NetworkChange, type StatusReport } from '@systole/api';
 import {
@@ -109,29 +110,23 @@ export class CallerAccess {
     if (this.readsAll) return this.#backend.status.report();
     const { resources, nodes } = visibleNames(cib, this.caller);
     const isKnown = (id: string): boolean => resources.has(resourceIdOf(id));
+    const isVisible = ({ resource }: { readonly resource: string }): boolean => isKnown(resource);
     const text = `${this.caller.user} is shown only what the roles allow; there may be more`;
     return this.#backend.status.part(
       (report) => ({
         ...report,
         nodes: report.nodes.filter(({ name }) => nodes.has(name)),
         resources: report.resources.filter(({ id }) => isKnown(id)),
-        failures: report.failures.filter(({ resource }) => isKnown(resource)),
+        failures: report.failures.filter(isVisible),
         fencing: report.fencing.filter(({ target }) => nodes.has(target)),
-        ...(report.moving === undefined ? {} : { moving: report.moving.filter(({ resource }) => isKnown(resource)) }),
-        ...(report.degraded === undefined
-          ? {}
-          : { degraded: report.degraded.filter(({ resource }) => isKnown(resource)) }),
-        ...(report.ranTwice === undefined
-          ? {}
-          : { ranTwice: report.ranTwice.filter(({ resource }) => isKnown(resource)) }),
-        // The reason may name another resource.
-        ...(report.withheldFencing === undefined
-          ? {}
-          : {
-              withheldFencing: report.withheldFencing
-                .filter(({ resource }) => isKnown(resource))
-                .map((row) => ({ ...row, reason: 'the failure comes from the configuration' })),
-            }),
+        ...defined({
+          moving: report.moving?.filter(isVisible),
+          degraded: report.degraded?.filter(isVisible),
+          ranTwice: report.ranTwice?.filter(isVisible),
+          withheldFencing: report.withheldFencing
+            ?.filter(isVisible)
+            .map((row) => ({ ...row, reason: 'the failure comes from the configuration' })),
+        }),
         transition: withoutRunning(report.transition),
         messages: [{ level: 'warning', text }],
         isPartial: true,
