@@ -1,5 +1,5 @@
 /** Prints any item as a statement: its first line, followed by continuation lines. */
-import type { Item } from './items.ts';
+import { type Item, membersOf, wordOf } from './items.ts';
 import { alertLines, fencingLines, optionLines, roleLines } from './print-access.ts';
 import { constraintLines } from './print-constraints.ts';
 import { bundleLines, nodeLines, primitiveLines } from './print-resources.ts';
@@ -14,15 +14,9 @@ export function statementLines(item: Item, referenced: Referenced): readonly str
     case 'template':
       return primitiveLines(item, referenced);
     case 'group':
-      return [
-        words('group', item.id, ...item.value.members),
-        ...descriptionLine(item.value),
-        ...setLines('params', item.value.parameters, referenced),
-        ...setLines('meta', item.value.meta, referenced),
-      ];
     case 'clone':
       return [
-        words('clone', item.id, item.value.member),
+        words(item.kind, item.id, ...membersOf(item)),
         ...descriptionLine(item.value),
         ...setLines('params', item.value.parameters, referenced),
         ...setLines('meta', item.value.meta, referenced),
@@ -40,13 +34,11 @@ export function statementLines(item: Item, referenced: Referenced): readonly str
     case 'aclTarget':
     case 'aclGroup':
       if (item.value.name !== undefined) return undefined;
-      return [words(item.kind === 'aclTarget' ? 'acl_target' : 'acl_group', item.id), ...item.value.roles];
+      return [words(wordOf(item), item.id), ...item.value.roles];
     case 'options':
-      return optionLines('property', item.value, referenced);
     case 'resourceDefaults':
-      return optionLines('rsc_defaults', item.value, referenced);
     case 'operationDefaults':
-      return optionLines('op_defaults', item.value, referenced);
+      return optionLines(wordOf(item), item.value, referenced);
     case 'fencing':
       return fencingLines(item.value);
   }

@@ -2,7 +2,7 @@
 import type { Override, StatusReport } from '@systole/api';
 import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import type { Result } from '@systole/kernel';
+import type { ErrorCode, Result } from '@systole/kernel';
 import type { Change, ClusterState } from '@systole/pe';
 import type { NodeRequest } from '@systole/node';
 import type { Membership } from '@systole/status/membership';
@@ -149,16 +149,13 @@ export function outputOf(answer: Answer, ...out: readonly string[]): CommandOutp
   // Refused by admission control; Pacemaker uses this code for an update that fails validation.
   if (answer.code === 'invalid' && answer.details?.['findings'] !== undefined)
     return failure(exitCodes.invalidConfiguration, answer.message);
-  if (answer.code === 'permission') return failure(exitCodes.denied, answer.message);
-  const code =
-    answer.code === 'notFound'
-      ? exitCodes.noSuch
-      : answer.code === 'noQuorum'
-        ? exitCodes.quorum
-        : answer.code === 'timedOut'
-          ? exitCodes.timeout
-          : answer.code === 'invalid'
-            ? exitCodes.usage
-            : exitCodes.error;
-  return failure(code, answer.message);
+  return failure(exitCodeOfError[answer.code] ?? exitCodes.error, answer.message);
 }
+
+const exitCodeOfError: Readonly<Partial<Record<ErrorCode, number>>> = {
+  permission: exitCodes.denied,
+  notFound: exitCodes.noSuch,
+  noQuorum: exitCodes.quorum,
+  timedOut: exitCodes.timeout,
+  invalid: exitCodes.usage,
+};
