@@ -3,7 +3,7 @@
  * parameters under their own names. `SYSTOLE_alert_id` is the same on every node that reports the same event.
  */
 import { formatDate } from '@systole/kernel/format-date';
-import { type Epoch, executionStatusWord, exitCodeWord, nodeIdOf } from '@systole/kernel';
+import { defined, type Epoch, executionStatusWord, exitCodeWord, nodeIdOf } from '@systole/kernel';
 import { maskValue } from '@systole/cib';
 import { type AgentPlaces, exitCode } from '@systole/ra';
 import { describeEvent } from './describe-event.ts';
@@ -57,8 +57,7 @@ export function agentEnvironment({
     ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [`CRM_alert_${name}`, String(value)])),
     SYSTOLE_alert_id: id,
     SYSTOLE_NODE_NAME: helpers.self,
-    ...(helpers.places.socket === undefined ? {} : { SYSTOLE_SOCKET: helpers.places.socket }),
-    ...(helpers.places.node === undefined ? {} : { SYSTOLE_NODE: helpers.places.node }),
+    ...defined({ SYSTOLE_SOCKET: helpers.places.socket, SYSTOLE_NODE: helpers.places.node }),
   };
 }
 

@@ -14,6 +14,7 @@ import {
   presentOptionName,
   withPairsChanged,
 } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { checkItems } from './checks.ts';
 import { completeIds, forEachId, Namer } from './ids.ts';
 import {
@@ -201,11 +202,7 @@ export class Draft {
     const type = item.value.type ?? before.value.type;
     return {
       ...item,
-      value: {
-        ...item.value,
-        id: item.hasId ? item.value.id : before.value.id,
-        ...(type === undefined ? {} : { type }),
-      },
+      value: { ...item.value, id: item.hasId ? item.value.id : before.value.id, ...defined({ type }) },
     };
   }
 
@@ -226,12 +223,7 @@ export class Draft {
     }
     const pairs = mergePairs(value.pairs, item.value.pairs);
     const comments = item.value.comments ?? value.comments;
-    const merged: AttributeSet = {
-      ...value,
-      ...(item.value.rule === undefined ? {} : { rule: item.value.rule }),
-      pairs,
-      ...(comments === undefined ? {} : { comments }),
-    };
+    const merged: AttributeSet = { ...value, ...defined({ rule: item.value.rule }), pairs, ...defined({ comments }) };
     this.#store.put({ ...found, value: merged, place: item.place });
   }
 
@@ -434,7 +426,7 @@ function mergePairs(before: readonly Pair[], added: readonly Pair[]): readonly P
     const index = result.findIndex((each) => each.name === pair.name && pair.name !== undefined);
     const previous = result[index];
     if (previous === undefined) result.push(pair);
-    else result[index] = { ...(previous.id === undefined ? {} : { id: previous.id }), ...pair };
+    else result[index] = { ...defined({ id: previous.id }), ...pair };
   }
   return result;
 }

@@ -3,6 +3,7 @@
  * operations need no upgrade, because the parser already converts them.
  */
 import { type AttributeSet, clusterOptions, type OptionTable, resourceMeta } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import type { Item } from './items.ts';
 import { mapList, mapSets, type SetKind, withFields } from './walk.ts';
 
@@ -54,7 +55,7 @@ function upgradeSet(
     if (name !== undefined) report(`${pair.name} is renamed to ${name}`);
     if (value !== undefined) report(`${pair.value} is renamed to ${value}`);
     if (name === undefined && value === undefined) return pair;
-    return { ...pair, ...(name === undefined ? {} : { name }), ...(value === undefined ? {} : { value }) };
+    return { ...pair, ...defined({ name, value }) };
   });
   return withFields(set, { pairs });
 }

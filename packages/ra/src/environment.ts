@@ -5,6 +5,7 @@
  *
  * Semantics: OCF resource agent API 1.1, and the additions of Pacemaker's executor that agents rely on.
  */
+import { defined } from '@systole/kernel';
 import type { AgentName } from './agent-name.ts';
 import type { AgentPlaces } from './places.ts';
 
@@ -40,10 +41,12 @@ export function baseEnvironment(places: AgentPlaces): Readonly<Record<string, st
     OCF_OUTPUT_FORMAT: 'text',
     // Agents that call Pacemaker's tools get our replacements.
     HA_SBIN_DIR: places.helpers,
-    ...(places.socket === undefined ? {} : { SYSTOLE_SOCKET: places.socket }),
-    ...(places.agentState === undefined ? {} : { HA_RSCTMP: places.agentState }),
-    ...(places.announcements === undefined ? {} : { SYSTOLE_ANNOUNCEMENTS: places.announcements }),
-    ...(places.node === undefined ? {} : { SYSTOLE_NODE: places.node }),
+    ...defined({
+      SYSTOLE_SOCKET: places.socket,
+      HA_RSCTMP: places.agentState,
+      SYSTOLE_ANNOUNCEMENTS: places.announcements,
+      SYSTOLE_NODE: places.node,
+    }),
   };
 }
 

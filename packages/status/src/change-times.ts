@@ -52,7 +52,7 @@ export class ChangeTimes {
       outputOf: (failure) => this.#recorded(failure)?.output,
       resultOf: (failure) => this.#recorded(failure)?.outcome,
       restarted: this.#restarted,
-      ...(this.#quorumLostAt === undefined ? {} : { quorumLostAt: this.#quorumLostAt }),
+      ...defined({ quorumLostAt: this.#quorumLostAt }),
     };
   }
 

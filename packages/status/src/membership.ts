@@ -1,4 +1,5 @@
 /** Members, votes and links as messaging and quorum know them, with node names instead of ids. */
+import { defined } from '@systole/kernel';
 import { isTwoNodeMode } from '@systole/quorum';
 import type { StatusSources } from './status-sources.ts';
 
@@ -64,14 +65,14 @@ export function membershipOf({ node, now, ownAddress }: MembershipSources): Memb
       const written = node.network.links.find(({ id }) => id === link)?.peers ?? [];
       return {
         id: link,
-        ...(address === undefined ? {} : { address }),
+        ...defined({ address }),
         mtu,
         peers: peers.map(({ node: id, links: reached }) => {
           const heard = reached.find((one) => one.link === link)?.address;
           const known = written.find((peer) => peer.node === id)?.address.host ?? heard;
           return {
             node: nameOf(id),
-            ...(known === undefined ? {} : { address: known }),
+            ...defined({ address: known }),
             isUp: reached.find((one) => one.link === link)?.up === true,
           };
         }),
@@ -84,11 +85,8 @@ export function membershipOf({ node, now, ownAddress }: MembershipSources): Memb
 export function nodeAddresses(sources: StatusSources): readonly { readonly name: string; readonly address?: string }[] {
   const [link] = membershipOf(sources).links;
   const own = link?.address;
-  const others = (link?.peers ?? []).map(({ node, address }) => ({
-    name: node,
-    ...(address === undefined ? {} : { address }),
-  }));
-  return [{ name: sources.node.self, ...(own === undefined ? {} : { address: own }) }, ...others];
+  const others = (link?.peers ?? []).map(({ node, address }) => ({ name: node, ...defined({ address }) }));
+  return [{ name: sources.node.self, ...defined({ address: own }) }, ...others];
 }
 
 export const memberNames = (sources: Pick<StatusSources, 'node' | 'now'>): readonly string[] =>

@@ -74,12 +74,9 @@ export function readCib(
       const { outdatedUnits, isRebootRequired } = readiness.get(name) ?? {};
       return {
         ...defined({ outdatedUnits, isRebootRequired }),
-        ...(disk === undefined ? {} : { diskProblem: disk }),
-        ...(health === undefined ? {} : { disk: health }),
+        ...defined({ diskProblem: disk, disk: health }),
         ...machineWarningsOf(cib, name),
-        ...(dns === undefined ? {} : { dnsProblem: dns }),
-        ...(pendingRestart === undefined ? {} : { pendingRestart }),
-        ...(watchdog === undefined ? {} : { watchdogProblem: watchdog }),
+        ...defined({ dnsProblem: dns, pendingRestart, watchdogProblem: watchdog }),
       };
     }),
   );
@@ -188,7 +185,7 @@ export function statusReport(
     node: node.self,
     version,
     timeZone,
-    ...(dc === undefined ? {} : { dc }),
+    ...defined({ dc }),
     quorate: quorum === 'held',
     quorum: {
       ...quorumReport(
@@ -198,22 +195,24 @@ export function statusReport(
         now(),
         deviceProblems(node, messaging, deviceProblem?.()),
       ),
-      ...(loss === undefined ? {} : { loss }),
+      ...defined({ loss }),
     },
     cibVersion,
     nodes: nodes.map((row) => ({ ...row, ...facts.get(row.name), ...graces.get(row.name) })),
     resources,
-    ...(degraded === undefined ? {} : { degraded }),
-    ...(ranTwice === undefined ? {} : { ranTwice }),
-    ...(withheld === undefined ? {} : { withheldFencing: withheld }),
-    ...(refused === undefined ? {} : { changesRefused: refused }),
-    ...(lost === undefined ? {} : { gaveWay: lost }),
-    ...(cib.status.procedure === undefined ? {} : { procedure: cib.status.procedure }),
-    ...(moving === undefined ? {} : { moving }),
+    ...defined({
+      degraded,
+      ranTwice,
+      withheldFencing: withheld,
+      changesRefused: refused,
+      gaveWay: lost,
+      procedure: cib.status.procedure,
+      moving,
+    }),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),
     ...(outdated.length === 0 ? {} : { outdatedCopies: outdated }),
     ...(lockspaces.length === 0 ? {} : { lockspaces }),
-    ...(modes === undefined ? {} : { modes }),
+    ...defined({ modes }),
     transition: {
       state: node.isClusterIdle ? 'idle' : 'busy',
       controller: state,

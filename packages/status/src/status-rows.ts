@@ -17,7 +17,7 @@ export const nodeRows = (
     const machine = node?.connection?.launcher?.id;
     return {
       ...row,
-      ...(machine === undefined ? {} : { machine }),
+      ...defined({ machine }),
       ...(row.standby === true && node?.isStandbyByFailure === true ? { standbyByFailure: true } : {}),
       ...problems(row.name),
       isDc: row.name === dc,

@@ -10,6 +10,7 @@ import {
   temporaryConstraint,
   ticketExpiry,
 } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
 import { connections } from '@systole/diagnostics/lint/connections';
 import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
@@ -24,7 +25,7 @@ export const checkCib = (cib: Cib, now: number, hasQuorumDevice = false): readon
     ...bundles(cib, now),
     ...connections(cib.configuration).map(({ id, text, advice }): TakeoverFinding => ({
       head: 'lost',
-      ...(id === undefined ? {} : { about: id }),
+      ...defined({ about: id }),
       text,
       cure: advice,
     })),
@@ -128,7 +129,7 @@ const expiring = ({ status }: Cib, now: number): readonly TakeoverFinding[] =>
 const options = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   optionProblems(configuration).map(({ kind, id, text, advice }) => ({
     head: kind === 'unsupported' || kind === 'date-rule' ? 'different' : 'known',
-    ...(id === undefined ? {} : { about: id }),
+    ...defined({ about: id }),
     text,
     cure: advice,
   }));

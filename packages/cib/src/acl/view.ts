@@ -5,6 +5,7 @@
  * A part without its own id cannot be distinguished from its siblings, so it is shown only if its whole object is
  * readable.
  */
+import { defined } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration, ConfiguredNode } from '../model/configuration.ts';
@@ -93,7 +94,7 @@ class View {
       const { id, name } = state;
       return [
         {
-          ...(this.#isReadable(element) ? state : { id, ...(name === undefined ? {} : { name }) }),
+          ...(this.#isReadable(element) ? state : { id, ...defined({ name }) }),
           transientAttributes: state.transientAttributes.map((set) => ({
             ...set,
             pairs: set.pairs.filter((pair) => names.has(pair.name)),
@@ -154,7 +155,7 @@ class View {
     if (this.#isWhole(node.id)) return [node];
     if (!this.#holds(node.id)) return [];
     const { id, name, type } = node;
-    const frame = this.#isOwn(node.id) ? node : { id, name, ...(type === undefined ? {} : { type }) };
+    const frame = this.#isOwn(node.id) ? node : { id, name, ...defined({ type }) };
     return [{ ...frame, attributes: this.#sets(node.attributes), utilization: this.#sets(node.utilization) }];
   }
 
@@ -175,7 +176,7 @@ class View {
           {
             ...this.#frame(resource),
             kind: 'clone',
-            ...(isLegacyMaster === undefined ? {} : { isLegacyMaster }),
+            ...defined({ isLegacyMaster }),
             member:
               member.kind === 'primitive'
                 ? this.#primitive(member)
@@ -215,11 +216,9 @@ class View {
     return {
       ...this.#frame(primitive),
       kind,
-      ...(agent === undefined ? {} : { agent }),
-      ...(template === undefined ? {} : { template }),
+      ...defined({ agent, template }),
       operations: {
-        ...(operations.id === undefined ? {} : { id: operations.id }),
-        ...(operations.idRef === undefined ? {} : { idRef: operations.idRef }),
+        ...defined({ id: operations.id, idRef: operations.idRef }),
         list: operations.list.filter(({ id }: Operation) => this.#isWhole(id)),
       },
       utilization: this.#sets(utilization),

@@ -21,10 +21,7 @@ export async function enableConsole(context: Context, args: readonly string[]): 
   const { listen, may } = readCommandOptions(args, enableConsoleOptions).values;
   if (may !== undefined && !ceilings.includes(may))
     throw new UsageError(`--may must be one of ${ceilings.join(', ')}, not "${may}"`);
-  await context.client.enableConsole({
-    ...(listen === undefined ? {} : { listen }),
-    ...(may === undefined ? {} : { may: may as ConsoleCeiling }),
-  });
+  await context.client.enableConsole(defined({ listen, may: may as ConsoleCeiling | undefined }));
   await link(context, [], `\n\n${nextSteps}`);
 }
 

@@ -5,7 +5,7 @@
 import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { type Cib, exportCib, withClusterFacts } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import {
   inject,
   type Injections,
@@ -162,8 +162,7 @@ function injectionsOf(values: Values): Injections {
     ticketsStandby: values['ticket-standby'] ?? [],
     ticketsActive: values['ticket-activate'] ?? [],
     utilization: values['set-utilization'] ?? [],
-    ...(hasQuorum === undefined ? {} : { hasQuorum }),
-    ...(hasWatchdog === undefined ? {} : { hasWatchdog }),
+    ...defined({ hasQuorum, hasWatchdog }),
   };
 }
 

@@ -3,7 +3,7 @@ import type { AdmissionFacts } from '@systole/diagnostics/admission/admit-change
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import type { Finding, Override } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
 export const overrideOf = ({ options }: Context): Override | undefined => (options.isForced ? 'force' : undefined);
@@ -27,7 +27,7 @@ export async function admitLocally(
     now: Date.now(),
     agents: agentMetadata,
     validate: localValidator(),
-    ...(override === undefined ? {} : { override }),
+    ...defined({ override }),
   };
   const admission = admitChange(before, after, facts);
   const refusal = refusalOf(admission);

@@ -1,4 +1,5 @@
 /** Global options. They may appear anywhere on the command line before `--`. */
+import { defined } from '@systole/kernel';
 import { durationArgument } from './arguments.ts';
 import { UsageError } from './failure.ts';
 
@@ -101,7 +102,7 @@ export function readOptions(
   const options: GlobalOptions = {
     ...others,
     format,
-    ...(waitMs === undefined ? {} : { waitMs }),
+    ...defined({ waitMs }),
     isForced,
     isDryRun,
     wantsHelp,

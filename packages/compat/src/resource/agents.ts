@@ -1,5 +1,6 @@
 /** The commands of `crm_resource` that use the agents of the caller's machine: lists, metadata, `--validate` and `--force-*`. */
 import type { AgentName } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { operationTimeoutMs, topOf } from '@systole/pe';
 import { type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
 import type { ManualOperation } from '../call/local-agents.ts';
@@ -84,11 +85,7 @@ export function runAgent(call: ResourceCall): CommandOutput {
     ...subject,
     resource: resource ?? 'test',
     operation,
-    parameters: {
-      ...subject.parameters,
-      ...Object.fromEntries(overrides),
-      ...(level === undefined ? {} : { OCF_CHECK_LEVEL: level }),
-    },
+    parameters: { ...subject.parameters, ...Object.fromEntries(overrides), ...defined({ OCF_CHECK_LEVEL: level }) },
     timeoutMs: timeoutMs ?? subject.timeoutMs,
     node: context.self,
     environment: {
@@ -156,7 +153,7 @@ function fromOptions({ args }: ResourceCall): Subject | CommandOutput {
     return failure(exitCodes.usage, 'specify --resource, or --class and --agent');
   const parameters = assignmentsIn(args.values('parameter'));
   if ('code' in parameters) return parameters;
-  const agent: AgentName = { class: standard, type, ...(provider === undefined ? {} : { provider }) };
+  const agent: AgentName = { class: standard, type, ...defined({ provider }) };
   return { agent, parameters: Object.fromEntries(parameters), meta: {}, timeoutMs: defaultTimeoutMs };
 }
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { hostname } from 'node:os';
 import type { ConsoleCeiling, ConsoleSettings, FileSettings, ListenAddress } from '@systole/api';
-import type { Result } from '@systole/kernel';
+import { defined, type Result } from '@systole/kernel';
 import { type Timing, timingProfiles } from '@systole/messaging';
 import { readListenAddress } from './listen-address.ts';
 import { type InputBounds, inputBounds } from '../host/policy/policy-inputs.ts';
@@ -125,7 +125,7 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
     wireName: written.wire_name ?? written.cluster,
     node,
     nodes,
-    ...(initialGraceMs === undefined ? {} : { initialGraceMs }),
+    ...defined({ initialGraceMs }),
     ...(written.initial_self_healing === true && { initialSelfHealing: true }),
     state: absolute(written.state ?? '/var/lib/systole'),
     run,
@@ -139,11 +139,10 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
     agents: (written.agents ?? []).map(absolute),
     environment: readEnvironmentFile(file),
     socket: written.api?.socket === undefined ? join(run, 'systole.sock') : absolute(written.api.socket),
-    ...(group === undefined ? {} : { socketGroup: group }),
+    ...defined({ socketGroup: group }),
     console: consoleConfiguration(file),
     isRealtime: written.realtime ?? true,
-    ...(written.watchdog === undefined ? {} : { watchdog: written.watchdog }),
-    ...(watchdogS === undefined ? {} : { watchdogS }),
+    ...defined({ watchdog: written.watchdog, watchdogS }),
     ...(written.disks === undefined ? {} : { disks: diskSettings(written.disks) }),
     policyInputs: {
       countMax: written.policy_inputs?.count ?? inputBounds.countMax,
@@ -202,7 +201,7 @@ function consoleConfiguration(file: File): ConsoleConfiguration {
   return {
     names,
     may,
-    ...(forPages === undefined ? {} : { listen: forPages }),
+    ...defined({ listen: forPages }),
     ...(certificate === undefined || key === undefined
       ? {}
       : { certificate: { certificate: absolute(certificate), key: absolute(key) } }),
@@ -277,9 +276,7 @@ function linkSettings(one: WrittenLink, index: number): LinkSettings {
   const { address, interface: device, multicast } = one;
   return {
     id: one.id ?? index,
-    ...(address === undefined ? {} : { address }),
-    ...(device === undefined ? {} : { interface: device }),
-    ...(multicast === undefined ? {} : { multicast }),
+    ...defined({ address, interface: device, multicast }),
     peers: one.peers ?? [],
     port: one.port ?? 5405,
     ttl: one.ttl ?? 1,

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import process from 'node:process';
 import { requestsClusterStop } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { serve } from '../http/server.ts';
 import { systemClock } from '@systole/linux/system/clock';
@@ -164,10 +165,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     log,
   });
   daemon.answerRemote = (remote, call) => answerRemote(backend, remote, call);
-  const server = await serve(createApp(backend), {
-    path: configuration.socket,
-    ...(socketGroup === undefined ? {} : { group: socketGroup }),
-  });
+  const server = await serve(createApp(backend), { path: configuration.socket, ...defined({ group: socketGroup }) });
   log.info({ event: 'daemon.scheduling' }, `messaging thread scheduling: ${messaging.scheduling}`);
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {

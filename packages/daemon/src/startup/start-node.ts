@@ -1,7 +1,7 @@
 /** Second phase of startup: starts the messaging thread, creates the node and connects it to the host. No traffic flows yet. */
 import { readlinkSync } from 'node:fs';
 import process from 'node:process';
-import { localTimeZone, SystoleError } from '@systole/kernel';
+import { defined, localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { cryptoSeal } from '@systole/messaging';
 import { formatAgentName } from '@systole/ra';
@@ -85,9 +85,7 @@ export async function startNode(
   const availabilityFile = await AvailabilityFile.open(configuration.state, availabilityProblem);
   const selfFencing = await SelfFencing.prepare({
     node: self,
-    ...(configuration.watchdog === undefined ? {} : { watchdog: configuration.watchdog }),
-    ...(configuration.watchdogS === undefined ? {} : { watchdogS: configuration.watchdogS }),
-    ...(configuration.disks === undefined ? {} : { disks: configuration.disks }),
+    ...defined({ watchdog: configuration.watchdog, watchdogS: configuration.watchdogS, disks: configuration.disks }),
     hasBooted,
     store,
     log,
@@ -120,7 +118,7 @@ export async function startNode(
       directory: configuration.state,
       isRealtime: configuration.isRealtime,
       ...(configuration.isOverCorosync ? { corosync: corosyncSettings(configuration) } : {}),
-      ...(known.membership === undefined ? {} : { saved: known.membership }),
+      ...defined({ saved: known.membership }),
     },
     {
       effects: (effects) => later.daemon?.give({ type: 'messaging', effects }),
@@ -171,7 +169,7 @@ export async function startNode(
       agentNames: () => agentsIn(places, readdirBounded).map(formatAgentName),
     },
     saved: {
-      ...(cib === undefined ? {} : { cib }),
+      ...defined({ cib }),
       hasLostCib,
       isFromElsewhere,
       fencing,

@@ -5,6 +5,7 @@
  */
 import { type Configuration, optionValue, resourceMeta } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
+import { defined } from '@systole/kernel';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
 import { fromConfiguration, type Item } from '@systole/language/items';
 import { agentDelayMs, type DeviceDefinition, firstAttempts, levelsFor, totalDelays } from '@systole/stonith/devices';
@@ -20,7 +21,7 @@ export interface QuorumFacts {
 }
 
 export const quorumFacts = ({ quorum: { isTwoNode, device } }: Pick<StatusReport, 'quorum'>): QuorumFacts => ({
-  ...(isTwoNode === undefined ? {} : { isTwoNode }),
+  ...defined({ isTwoNode }),
   hasDevice: device !== undefined,
 });
 

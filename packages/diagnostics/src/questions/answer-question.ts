@@ -4,7 +4,7 @@
  */
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
 import type { AclUser, Cib, Configuration } from '@systole/cib';
-import { type ErrorCode, SystoleError } from '@systole/kernel';
+import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Present } from '../decision/plan.ts';
 import { diffItems } from '../decision/diff.ts';
 import { settled, type StrandedServices, strandedServices } from '../decision/stranded-services.ts';
@@ -104,7 +104,7 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
           id: item.kind === 'fencing' ? FENCING : item.id,
           kind: kindWords[item.kind],
           text: withoutSecrets(printItems([item], items).trimEnd(), secrets),
-          ...(values === undefined ? {} : { values }),
+          ...defined({ values }),
         };
       });
     }
@@ -125,8 +125,7 @@ function refusal(error: unknown): Extract<QuestionOutcome, { ok: false }> {
     details: {
       problems: problems.map((problem) => ({
         message: problem.message,
-        ...(problem.hint === undefined ? {} : { hint: problem.hint }),
-        ...(problem.place === undefined ? {} : { place: problem.place }),
+        ...defined({ hint: problem.hint, place: problem.place }),
         text: formatProblem(problem),
       })),
     },

@@ -13,7 +13,7 @@ import {
   resourceIdOf,
   withClusterFacts,
 } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
+import { defined, sh, SystoleError } from '@systole/kernel';
 import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { admitChange } from '../admission/admit-change.ts';
@@ -105,7 +105,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
       command: withoutSecrets(commandOf(draft), secrets),
       ...('act' in draft ? { effect: effectOf(draft) } : {}),
       asks: name === undefined ? 'yes' : 'name',
-      ...(name === undefined ? {} : { name }),
+      ...defined({ name }),
       findings: [
         ...admission.errors,
         ...admission.warnings,
@@ -125,7 +125,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     attributes,
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
     ...(admission.errors[0] === undefined ? {} : { refusal: admission.errors[0].text }),
-    ...(beyond === undefined ? {} : { beyondOperating: beyond }),
+    ...defined({ beyondOperating: beyond }),
   };
 }
 
@@ -275,8 +275,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
       isAnyway: anyway.has(text),
       ...(isInterrupted && took.length > 0 ? { outageMs: took.reduce((sum, ms) => sum + ms, 0) } : {}),
       ...(resource === '' ? {} : { resource }),
-      ...(change.from === undefined ? {} : { from: change.from }),
-      ...(change.to === undefined ? {} : { to: change.to }),
+      ...defined({ from: change.from, to: change.to }),
     };
   });
 }

@@ -1,7 +1,7 @@
 /**
  * Remedies for findings. Each has a button label, a draft that the console can apply, and the equivalent shell command.
  */
-import { sh } from '@systole/kernel';
+import { defined, sh } from '@systole/kernel';
 import type { Remedy, Draft } from '@systole/api';
 
 /** Returns the shell command that is equivalent to a draft. */
@@ -64,7 +64,7 @@ export const cleanUp = (resource: string, node?: string): Remedy =>
   remedy(`Clean up ${resource}${node === undefined ? '' : ` on ${node}`}`, {
     act: 'cleanUp',
     resource,
-    ...(node === undefined ? {} : { node }),
+    ...defined({ node }),
   });
 
 export const testDevice = (device: string): Remedy => remedy(`Test ${device}`, { act: 'testDevice', device });

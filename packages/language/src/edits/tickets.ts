@@ -7,6 +7,7 @@ import {
   type TicketState,
   withoutTicketExpiry,
 } from '@systole/cib';
+import { defined } from '@systole/kernel';
 
 /** Sets an attribute of a ticket, or deletes it if `value` is absent. */
 export interface TicketEdit {
@@ -78,9 +79,7 @@ function edited(before: TicketState | undefined, id: string, edits: readonly Tic
   for (const name of ['granted', 'standby', 'last-granted']) values.delete(name);
   return {
     id,
-    ...(isGranted === undefined ? {} : { isGranted }),
-    ...(isStandby === undefined ? {} : { isStandby }),
-    ...(lastGranted === undefined ? {} : { lastGranted }),
+    ...defined({ isGranted, isStandby, lastGranted }),
     ...(values.size === 0 ? {} : { other: Object.fromEntries(values) }),
   };
 }

@@ -12,7 +12,7 @@ import {
   skipEmptySections,
   withSharedSettings,
 } from '@systole/api';
-import { counted, formatDuration, parseDuration, SystoleError, withErrorContext } from '@systole/kernel';
+import { counted, defined, formatDuration, parseDuration, SystoleError, withErrorContext } from '@systole/kernel';
 import { durationArgument } from '../../shell/arguments.ts';
 import { type OptionValues, extractOptions, type Option, readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -86,15 +86,12 @@ export function readToken(text: string): Token {
       cluster,
       key,
       port,
-      ...(wireName === undefined ? {} : { wireName }),
-      ...(multicast === undefined ? {} : { multicast }),
-      ...(peers === undefined ? {} : { peers }),
-      ...(nodes === undefined ? {} : { nodes }),
+      ...defined({ wireName, multicast, peers, nodes }),
       ...(isTwoNode === true ? { isTwoNode } : {}),
       ...(isOverCorosync === true ? { isOverCorosync } : {}),
       ...(typeof graceMs === 'number' ? { graceMs } : {}),
       ...(token.isSelfHealing === true ? { isSelfHealing: true } : {}),
-      ...(token.shared === undefined ? {} : { shared: token.shared }),
+      ...defined({ shared: token.shared }),
       ...(token.isEstablished === true ? { isEstablished: true } : {}),
     };
   } catch (error) {
@@ -368,11 +365,11 @@ export async function token(context: Context, args: readonly string[]): Promise<
   const grace = parseDuration(typeof written === 'number' ? `${written}ms` : written);
   const result = writeToken({
     cluster: settings.cluster,
-    ...(settings.wire_name === undefined ? {} : { wireName: settings.wire_name }),
+    ...defined({ wireName: settings.wire_name }),
     key: tokenKey(key),
     port: link.port ?? PORT,
     ...(link.multicast === undefined ? { peers: own } : { multicast: link.multicast }),
-    ...(settings.nodes === undefined ? {} : { nodes: settings.nodes }),
+    ...defined({ nodes: settings.nodes }),
     ...(settings.quorum?.two_node === true ? { isTwoNode: true } : {}),
     ...(settings.messaging === 'corosync' ? { isOverCorosync: true } : {}),
     ...(grace.ok ? { graceMs: grace.value } : {}),

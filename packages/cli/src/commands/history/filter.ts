@@ -1,5 +1,6 @@
 /** `systole history limit`, `setnodes` and `exclude`: filters for subsequent history commands. */
 import { formatTime } from '@systole/diagnostics/text/time';
+import { defined } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import type { HistoryFilter } from '../../shell/history-filter.ts';
@@ -24,11 +25,7 @@ export function limit(context: Context, args: readonly string[]): void {
   if (from !== undefined && to !== undefined && to < from)
     throw new UsageError(`the end of the range (${args[1]}) is before its start (${args[0]})`);
   const { from: _from, to: _to, ...rest } = context.filter;
-  context.filter = {
-    ...rest,
-    ...(from === undefined ? {} : { from }),
-    ...(to === undefined ? {} : { to }),
-  };
+  context.filter = { ...rest, ...defined({ from, to }) };
   printFilter(context);
 }
 

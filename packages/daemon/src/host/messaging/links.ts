@@ -3,7 +3,7 @@ import { isIP, isIPv6 } from 'node:net';
 import type { LinkConfiguration } from '@systole/messaging';
 import { addressOf, type HostAndPort } from '../../configuration/address.ts';
 import type { DaemonConfiguration, LinkSettings } from '../../configuration/configuration.ts';
-import { nodeIdOf } from '@systole/kernel';
+import { defined, nodeIdOf } from '@systole/kernel';
 import { localAddress } from './link-monitor.ts';
 import type { LinkSockets } from './udp.ts';
 
@@ -61,8 +61,7 @@ function prepareLink(settings: LinkSettings): { readonly sockets: LinkSockets; r
     port,
     ttl,
     isLoopback,
-    ...(device === undefined ? {} : { interface: device }),
-    ...(multicast === undefined ? {} : { group: multicast }),
+    ...defined({ interface: device, group: multicast }),
   };
   const host = localAddress(sockets) ?? address;
   return {
@@ -78,7 +77,7 @@ function prepareLink(settings: LinkSettings): { readonly sockets: LinkSockets; r
       ...(settings.formerPeers === undefined
         ? {}
         : { formerPeers: settings.formerPeers.map((one) => addressOf(one, port)) }),
-      ...(multicast === undefined ? {} : { group: multicast }),
+      ...defined({ group: multicast }),
     },
   };
 }

@@ -3,7 +3,7 @@
  * input of the node. The status is the last one received, at most about a second old.
  */
 import { Worker } from 'node:worker_threads';
-import { type Instant, SystoleError } from '@systole/kernel';
+import { defined, type Instant, SystoleError } from '@systole/kernel';
 import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging';
 import type { AddressTable, MessagingPort, MessagingSetup } from '@systole/node';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
@@ -84,11 +84,10 @@ export class MessagingClient implements MessagingPort {
         setup,
         links,
         directory,
-        ...(saved === undefined ? {} : { saved }),
-        ...(corosync === undefined ? {} : { corosync }),
+        ...defined({ saved, corosync }),
         isRealtime,
         shared,
-        ...(device === undefined ? {} : { device }),
+        ...defined({ device }),
       } satisfies MessagingThreadData,
       resourceLimits: messagingHeap,
     });

@@ -5,7 +5,7 @@ import { addressOf, arbiterPort } from '../../configuration/address.ts';
 import type { HttpWitnessAddress } from './http-client.ts';
 import type { QuorumDeviceOptions } from './open-device.ts';
 import type { MessagingSetup, NodeConfiguration } from '@systole/node';
-import { NodeIds } from '@systole/kernel';
+import { defined, NodeIds } from '@systole/kernel';
 
 export function quorumSettings({ quorum }: Pick<DaemonConfiguration, 'quorum'>): NodeConfiguration['quorum'] {
   const { votes, expected_votes, two_node, wait_for_all, last_man_standing, allow_downscale } = quorum;
@@ -15,16 +15,16 @@ export function quorumSettings({ quorum }: Pick<DaemonConfiguration, 'quorum'>):
   const autoTieBreaker =
     tieBreaker?.ok === true ? (tie as readonly string[]).map((name) => tieBreaker.value.id(name) ?? 0) : tie;
   return {
-    ...(votes === undefined ? {} : { votes }),
-    ...(expected_votes === undefined ? {} : { expectedVotes: expected_votes }),
-    ...(two_node === undefined ? {} : { twoNode: two_node }),
-    ...(wait_for_all === undefined ? {} : { waitForAll: wait_for_all }),
-    ...(autoTieBreaker === undefined
-      ? {}
-      : { autoTieBreaker: autoTieBreaker as 'lowest' | 'highest' | false | readonly number[] }),
-    ...(last_man_standing === undefined ? {} : { lastManStanding: last_man_standing }),
-    ...(windowMs === undefined ? {} : { lastManStandingWindowMs: windowMs }),
-    ...(allow_downscale === undefined ? {} : { allowDownscale: allow_downscale }),
+    ...defined({
+      votes,
+      expectedVotes: expected_votes,
+      twoNode: two_node,
+      waitForAll: wait_for_all,
+      autoTieBreaker: autoTieBreaker as 'lowest' | 'highest' | false | readonly number[] | undefined,
+      lastManStanding: last_man_standing,
+      lastManStandingWindowMs: windowMs,
+      allowDownscale: allow_downscale,
+    }),
     ...(quorum.device === undefined ? {} : { device: deviceSettings(quorum.device) }),
   };
 }
@@ -39,8 +39,7 @@ function deviceSettings(written: WrittenDevice): DeviceSettings {
     kind: written.disk !== undefined ? 'disk' : written.http !== undefined ? 'http' : 'arbiter',
     location: written.disk ?? written.http ?? (written.arbiter ?? []).toSorted().join(' '),
     algorithm: algorithm === 'last_man_standing' ? 'lastManStanding' : 'ffsplit',
-    ...(votes === undefined ? {} : { votes }),
-    ...(tieBreaker === undefined ? {} : { tieBreaker: tieBreaker as TieBreaker }),
+    ...defined({ votes, tieBreaker: tieBreaker as TieBreaker | undefined }),
   };
 }
 

@@ -2,6 +2,7 @@
  * Signs requests to S3 with AWS Signature Version 4. Credentials come only from the configured file: never from the
  * environment or an instance metadata service.
  */
+import { defined } from '@systole/kernel';
 import aws4 from 'aws4';
 import type { UnsignedRequest } from './http-request.ts';
 
@@ -29,12 +30,7 @@ export function parseS3Credentials(text: string, path: string): S3Credentials {
   if (accessKeyId === undefined || secretAccessKey === undefined)
     throw new Error(`${path} must contain the lines "aws_access_key_id = ID" and "aws_secret_access_key = SECRET"`);
   const [sessionToken, region] = [valueOf('session_token'), valueOf('region') ?? valueOf('default_region')];
-  return {
-    accessKeyId,
-    secretAccessKey,
-    ...(sessionToken === undefined ? {} : { sessionToken }),
-    ...(region === undefined ? {} : { region }),
-  };
+  return { accessKeyId, secretAccessKey, ...defined({ sessionToken, region }) };
 }
 
 /** The region in an AWS endpoint such as `bucket.s3.eu-west-1.amazonaws.com`. Other servers default to `us-east-1`. */

@@ -16,6 +16,7 @@ import {
   type TakeoverAct,
   type TakeoverFacts,
 } from '@systole/api';
+import { defined } from '@systole/kernel';
 import { bootId } from '@systole/linux/system/boot';
 import type { CommandRedirect } from './command-redirect.ts';
 import { Keepalived } from './keepalived.ts';
@@ -177,11 +178,7 @@ export class Takeover {
     } catch (error) {
       problem ??= `keepalived: ${messageOf(error)}`;
     }
-    return {
-      ...(await this.#inspect()),
-      ...(keepalived === undefined ? {} : { keepalived }),
-      ...(problem === undefined ? {} : { problem }),
-    };
+    return { ...(await this.#inspect()), ...defined({ keepalived, problem }) };
   }
 
   async #do(act: TakeoverAct, site: Site | undefined): Promise<void> {
@@ -295,7 +292,7 @@ export class Takeover {
       units: Object.fromEntries(states) as Record<OldUnit, TakeoverFacts['units'][OldUnit]>,
       boot: existsSync(this.#guard) ? 'systole' : 'pacemaker',
       selfFencing: this.#selfFencing,
-      ...(saved === undefined ? {} : { saved }),
+      ...defined({ saved }),
       ...(saved?.bootId === undefined ? {} : { hasRebooted: saved.bootId !== bootId() }),
     };
   }

@@ -123,6 +123,7 @@ export class CallerAccess {
           moving: report.moving?.filter(isVisible),
           degraded: report.degraded?.filter(isVisible),
           ranTwice: report.ranTwice?.filter(isVisible),
+          // The reason may name another resource.
           withheldFencing: report.withheldFencing
             ?.filter(isVisible)
             .map((row) => ({ ...row, reason: 'the failure comes from the configuration' })),
@@ -200,11 +201,7 @@ export class CallerAccess {
         return { type: 'attributes', node: request.node, names: Object.keys(request.values) };
       case 'cleanUp': {
         const { resource, node } = request;
-        return {
-          type: 'cleanUp',
-          ...(resource === undefined ? {} : { resource }),
-          ...(node === undefined ? {} : { node }),
-        };
+        return { type: 'cleanUp', ...defined({ resource, node }) };
       }
       case 'gather':
         if (request.question.what === 'takeover' || request.question.what === 'console')

@@ -1,7 +1,7 @@
 /** The console's routes that need the whole CIB: explanations, the configuration and node details. */
 import { type ConfigurationText, consoleRoutes, type LinkFacts, type NodeFacts } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import { networkReport } from '@systole/status/network-report';
 import type { Backend } from '../request/backend.ts';
 import { memberDifferences } from '../request/member-differences.ts';
@@ -23,7 +23,7 @@ export function questionRoutes(app: App, backend: Backend): void {
     // A hidden resource gets the same response as one that does not exist.
     if (!access.readsAll && !isVisible(resourceIdOf(about)))
       throw new SystoleError('notFound', `there is no resource and no node "${about}"`);
-    const question = { type: 'why', about, ...(only === undefined ? {} : { node: only }) } as const;
+    const question = { type: 'why', about, ...defined({ node: only }) } as const;
     const outcome = await askNow(backend, question, `systole explain ${about}`);
     if (!outcome.ok) return refuse(context, outcome);
     return context.json(withoutNames(outcome.value, access.hiddenNames()));
@@ -63,11 +63,5 @@ const linksOf = ({ node, now }: Backend, name: string): readonly LinkFacts[] =>
   node.messagingStatus(now()).peers.flatMap(({ node: id, links }) => {
     const peer = node.nodeName(id) ?? `#${id}`;
     if (name !== node.self && name !== peer) return [];
-    return links.map(({ link, up, rttMs, loss }) => ({
-      peer,
-      link,
-      isUp: up,
-      ...(rttMs === undefined ? {} : { rttMs }),
-      loss,
-    }));
+    return links.map(({ link, up, rttMs, loss }) => ({ peer, link, isUp: up, ...defined({ rttMs }), loss }));
   });

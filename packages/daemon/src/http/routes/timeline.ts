@@ -1,6 +1,6 @@
 /** The console's history routes: timeline, failovers, availability and configuration changes. */
 import { type Changes, consoleRoutes, type Difference } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import { askNow } from '../request/present.ts';
 import { type App, readerRoute, refuse } from '../request/respond.ts';
@@ -37,7 +37,7 @@ export function timelineRoutes(app: App, backend: Backend): void {
       limit: Math.min(rowsMax, Math.max(1, Math.floor(numberIn(query, 'limit') ?? rowsUsual))),
       hidesProtocol: query['protocol'] === 'hide',
       ...(about === '' ? {} : { about }),
-      ...(before === undefined ? {} : { before }),
+      ...defined({ before }),
     } as const;
     return context.json(await timeline.answer(question, `systole history events ${about}`.trimEnd()));
   });
@@ -50,11 +50,7 @@ export function timelineRoutes(app: App, backend: Backend): void {
   readerRoute(app, consoleRoutes.availability, 'read the history', async (context) => {
     const since = numberIn(context.req.query(), 'since');
     const until = numberIn(context.req.query(), 'until');
-    const question = {
-      type: 'availability',
-      ...(since === undefined ? {} : { since }),
-      ...(until === undefined ? {} : { until }),
-    } as const;
+    const question = { type: 'availability', ...defined({ since, until }) } as const;
     return context.json(await timeline.answer(question, 'systole availability'));
   });
 
