@@ -1,6 +1,6 @@
 /** Reads attribute sets and rules. */
 import type { AttributeSet, Expression, Pair, Rule } from '../model/attributes.ts';
-import { commentsOf, maybe, type Reading } from './reading.ts';
+import { commentsOf, maybe, readEach, type Reading } from './reading.ts';
 import type { Element } from './element.ts';
 
 const setNames = new Set(['id', 'id-ref', 'score']);
@@ -30,12 +30,7 @@ export function readSet(reading: Reading, element: Element): AttributeSet {
 /** The oldest schemas wrap the pairs in an `<attributes>` element. */
 function readWrappedPairs(reading: Reading, element: Element): Pair[] {
   reading.note('upgraded', element, 'the obsolete <attributes> wrapper was removed');
-  const pairs: Pair[] = [];
-  for (const child of element.children) {
-    if (child.name === 'nvpair') pairs.push(readPair(reading, child));
-    else reading.unknownChild(element, child);
-  }
-  return pairs;
+  return readEach(reading, element, { nvpair: readPair });
 }
 
 /** Several rules in one set are combined with `or`. */
@@ -182,4 +177,19 @@ function amounts(reading: Reading, element: Element): Readonly<Record<string, st
     if (units.has(unit)) result[unit] = amount;
   }
   return result;
+}
+
+/** Reads an element whose only children are meta attributes and instance attributes. */
+export function readMetaAndParameters(
+  reading: Reading,
+  element: Element,
+): Record<'meta' | 'parameters', AttributeSet[]> {
+  const meta: AttributeSet[] = [];
+  const parameters: AttributeSet[] = [];
+  for (const child of element.children) {
+    if (child.name === 'meta_attributes') meta.push(readSet(reading, child));
+    else if (child.name === 'instance_attributes') parameters.push(readSet(reading, child));
+    else reading.unknownChild(element, child);
+  }
+  return { meta, parameters };
 }

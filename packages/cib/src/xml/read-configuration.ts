@@ -16,10 +16,10 @@ import type {
 } from '../model/configuration.ts';
 import type { Constraint } from '../model/constraints.ts';
 import type { Resource } from '../model/resources.ts';
-import { readSet } from './read-attributes.ts';
+import { readMetaAndParameters, readSet } from './read-attributes.ts';
 import { readConstraints } from './read-constraints.ts';
 import { readResources } from './read-resources.ts';
-import { commentsOf, describe, maybe, type Reading, ImportError } from './reading.ts';
+import { commentsOf, describe, maybe, readEach, type Reading, ImportError, readReferences } from './reading.ts';
 import type { Element } from './element.ts';
 
 export function readConfiguration(reading: Reading, element: Element): Configuration {
@@ -86,21 +86,6 @@ export function readConfiguration(reading: Reading, element: Element): Configura
   };
 }
 
-/** Reads the children of a section, dispatching on their element names. */
-function readEach<T>(
-  reading: Reading,
-  section: Element,
-  readers: Readonly<Record<string, (reading: Reading, element: Element) => T>>,
-): T[] {
-  const result: T[] = [];
-  for (const child of section.children) {
-    const read = Object.hasOwn(readers, child.name) ? readers[child.name] : undefined;
-    if (read === undefined) reading.unknownChild(section, child);
-    else result.push(read(reading, child));
-  }
-  return result;
-}
-
 /**
  * Reads a section's sets with the given element name. Old defaults can also hold instance attributes, which never had
  * an effect.
@@ -144,26 +129,15 @@ const tagNames = new Set(['id', 'description']);
 
 function readTag(reading: Reading, element: Element): Tag {
   reading.known(element, tagNames);
-  const members: string[] = [];
-  for (const child of element.children) {
-    if (child.name === 'obj_ref') members.push(reading.required(child, 'id'));
-    else reading.unknownChild(element, child);
-  }
+  const members = readReferences(reading, element, 'obj_ref');
   const { description } = element.attributes;
   return { id: reading.required(element, 'id'), ...maybe('description', description), ...commentsOf(element), members };
 }
 
 const levelNames = new Set(['id', 'index', 'devices', 'target', 'target-pattern', 'target-attribute', 'target-value']);
 
-function readFencingLevels(reading: Reading, section: Element): FencingLevel[] {
-  const levels: FencingLevel[] = [];
-  for (const child of section.children) {
-    const level = child.name === 'fencing-level' ? readFencingLevel(reading, child) : undefined;
-    if (child.name !== 'fencing-level') reading.unknownChild(section, child);
-    if (level !== undefined) levels.push(level);
-  }
-  return levels;
-}
+const readFencingLevels = (reading: Reading, section: Element): FencingLevel[] =>
+  readEach(reading, section, { 'fencing-level': readFencingLevel }).filter((level) => level !== undefined);
 
 function readFencingLevel(reading: Reading, element: Element): FencingLevel | undefined {
   reading.known(element, levelNames);
@@ -247,7 +221,7 @@ function readAclSubject(reading: Reading, element: Element): AclSubject {
   return {
     id: reading.required(element, 'id'),
     ...maybe('name', element.attributes['name']),
-    roles: readEach(reading, element, { role: (inner, role) => inner.required(role, 'id') }),
+    roles: readReferences(reading, element, 'role'),
     ...commentsOf(element),
   };
 }
@@ -282,13 +256,7 @@ function readAlert(reading: Reading, element: Element): Alert {
 
 function readRecipient(reading: Reading, element: Element): AlertRecipient {
   reading.known(element, recipientNames);
-  const meta: AttributeSet[] = [];
-  const parameters: AttributeSet[] = [];
-  for (const child of element.children) {
-    if (child.name === 'meta_attributes') meta.push(readSet(reading, child));
-    else if (child.name === 'instance_attributes') parameters.push(readSet(reading, child));
-    else reading.unknownChild(element, child);
-  }
+  const { meta, parameters } = readMetaAndParameters(reading, element);
   return {
     id: reading.required(element, 'id'),
     value: reading.required(element, 'value'),

@@ -10,33 +10,16 @@ import type {
   TicketDependency,
 } from '../model/constraints.ts';
 import { readRule } from './read-attributes.ts';
-import { commentsOf, maybe, type Reading } from './reading.ts';
+import { commentsOf, maybe, readEach, type Reading, readReferences } from './reading.ts';
 import type { Element } from './element.ts';
 
-export function readConstraints(reading: Reading, section: Element): Constraint[] {
-  const constraints: Constraint[] = [];
-  for (const element of section.children) {
-    const constraint = readConstraint(reading, element);
-    if (constraint === undefined) reading.unknownChild(section, element);
-    else constraints.push(constraint);
-  }
-  return constraints;
-}
-
-function readConstraint(reading: Reading, element: Element): Constraint | undefined {
-  switch (element.name) {
-    case 'rsc_location':
-      return readLocation(reading, element);
-    case 'rsc_colocation':
-      return readColocation(reading, element);
-    case 'rsc_order':
-      return parseCommand(reading, element);
-    case 'rsc_ticket':
-      return readTicket(reading, element);
-    default:
-      return undefined;
-  }
-}
+export const readConstraints = (reading: Reading, section: Element): Constraint[] =>
+  readEach<Constraint>(reading, section, {
+    rsc_location: readLocation,
+    rsc_colocation: readColocation,
+    rsc_order: readOrder,
+    rsc_ticket: readTicket,
+  });
 
 interface Parts {
   readonly sets: readonly ResourceSet[];
@@ -65,11 +48,7 @@ const orderKinds = ['Mandatory', 'Optional', 'Serialize'] as const;
 function readResourceSet(reading: Reading, element: Element): ResourceSet {
   reading.known(element, setNames);
   const { id, 'id-ref': idRef, ordering } = element.attributes;
-  const members: string[] = [];
-  for (const child of element.children) {
-    if (child.name === 'resource_ref') members.push(reading.required(child, 'id'));
-    else reading.unknownChild(element, child);
-  }
+  const members = readReferences(reading, element, 'resource_ref');
   return {
     ...maybe('id', id),
     ...maybe('idRef', idRef),
@@ -154,7 +133,7 @@ const orderNames = new Set([
   'require-all',
 ]);
 
-function parseCommand(reading: Reading, element: Element): Order {
+function readOrder(reading: Reading, element: Element): Order {
   reading.known(element, orderNames);
   const given = element.attributes;
   const { sets, lifetime } = readParts(reading, element);

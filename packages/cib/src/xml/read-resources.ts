@@ -11,38 +11,19 @@ import type {
   Resource,
   Template,
 } from '../model/resources.ts';
-import { readSet } from './read-attributes.ts';
-import { commentsOf, describe, maybe, type Reading, ImportError } from './reading.ts';
+import { readMetaAndParameters, readSet } from './read-attributes.ts';
+import { commentsOf, describe, maybe, readEach, type Reading, ImportError } from './reading.ts';
 import type { Element } from './element.ts';
 
-export function readResources(reading: Reading, section: Element): Resource[] {
-  const resources: Resource[] = [];
-  for (const element of section.children) {
-    const resource = readResource(reading, element);
-    if (resource === undefined) reading.unknownChild(section, element);
-    else resources.push(resource);
-  }
-  return resources;
-}
-
-function readResource(reading: Reading, element: Element): Resource | undefined {
-  switch (element.name) {
-    case 'primitive':
-      return readPrimitive(reading, element);
-    case 'template':
-      return readTemplate(reading, element);
-    case 'group':
-      return readGroup(reading, element);
-    case 'clone':
-      return readClone(reading, element);
-    case 'master':
-      return readMaster(reading, element);
-    case 'bundle':
-      return readBundle(reading, element);
-    default:
-      return undefined;
-  }
-}
+export const readResources = (reading: Reading, section: Element): Resource[] =>
+  readEach<Resource>(reading, section, {
+    primitive: readPrimitive,
+    template: readTemplate,
+    group: readGroup,
+    clone: readClone,
+    master: readMaster,
+    bundle: readBundle,
+  });
 
 interface Parts {
   readonly meta: readonly AttributeSet[];
@@ -78,11 +59,7 @@ const operationsNames = new Set(['id', 'id-ref']);
 function readOperations(reading: Reading, element: Element): Operations {
   reading.known(element, operationsNames);
   const { id, 'id-ref': idRef } = element.attributes;
-  const list: Operation[] = [];
-  for (const child of element.children) {
-    if (child.name === 'op') list.push(readOperation(reading, child));
-    else reading.unknownChild(element, child);
-  }
+  const list = readEach(reading, element, { op: readOperation });
   return { ...maybe('id', id), ...maybe('idRef', idRef), list };
 }
 
@@ -105,13 +82,7 @@ const operationNames = new Set([
 function readOperation(reading: Reading, element: Element): Operation {
   reading.known(element, operationNames);
   const given = element.attributes;
-  const parameters: AttributeSet[] = [];
-  const meta: AttributeSet[] = [];
-  for (const child of element.children) {
-    if (child.name === 'instance_attributes') parameters.push(readSet(reading, child));
-    else if (child.name === 'meta_attributes') meta.push(readSet(reading, child));
-    else reading.unknownChild(element, child);
-  }
+  const { meta, parameters } = readMetaAndParameters(reading, element);
   return {
     ...maybe('id', given['id']),
     ...maybe('idRef', given['id-ref']),
@@ -253,11 +224,5 @@ function readBundle(reading: Reading, element: Element): Bundle {
   };
 }
 
-function readMappings(reading: Reading, element: Element, name: string): Readonly<Record<string, string>>[] {
-  const mappings: Readonly<Record<string, string>>[] = [];
-  for (const child of element.children) {
-    if (child.name === name) mappings.push({ ...child.attributes });
-    else reading.unknownChild(element, child);
-  }
-  return mappings;
-}
+const readMappings = (reading: Reading, element: Element, name: string): Readonly<Record<string, string>>[] =>
+  readEach(reading, element, { [name]: (_, child) => ({ ...child.attributes }) });

@@ -159,3 +159,22 @@ export function otherAttributes(
   }
   return other === undefined ? {} : { other };
 }
+
+/** Reads the children of an element, dispatching on their element names. */
+export function readEach<T>(
+  reading: Reading,
+  parent: Element,
+  readers: Readonly<Record<string, (reading: Reading, element: Element) => T>>,
+): T[] {
+  const result: T[] = [];
+  for (const child of parent.children) {
+    const read = Object.hasOwn(readers, child.name) ? readers[child.name] : undefined;
+    if (read === undefined) reading.unknownChild(parent, child);
+    else result.push(read(reading, child));
+  }
+  return result;
+}
+
+/** Reads the ids of child elements such as `<obj_ref id="web"/>`. */
+export const readReferences = (reading: Reading, parent: Element, name: string): string[] =>
+  readEach(reading, parent, { [name]: (_, child) => reading.required(child, 'id') });
