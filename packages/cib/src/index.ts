@@ -123,6 +123,7 @@ export type {
   Resource,
   Template,
 } from './model/resources.ts';
+export { resourcesWithin } from './model/resources.ts';
 export { addScores, formatScore, INFINITY, parseScore, type Score } from './model/score.ts';
 export {
   type NodeState,

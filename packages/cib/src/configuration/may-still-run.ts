@@ -4,7 +4,7 @@ import type { AttributeSet } from '../model/attributes.ts';
 import { parseBoolean } from '../model/boolean.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
-import type { Resource } from '../model/resources.ts';
+import { resourcesWithin } from '../model/resources.ts';
 import type { NodeState } from '../model/status.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import { clusterOption } from '../options/read.ts';
@@ -64,20 +64,6 @@ export function mayLeaveServices({ options, nodes, resourceDefaults, resources }
     hasValue(options, 'maintenance-mode', true) ||
     nodes.some(({ attributes }) => hasValue(attributes, 'maintenance', true)) ||
     isHandsOff(resourceDefaults) ||
-    resources.some((resource) => metaSets(resource).some(isHandsOff))
+    resources.flatMap(resourcesWithin).some(({ meta }) => isHandsOff(meta))
   );
-}
-
-function metaSets(resource: Resource): readonly (readonly AttributeSet[])[] {
-  switch (resource.kind) {
-    case 'primitive':
-    case 'template':
-      return [resource.meta];
-    case 'group':
-      return [resource.meta, ...resource.members.map(({ meta }) => meta)];
-    case 'clone':
-      return [resource.meta, ...metaSets(resource.member)];
-    case 'bundle':
-      return [resource.meta, ...(resource.primitive === undefined ? [] : [resource.primitive.meta])];
-  }
 }

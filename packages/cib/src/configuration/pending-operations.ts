@@ -6,7 +6,7 @@
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Constraint } from '../model/constraints.ts';
-import type { Resource } from '../model/resources.ts';
+import { type Resource, resourcesWithin } from '../model/resources.ts';
 
 /** The comment that distinguishes the constraints of a move in progress from those that are meant to stay. */
 export const moveMarker = 'temporary-move';
@@ -29,13 +29,6 @@ export interface PendingOperation {
   readonly ids: readonly string[];
   /** For the restart of one instance of a clone or bundle, its node. */
   readonly node?: string;
-}
-
-/** A resource and everything that it contains. */
-export function resourcesWithin(resource: Resource): readonly Resource[] {
-  if (resource.kind === 'group') return [resource, ...resource.members];
-  const inner = resource.kind === 'clone' ? resource.member : resource.kind === 'bundle' && resource.primitive;
-  return [resource, ...(inner ? resourcesWithin(inner) : [])];
 }
 
 export function pendingOperations(configuration: Configuration): readonly PendingOperation[] {

@@ -106,3 +106,10 @@ export interface Bundle extends ResourceCommon {
 }
 
 export type Resource = Primitive | Template | Group | Clone | Bundle;
+
+/** A resource and everything that it contains. */
+export function resourcesWithin(resource: Resource): readonly Resource[] {
+  if (resource.kind === 'group') return [resource, ...resource.members];
+  const inner = resource.kind === 'clone' ? resource.member : resource.kind === 'bundle' && resource.primitive;
+  return [resource, ...(inner ? resourcesWithin(inner) : [])];
+}

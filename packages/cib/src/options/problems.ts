@@ -2,7 +2,7 @@
 import { nearest } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
-import type { Operation, Resource } from '../model/resources.ts';
+import { type Operation, type Resource, resourcesWithin } from '../model/resources.ts';
 import { type References, references } from '../rules/references.ts';
 import { clusterOptions } from './cluster-options.ts';
 import { findOption, optionsByName, type OptionTable } from './definition.ts';
@@ -49,7 +49,7 @@ export function optionProblems(configuration: Configuration): readonly OptionPro
       const owner = { id: name, owner: `node ${name}` };
       return [...check(nodeAttributes, attributes, owner), ...checkUtilization(entriesOf(utilization, known), owner)];
     }),
-    ...resources.flatMap(withMembers).flatMap((resource) => checkResource(resource, fenceTemplates, known)),
+    ...resources.flatMap(resourcesWithin).flatMap((resource) => checkResource(resource, fenceTemplates, known)),
     ...alerts.flatMap(({ id, meta, recipients }) =>
       check(alertMeta, [...meta, ...recipients.flatMap((recipient) => recipient.meta)], { id, owner: `alert ${id}` }),
     ),
@@ -59,19 +59,6 @@ export function optionProblems(configuration: Configuration): readonly OptionPro
 const idOf = ({ id }: Resource): string => id;
 const isFenceAgent = (resource: Resource): boolean =>
   'agent' in resource && resource.agent?.class.toLowerCase() === 'stonith';
-
-function withMembers(resource: Resource): readonly Resource[] {
-  switch (resource.kind) {
-    case 'group':
-      return [resource, ...resource.members];
-    case 'clone':
-      return [resource, ...withMembers(resource.member)];
-    case 'bundle':
-      return resource.primitive === undefined ? [resource] : [resource, resource.primitive];
-    default:
-      return [resource];
-  }
-}
 
 /** The names and values of all pairs, with references resolved. */
 export function entriesOf(sets: readonly AttributeSet[], known: References): readonly Entry[] {

@@ -1,8 +1,8 @@
 /** `crm_resource --query-xml`, `--get-property`, `--set-property` and `--delete`: the XML element that defines a resource. */
 import {
   type Configuration,
-  membersOf,
   type Resource,
+  resourcesWithin,
   selectNodes,
   treeOf,
   writeXml,
@@ -18,14 +18,9 @@ import { resourceItems } from '../monitor/text-resources.ts';
 import { resourceElement } from '../monitor/xml-resources.ts';
 import { type CallAbout, changeOptions, type Output } from './call.ts';
 
-const withMembers = (resource: Resource): readonly Resource[] => [
-  resource,
-  ...membersOf(resource).flatMap(withMembers),
-];
-
 /** A resource's template, if it has one, and the resource. Empty for a resource that is not configured. */
 export function definitionsOf({ resources }: Configuration, id: string): readonly Resource[] {
-  const own = resources.flatMap(withMembers).find((one) => one.id === id);
+  const own = resources.flatMap(resourcesWithin).find((one) => one.id === id);
   const template = own?.kind === 'primitive' ? resources.filter((one) => one.id === own.template) : [];
   return own === undefined ? [] : [...template, own];
 }

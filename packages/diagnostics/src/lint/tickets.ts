@@ -10,6 +10,7 @@ import {
   operationAttributes,
   optionValue,
   type Resource,
+  resourcesWithin,
   unconditionalValues,
 } from '@systole/cib';
 import { formatDuration, readDuration } from '@systole/kernel';
@@ -25,7 +26,7 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
     .filter((id) => id !== '');
   const afterMs = options.get('ticket-acquire-after');
   const written = options.written('ticket-acquire-after') ?? clusterOptions['ticket-acquire-after'].default;
-  const all = new Map(withMembers(configuration.resources).map((resource) => [resource.id, resource]));
+  const all = new Map(configuration.resources.flatMap(resourcesWithin).map((resource) => [resource.id, resource]));
   const fallback = optionValue(
     operationAttributes.timeout,
     unconditionalValues(configuration.operationDefaults).get('timeout'),
@@ -61,9 +62,6 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
     ];
   });
 }
-
-const withMembers = (resources: readonly Resource[]): readonly Resource[] =>
-  resources.flatMap((resource) => [resource, ...withMembers(membersOf(resource))]);
 
 const msOf = (text: string | undefined): number | undefined => readDuration(text ?? '')?.ms;
 
