@@ -42,46 +42,16 @@ export {
   writtenParameters,
 } from './configuration/connections.ts';
 export { emptyCib, emptyConfiguration } from './configuration/empty.ts';
-export {
-  connectionsFact,
-  connectsRemoteNodes,
-  factOf,
-  hasBeenObeyed,
-  hasGuestNodes,
-  obeyedTerm,
-  runsBundles,
-  withClusterFacts,
-  withFact,
-  withoutFacts,
-} from './configuration/facts.ts';
+export * from './configuration/facts.ts';
 export { readFenceDelays } from './configuration/fence-delays.ts';
-export {
-  type ConfigurationCause,
-  definitionOf,
-  type FailureContext,
-  failureContextName,
-  type FencingFailure,
-  fencingFailures,
-  fencingFailuresAttribute,
-  formatFencingFailures,
-  whyNotFenced,
-} from './configuration/fencing-limit.ts';
+export * from './configuration/fencing-limit.ts';
 export { isFenceHost, readHostList, readHostMap } from './configuration/fence-hosts.ts';
 export { nodelistIndexOf, withNodelistIndexes } from './configuration/nodelist-index.ts';
 export { namedResources } from './configuration/named-resources.ts';
 export * from './configuration/pending-operations.ts';
 export { isTemporary, temporaryConstraint } from './configuration/temporary-constraints.ts';
 export { allPrimitives, membersOf } from './configuration/primitives.ts';
-export {
-  hidden,
-  isSecretName,
-  maskSecrets,
-  maskValue,
-  secretNamePattern,
-  secretParameters,
-  secretsIn,
-  withoutValues,
-} from './acl/secrets.ts';
+export * from './acl/secrets.ts';
 export { withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { valueLengthMax } from './model/attributes.ts';
@@ -102,28 +72,8 @@ export type {
   FencingTarget,
   Tag,
 } from './model/configuration.ts';
-export type {
-  Action,
-  Colocation,
-  Constraint,
-  Location,
-  Order,
-  OrderKind,
-  ResourceSet,
-  TicketDependency,
-} from './model/constraints.ts';
-export type {
-  AgentName,
-  Bundle,
-  Clone,
-  Group,
-  Operation,
-  Operations,
-  Primitive,
-  Resource,
-  Template,
-} from './model/resources.ts';
-export { resourcesWithin } from './model/resources.ts';
+export type * from './model/constraints.ts';
+export * from './model/resources.ts';
 export { addScores, formatScore, INFINITY, parseScore, type Score } from './model/score.ts';
 export {
   type NodeState,
@@ -135,25 +85,8 @@ export {
   stopTimeoutName,
   type TicketState,
 } from './model/status.ts';
-export {
-  isBoothTicket,
-  isLapsed,
-  isPinnedTicket,
-  isTicketHeld,
-  siteTicketNames,
-  ticketExpiry,
-  ticketGuardName,
-  withoutTicketExpiry,
-} from './model/tickets.ts';
-export {
-  afterConfigurationChange,
-  afterStatusChange,
-  type CibVersion,
-  type CibEpochs,
-  compareEpochs,
-  compareVersions,
-  formatVersion,
-} from './model/version.ts';
+export * from './model/tickets.ts';
+export * from './model/version.ts';
 export { type ClusterOptionName, clusterOptions } from './options/cluster-options.ts';
 export {
   findOption,
@@ -164,13 +97,7 @@ export {
 } from './options/definition.ts';
 export { fenceParameters } from './options/fence-parameters.ts';
 export { withFencingAlias } from './options/fencing-alias.ts';
-export {
-  fencingGraceMs,
-  type GraceObstacle,
-  graceObstacle,
-  hasGraceSetting,
-  withDefaultGrace,
-} from './options/fencing-grace.ts';
+export * from './options/fencing-grace.ts';
 export { hasSelfHealingDefault, withDefaultSelfHealing } from './options/self-healing.ts';
 export { unfencedWaitMs } from './configuration/unfenced-wait.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
@@ -212,15 +139,7 @@ export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';
-export {
-  describeLinkProblem,
-  formatLinkProblem,
-  isAddressAgent,
-  isHarmlessTwice,
-  type LinkProblem,
-  linkProblemPrefix,
-  parseLinkProblem,
-} from './configuration/floating-addresses.ts';
+export * from './configuration/floating-addresses.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';
