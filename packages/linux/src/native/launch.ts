@@ -27,23 +27,7 @@ const openFilesMax = 1_048_576n;
 /** Large enough for the C library's attribute, file action and signal set structures (336, 80 and 128 bytes). */
 const structureBytes = 512;
 
-interface SpawnCalls {
-  readonly pipe2: Call;
-  readonly open: Call;
-  readonly close: Call;
-  readonly read: Call;
-  readonly control: Call;
-  readonly waitpid: Call;
-  readonly spawn: Call;
-  readonly actionsInit: Call;
-  readonly actionsDup: Call;
-  readonly actionsDestroy: Call;
-  readonly attributesInit: Call;
-  readonly attributesFlags: Call;
-  readonly attributesDefaults: Call;
-  readonly attributesMask: Call;
-  readonly limit: Call;
-}
+type SpawnCalls = Readonly<ReturnType<typeof declareSpawn>>;
 
 /** Returns the `posix_spawn` launcher, or the reason why it is unavailable. */
 export async function nativeLaunch(): Promise<Native<Launch>> {
@@ -51,7 +35,7 @@ export async function nativeLaunch(): Promise<Native<Launch>> {
   return callC((c) => launchBy(declareSpawn((declaration) => c.func(declaration))));
 }
 
-function declareSpawn(call: (declaration: string) => Call): SpawnCalls {
+function declareSpawn(call: (declaration: string) => Call) {
   return {
     pipe2: call('int pipe2(_Out_ int *, int)'),
     open: call('int open(const char *, int)'),
