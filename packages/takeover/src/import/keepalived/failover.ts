@@ -19,8 +19,6 @@ export interface FailoverResource {
   readonly id: string;
   /** Empty if the instance only runs scripts. */
   readonly addresses: readonly string[];
-  /** The ids of the promotable clones that run its notify scripts. */
-  readonly notifyClones: readonly string[];
 }
 
 interface Check {
@@ -91,7 +89,8 @@ function writeUnit(
     id,
     candidates.map(({ node }) => node),
   );
-  return [{ id, addresses, notifyClones: writeNotify(id, candidates, attributeOf, output) }];
+  writeNotify(id, candidates, attributeOf, output);
+  return [{ id, addresses }];
 }
 
 function vipParameters(instances: readonly Instance[]): Parameters {
@@ -118,7 +117,7 @@ function writeNotify(
   candidates: readonly Candidate[],
   attributeOf: AttributeOf,
   output: Output,
-): readonly string[] {
+): void {
   const byOwner = new Map<string, Map<string, Parameters>>();
   for (const { node, lead, instances, trackers } of candidates) {
     const owners = [
@@ -158,15 +157,14 @@ function writeNotify(
       }
     }
   }
-  return [...byOwner.values()].map((parameters) => {
+  for (const parameters of byOwner.values()) {
     const id = output.id(`${[...parameters.values()][0]?.['name']}-notify`);
     const clone = output.cloned(id, 'notify', parameters, true);
     output.statement(`colocation ${output.id(`${id}-with-address`)} inf: ${clone}:Promoted ${resource}`);
     output.statement(
       `order ${output.id(`${id}-after-address`)} Optional: ${resource}:start ${clone}:promote symmetrical=false`,
     );
-    return clone;
-  });
+  }
 }
 
 const switchesDatabase = (notify: Parameters, checks: readonly string[]): boolean =>
