@@ -11,53 +11,47 @@ const shortMs = 1000;
 export const lockingAgents: readonly string[] = ['controld', 'lvmlockd', 'LVM-activate', 'Filesystem'];
 
 export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly StatusFinding[] =>
-  lockspaces.flatMap(({ name, waitsFor }): readonly StatusFinding[] => {
-    if (waitsFor === undefined || waitsFor.forMs < shortMs) return [];
-    const { what, nodes, forMs } = waitsFor;
-    const [first = ''] = nodes;
-    const nodeList = nodes.join(', ');
-    const since = `lockspace ${name} has been blocked for ${formatSpan(forMs)}`;
-    const rest = { about: first === '' ? {} : { node: first }, cures: [] };
-    switch (what) {
-      case 'proof':
-        return [
-          {
-            ...rest,
-            code: 'locks.proof',
-            level: 'error',
-            text: `${since}: waiting until ${nodeList} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
-            advice: 'check whether fencing is in progress: systole stonith history',
-          },
-        ];
-      case 'quorum':
-        return [
-          {
-            ...rest,
-            code: 'locks.quorum',
-            level: 'error',
-            text: `${since}: waiting for quorum`,
-            advice: 'see which nodes are missing: systole quorum status',
-          },
-        ];
-      case 'report':
-        return [
-          {
-            ...rest,
-            code: 'locks.report',
-            level: 'warning',
-            text: `${since}: waiting for ${nodeList} to report its lockspaces`,
-            advice: 'if that node runs a release without lock manager support, upgrade it',
-          },
-        ];
-      case 'stop':
-        return [
-          {
-            ...rest,
-            code: 'locks.stop',
-            level: 'warning',
-            text: `${since}: waiting for the kernel on ${nodeList} to stop the lockspace`,
-            advice: 'check that node: dmesg, systole history events',
-          },
-        ];
-    }
-  });
+  lockspaces.flatMap(({ name, waitsFor }) =>
+    waitsFor === undefined || waitsFor.forMs < shortMs ? [] : [lockWait(name, waitsFor)],
+  );
+
+function lockWait(name: string, { what, nodes, forMs }: NonNullable<LockspaceRow['waitsFor']>): StatusFinding {
+  const [first = ''] = nodes;
+  const nodeList = nodes.join(', ');
+  const since = `lockspace ${name} has been blocked for ${formatSpan(forMs)}`;
+  const rest = { about: first === '' ? {} : { node: first }, cures: [] };
+  switch (what) {
+    case 'proof':
+      return {
+        ...rest,
+        code: 'locks.proof',
+        level: 'error',
+        text: `${since}: waiting until ${nodeList} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
+        advice: 'check whether fencing is in progress: systole stonith history',
+      };
+    case 'quorum':
+      return {
+        ...rest,
+        code: 'locks.quorum',
+        level: 'error',
+        text: `${since}: waiting for quorum`,
+        advice: 'see which nodes are missing: systole quorum status',
+      };
+    case 'report':
+      return {
+        ...rest,
+        code: 'locks.report',
+        level: 'warning',
+        text: `${since}: waiting for ${nodeList} to report its lockspaces`,
+        advice: 'if that node runs a release without lock manager support, upgrade it',
+      };
+    case 'stop':
+      return {
+        ...rest,
+        code: 'locks.stop',
+        level: 'warning',
+        text: `${since}: waiting for the kernel on ${nodeList} to stop the lockspace`,
+        advice: 'check that node: dmesg, systole history events',
+      };
+  }
+}
