@@ -42,7 +42,7 @@ function unknownGuest({ plan }: Decision, instance: PrimitiveInstance): readonly
   const launcher = obstacle?.type === 'unprobed' ? obstacle.node.connection?.launcher : undefined;
   if (obstacle?.type !== 'unprobed' || launcher === undefined) return [];
   return [
-    `it may be running on ${obstacle.node.name}, which has not been connected since the cluster started: it waits until ${launcher.id} is managed by the cluster or is stopped`,
+    `it may be running on ${obstacle.node.name}, which is not connected: it waits until ${launcher.id} is managed by the cluster or is stopped`,
   ];
 }
 

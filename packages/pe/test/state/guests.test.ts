@@ -69,7 +69,7 @@ describe.for([
   test('blocks the resources that may run on it while its virtual machine is unmanaged, and reports that', () => {
     const decision = decide(started('vm'), { 'is-managed': 'false' }, unprobed);
     expect(decision.transition.actions.map(({ key }) => key)).not.toContain('web_start_0');
-    expect(JSON.stringify(explain(decision, 'web'))).toContain('it may be running on g1, which has not been connected');
+    expect(JSON.stringify(explain(decision, 'web'))).toContain('it may be running on g1, which is not connected');
   });
 
   test('is stopped before anything starts elsewhere', () => {

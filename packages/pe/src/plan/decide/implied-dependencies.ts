@@ -115,7 +115,7 @@ function ofConnectedNode(survey: Survey, node: Node, residents: readonly Primiti
   return [...found, ...ofUnknownGuest(survey, node, connection)];
 }
 
-/** A guest that has never been connected may be running anything. */
+/** A disconnected guest may be running any resource that has no probe result there. */
 function ofUnknownGuest(survey: Survey, node: Node, connection: PrimitiveInstance): readonly Dependency[] {
   const proof = proofOfAbsence(survey, node, connection);
   if (proof === undefined) return [];
@@ -147,7 +147,9 @@ function proofOfAbsence(
   const { type } = survey.accessOf(node);
   const { launcher } = connection;
   if (type === 'ready' || type === 'fenced' || launcher === undefined) return undefined;
-  if (node.whyUnsupported !== undefined || node.status?.inCluster !== undefined) return undefined;
+  // Fencing accounts for a guest that was connected earlier, but an unmanaged machine cannot be fenced.
+  const isUnfenceable = survey.state.options.isLive && !survey.manages(launcher);
+  if (node.whyUnsupported !== undefined || (node.status?.inCluster !== undefined && !isUnfenceable)) return undefined;
   // A managed machine that a probe finds running aborts the transition before anything starts.
   if (launcher.copies.length === 0) return undefined;
   return survey.manages(launcher) && survey.targetOf(launcher) === undefined
