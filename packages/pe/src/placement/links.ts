@@ -139,7 +139,6 @@ function impliedBy(instance: Instance, isLive: boolean): readonly Link[] {
   if (
     launcher === undefined ||
     !instance.isManaged ||
-    instance.isRemoved ||
     replica?.child === instance ||
     enclosingNode(instance) !== undefined
   )

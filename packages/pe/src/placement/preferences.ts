@@ -105,6 +105,8 @@ function failureBans(given: ScoreSheet, instance: Instance): ScoreSheet {
 
 /** The instances of an anonymous clone are interchangeable, so a node that fails one is banned for the whole clone. */
 function sharingFailures(instance: Instance): readonly PrimitiveInstance[] {
+  // The failures of a removed connection must not move its machine.
+  if (instance.isRemoved && instance.parent === undefined) return [];
   const clone = instance.kind === 'clone' ? instance : cloneOf(instance);
   if (clone === undefined || clone.isUnique) return instance.kind === 'primitive' ? [instance] : [];
   if (instance === clone) return clone.children.slice(0, 1).flatMap(primitivesOf);
