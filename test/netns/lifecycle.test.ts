@@ -226,6 +226,8 @@ describe("the README's cluster", skipIf(tooSlow, notHere, needs(...required).unm
       await administrator.run('n1', `cd ${shared}\n${derive}`);
       const file = "echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml";
       await administrator.run('n3', `install -Dm600 -t /etc/systole ${shared}/web.key\n${file}`);
+      // The unit's sandbox hides the directory that the lab's package is linked to.
+      await administrator.run('n3', `rm /usr/lib/systole\ncp -a ${shared}/package/usr/lib/systole /usr/lib`);
       await administrator.run('n3', 'systemctl enable --now systole-arbiter');
       await administrator.run('n1', add);
     });

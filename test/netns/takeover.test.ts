@@ -149,7 +149,8 @@ describe('services that Pacemaker runs', skipIf(reason), () => {
       const plain = await lab.trySystole('n1', ['--dry-run', 'cib', 'import', saved]);
       expect(plain.stderr).toMatch(/demote db:\d from n\d[^]*stop web on n\d[^]*cib import --adopt/u);
       const adopted = await lab.trySystole('n1', ['cib', 'import', '--adopt', saved]);
-      expect(adopted).toMatchObject({ code: 0, stderr: '' });
+      expect(adopted.code).toBe(0);
+      expect(adopted.stderr).toMatch(/^warning: after this, without fencing, a failover waits .*\n$/u);
       expect(adopted.stdout).toContain('all 4 running instances were found unchanged');
       expect(adopted.stdout).toContain('No service will be started, stopped or moved');
 
