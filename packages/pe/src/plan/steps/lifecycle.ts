@@ -10,8 +10,11 @@ export function lifecycleSteps(decisions: Decisions, outcome: Outcome): readonly
 }
 
 /** A copy on an unreachable node cannot be stopped, but that is no reason to leave the other copies running. */
-export const runsOn = ({ accessOf }: Outcomes, verdict: Verdict | undefined, node: Node): boolean =>
-  accessOf(node).type !== 'unreachable' && (runs(verdict) || verdict?.obstacle?.type === 'unreachable');
+export const runsOn = (outcomes: Outcomes, verdict: Verdict | undefined, node: Node): boolean =>
+  canStopOn(outcomes, node) && (runs(verdict) || verdict?.obstacle?.type === 'unreachable');
+
+const canStopOn = (outcomes: Outcomes, node: Node): boolean =>
+  outcomes.accessOf(node).type === 'fenced' || isReachable(outcomes, node);
 
 function leavingSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
   const { instance, demote, stop, survivesOn } = outcome;
@@ -32,8 +35,7 @@ function leavingSteps(decisions: Decisions, outcome: Outcome): readonly Resource
       add('stop', node, whyLeaving(outcome, stop, node));
   }
   for (const node of instance.leftovers)
-    if (decisions.manages(instance) && decisions.accessOf(node).type !== 'unreachable')
-      add('stop', node, 'it has migrated away from there');
+    if (decisions.manages(instance) && canStopOn(decisions, node)) add('stop', node, 'it has migrated away from there');
   return steps;
 }
 
@@ -91,7 +93,7 @@ export function losesQuorum({ outcomeOf, manages, state }: Decisions, instance: 
 }
 
 /** Whether what runs on the node now can be reached in this transition. */
-export function isReachable({ accessOf, outcomeOf }: Decisions, node: Node): boolean {
+export function isReachable({ accessOf, outcomeOf }: Outcomes, node: Node): boolean {
   const { type } = accessOf(node);
   if (type !== 'connecting' || node.connection === undefined) return type === 'ready';
   const { start, migratesFrom } = outcomeOf(node.connection);
