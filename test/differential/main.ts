@@ -123,7 +123,8 @@ async function compareAll(): Promise<void> {
   const total = results.reduce((sum, result) => sum + result.total, 0);
   const differing = findings.filter(({ aspect }) => aspect === 'actions').length;
   const percent = (100 * differing) / total;
-  if (wanted.includes('actions')) console.log(`\nSame actions in ${(100 - percent).toFixed(2)}% of ${total} situations`);
+  if (wanted.includes('actions'))
+    console.log(`\nSame actions in ${(100 - percent).toFixed(2)}% of ${total} situations`);
   if (percent > differingMaxPercent || findings.some(({ aspect }) => aspect === 'crash' || aspect === 'unsafe'))
     process.exitCode = 1;
 }

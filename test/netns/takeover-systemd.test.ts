@@ -249,7 +249,9 @@ describe('services of Pacemaker, sbd and systemd', skipIf(reason), () => {
           await lab.settled(nodes, 3 * minutes);
         }
       };
-      expect((await machine('n1').tryRun(['systole', 'takeover', 'finish'])).stderr).toMatch(/n1\b.* cannot be fenced/u);
+      expect((await machine('n1').tryRun(['systole', 'takeover', 'finish'])).stderr).toMatch(
+        /n1\b.* cannot be fenced/u,
+      );
       await restartAfter('configure', `watchdog-device=${watchdogDevice}`);
       expect(await systole('n1', 'finish')).toMatchObject({ code: 0 });
       expect((await systole('n1', 'back')).stderr).toContain('systole sbd purge');
