@@ -11,7 +11,7 @@ describe(
   () => {
     test.for([
       [2, 'two-node mode', 5, 6, 2],
-      [2, 'a device', 4, 5, 2],
+      [2, 'a device', 4, 6, 2],
       [3, 'majority', 3, 5, 1],
       [4, 'majority', 2, 3, 1],
       [4, 'a device', 2, 4, 1],
@@ -28,7 +28,7 @@ describe(
   },
 );
 
-// The rank does not include the generation. With two mishaps, a deeper search than the one above reaches this defect.
+// The rank does not include the generation. The deep search of two nodes with a device fails until this is fixed.
 test.for([
   ['its own', ['savedMemory']],
   ["another old machine's", ['savedMemory', 'savedCib']],
