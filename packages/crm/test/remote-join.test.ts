@@ -1,7 +1,7 @@
 /** A resource may have migrated to a remote node without its knowledge, and all members may have restarted since. */
 import { type Cib, emptyCib, type ResourceHistory } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { reprobesRemoteNodes } from '../src/contract/feature-set.ts';
+import { reprobesOnJoin } from '../src/contract/feature-set.ts';
 import { nodeState } from '../src/status/node-state.ts';
 import { withoutNotedArrivals } from '../src/status/open-migrations.ts';
 
@@ -18,7 +18,7 @@ const withRemote = (history: readonly ResourceHistory[]): Cib => ({
 
 const reported = [probed('stopped', 7), probed('running', 0)];
 
-function believed(remembered: readonly ResourceHistory[], features = reprobesRemoteNodes) {
+function believed(remembered: readonly ResourceHistory[], features = reprobesOnJoin) {
   const { cib } = withoutNotedArrivals(withRemote(remembered), withRemote(reported), 'r1', features);
   return nodeState(cib, 'r1')?.history.map(({ id }) => id);
 }
@@ -32,5 +32,5 @@ test('a reconnection keeps the history', () => {
 });
 
 test('the history is kept while a member runs an older release', () => {
-  expect(believed([], reprobesRemoteNodes - 1)).toEqual(['stopped', 'running']);
+  expect(believed([], reprobesOnJoin - 1)).toEqual(['stopped', 'running']);
 });

@@ -107,5 +107,5 @@ export const knowsRetries = 12;
 /** The DC requests the check in a resource's `health-check` attribute, and members run it. */
 export const runsHealthChecks = 12;
 
-/** A remote node is probed again for stopped resources that the cluster has no record of (`status/open-migrations.ts`). */
-export const reprobesRemoteNodes = 12;
+/** A joining node is probed again for resources that may have migrated to it unnoticed (`status/open-migrations.ts`). */
+export const reprobesOnJoin = 12;

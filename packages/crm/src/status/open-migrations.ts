@@ -14,7 +14,7 @@
  * at any moment. A cleanup does not remove the migration either.
  */
 import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
-import { notesArrivals, reprobesRemoteNodes } from '../contract/feature-set.ts';
+import { notesArrivals, reprobesOnJoin } from '../contract/feature-set.ts';
 import { replicatedOption } from '../contract/replicated-options.ts';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
@@ -188,15 +188,27 @@ interface Outdated {
  */
 export function withoutNotedArrivals(before: Cib, joined: Cib, node: string, features: number): Outdated {
   const known = nodeState(before, node);
-  const isDoubted = known?.isRemote === true && features >= reprobesRemoteNodes;
+  const isDoubted = known?.isRemote === true && features >= reprobesOnJoin;
   const mayHaveArrived = ({ id, operations }: ResourceHistory): boolean =>
     known?.history.find((one) => one.id === id)?.operations.some(isNotedArrival) ??
     (isDoubted && !operations.some((record) => isPending(record) || isOpen(record) || record.id === lastFailureId(id)));
+  const wasLost = known !== undefined && isLost(known) && features >= reprobesOnJoin;
   const arrivals = (nodeState(joined, node)?.history ?? [])
-    .filter((entry) => !mayRun(entry) && mayHaveArrived(entry))
+    .filter((entry) => !mayRun(entry) && (mayHaveArrived(entry) || (wasLost && isAbandoned(before, entry.id, node))))
     .map(({ id }) => ({ resource: id, node }));
   return { cib: arrivals.reduce((cib, { resource }) => withoutRecords(cib, node, resource), joined), arrivals };
 }
+
+/** Without fencing, the source of a migration takes the resource back although its lost target has never reported. */
+const isAbandoned = ({ status }: Cib, resource: string, target: string): boolean =>
+  status.nodes.some(({ history }) => {
+    const operations = history.find(({ id }) => id === resource)?.operations ?? [];
+    const sent = operations.find((record) => isOpen(record) && !isPending(record) && record.migrateTarget === target);
+    const isReturn = (record: OperationRecord): boolean =>
+      ['start', 'migrate_from'].includes(record.operation) &&
+      (isPending(record) || record.callId > (sent?.callId ?? 0));
+    return sent !== undefined && operations.some(isReturn);
+  });
 
 interface LostMigration extends Arrival {
   readonly agent: ResourceHistory['agent'];
