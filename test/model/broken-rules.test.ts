@@ -1,5 +1,5 @@
 /** Checks that the search notices when a rule is taken out. */
-import type { Policy } from '@systole/quorum';
+import type { QuorumPolicy } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { rankingAfter } from '../../packages/crm/src/replication/ranking.ts';
 import { skipIf } from '../support/needs.ts';
@@ -11,7 +11,7 @@ import { search } from './search.ts';
 describe('the search finds the fault', { timeout: 1_800_000 }, () => {
   const pair = rulesFor(2, 'two-node mode');
   const rooms = rulesFor(4, 'a device');
-  const deciding = (rules: Rules, decide: Policy['decide']): Rules => ({
+  const deciding = (rules: Rules, decide: QuorumPolicy['decide']): Rules => ({
     ...rules,
     policy: { ...rules.policy, decide },
   });

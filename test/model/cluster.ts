@@ -4,8 +4,8 @@
  *
  * Changes of the voters are explored separately, by `packages/quorum/test/model.ts`.
  */
-import type { QuorumMemory } from '@systole/kernel';
-import { memoryAfterForce, type Policy, type QuorumDecision } from '@systole/quorum';
+import type { QuorumDecision, QuorumMemory, QuorumPolicy } from '@systole/kernel';
+import { memoryAfterForce } from '@systole/quorum';
 import { featureSet } from '../../packages/crm/src/contract/feature-set.ts';
 import { type Rank, rankIn } from '../../packages/crm/src/contract/rank.ts';
 import { losersOf, newestCibHolderOf } from '../../packages/crm/src/replication/newest-cib-and-dc.ts';
@@ -29,7 +29,7 @@ import {
 
 /** The rules under test. Tests replace them with broken ones. */
 export interface Rules {
-  readonly policy: Policy;
+  readonly policy: QuorumPolicy;
   readonly rankingAfter: typeof rankingAfter;
   readonly standingOf: typeof standingOf;
 }

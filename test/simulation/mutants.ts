@@ -3,9 +3,8 @@
  * alters its boundary: effects are executed incorrectly, inputs are falsified, or saved state is withheld.
  */
 import { createNode, type NodeEffect, type NodeInput, type NodeStart } from '@systole/node';
-import { later, nodeIdOf } from '@systole/kernel';
+import { later, nodeIdOf, type QuorumPolicy } from '@systole/kernel';
 import type { RemoteCommand } from '@systole/crm';
-import type { QuorumPolicy } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import { type MakeNode, type MakeRemote, shipped, shippedRemote, type SimNode, type Subject } from '@systole/simulator';
 

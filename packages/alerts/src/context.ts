@@ -4,8 +4,8 @@
  */
 import type { Incident } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import type { CrmEffect, CrmInput, Report } from '@systole/crm';
-import type { Epoch, Instant, StartProcess, StartTimer } from '@systole/kernel';
+import type { CrmEffect, CrmInput } from '@systole/crm';
+import type { Epoch, Instant, Report, StartProcess, StartTimer } from '@systole/kernel';
 import type { AgentPlaces } from '@systole/ra';
 import { keyOf, nameOf, type Recipient, shownAddress } from './recipients.ts';
 

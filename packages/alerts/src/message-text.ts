@@ -2,9 +2,8 @@
  * Composes a notification from the events since the previous one: what happened, why, and what to do. Successful
  * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
-import { diskHealthAttribute, procedureAttribute, resilienceAttribute } from '@systole/crm';
+import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
-import { leadsToFencing, notedCause } from '@systole/crm';
 import { confirmedManually, defined, describeOutcome, printable, sh } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
 import { describeEvent } from './describe-event.ts';

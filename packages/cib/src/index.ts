@@ -56,7 +56,7 @@ export { withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
-export { type Cib, type CibHeader, withQuorum } from './model/cib.ts';
+export { type Cib, withQuorum } from './model/cib.ts';
 export { failCountName, healingNotes, lastFailureName, quickFailuresMax } from './model/failure-attributes.ts';
 export { resourceIdOf } from './model/instance-name.ts';
 export type {
@@ -65,7 +65,6 @@ export type {
   AclSubject,
   Alert,
   AlertRecipient,
-  AlertSelection,
   Configuration,
   ConfiguredNode,
   FencingLevel,
@@ -87,7 +86,7 @@ export {
 } from './model/status.ts';
 export * from './model/tickets.ts';
 export * from './model/version.ts';
-export { type ClusterOptionName, clusterOptions } from './options/cluster-options.ts';
+export { clusterOptions } from './options/cluster-options.ts';
 export {
   findOption,
   offeredNames,
@@ -101,7 +100,7 @@ export * from './options/fencing-grace.ts';
 export { hasSelfHealingDefault, withDefaultSelfHealing } from './options/self-healing.ts';
 export { unfencedWaitMs } from './configuration/unfenced-wait.ts';
 export { alertMeta, cloneMeta, nodeAttributes, operationAttributes, resourceMeta } from './options/meta-attributes.ts';
-export { type OptionProblem, optionProblems } from './options/problems.ts';
+export { optionProblems } from './options/problems.ts';
 export {
   clusterOption,
   type ClusterOptions,
@@ -112,12 +111,12 @@ export {
   unconditionalValues,
   watchdogTimeoutMs,
 } from './options/read.ts';
-export { type Assignment, withAssignment, withPairsChanged } from './options/write.ts';
+export { withAssignment, withPairsChanged } from './options/write.ts';
 export { addDuration, dateFields, parseDateTime } from './rules/calendar.ts';
 export { compareValues, compareVersionTexts } from './rules/compare.ts';
 export { specificationProblem } from './rules/date-specification.ts';
 export { evaluateRule, type RuleContext } from './rules/evaluate.ts';
-export { byPrecedence, mergeSets, valuesOf } from './rules/merge-sets.ts';
+export { mergeSets, valuesOf } from './rules/merge-sets.ts';
 export { references } from './rules/references.ts';
 export { editCib, editCibTree, expandIncrement, type XmlEdit, type XmlEditProblem } from './xml/edit.ts';
 export { exportCib, exportConfiguration, pacemakerFeatureSet, schemaWritten, treeOf } from './xml/export.ts';

@@ -8,8 +8,16 @@
  * - `dc/dc-loop.ts` and `dc/dc-transitions.ts` plan and run transitions while this node is the DC.
  */
 import { type Cib, clusterOption, copiedMachineAttribute, Replica, requestsClusterStop } from '@systole/cib';
-import { byCodeUnit, type Instant, type QueueUsage, StepContext, type Subsystem, unreachable } from '@systole/kernel';
-import type { CrmEffect, CrmInput, CrmOptions, LastCommit, Report, ViewMember } from './contract/contract.ts';
+import {
+  byCodeUnit,
+  type Instant,
+  type QueueUsage,
+  type Report,
+  StepContext,
+  type Subsystem,
+  unreachable,
+} from '@systole/kernel';
+import type { CrmEffect, CrmInput, CrmOptions, LastCommit, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
   checksFenceDevices,

@@ -9,11 +9,10 @@ export type {
   KeepInput,
   LastCommit,
   RemoteCommand,
-  Report,
   ScheduleOutcome,
   ViewMember,
 } from './contract/contract.ts';
-export { checkMessage, type ControllerMessage, type Perform, type Relayed } from './contract/messages.ts';
+export { checkMessage, type ControllerMessage, type Relayed } from './contract/messages.ts';
 export { Controller } from './controller.ts';
 export { asIfPresent, withConstraints } from './dc/grace-plan.ts';
 export { movingResources } from './dc/moving-resources.ts';

@@ -6,8 +6,8 @@
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
 import { type Cib, isHarmlessTwice, type Replica } from '@systole/cib';
-import { type Epoch, describeOutcome, invariant, unreachable } from '@systole/kernel';
-import type { CrmInput, CrmOptions, Report } from './contract/contract.ts';
+import { describeOutcome, type Epoch, invariant, type Report, unreachable } from '@systole/kernel';
+import type { CrmInput, CrmOptions } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
 import { holdsRemoteNodes } from './contract/feature-set.ts';
 import {

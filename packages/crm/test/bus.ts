@@ -3,16 +3,9 @@
  * delivered to all members of the view in the order in which it was sent.
  */
 import { type Cib, cibDigest, type ReplicaState } from '@systole/cib';
-import { epoch, instant, seededRandom } from '@systole/kernel';
+import { epoch, instant, type Report, seededRandom } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
-import {
-  type Answer,
-  Controller,
-  type CrmEffect,
-  type CrmInput,
-  type DepartedMember,
-  type Report,
-} from '../src/index.ts';
+import { type Answer, Controller, type CrmEffect, type CrmInput, type DepartedMember } from '../src/index.ts';
 import type { ControllerMessage } from '../src/contract/messages.ts';
 
 export type Effect<Type extends CrmEffect['type']> = Extract<CrmEffect, { type: Type }>;

@@ -11,6 +11,7 @@ export * from './errors.ts';
 export * from './is-json.ts';
 export * from './queue-usage.ts';
 export type * from './quorum-memory.ts';
+export type * from './quorum-policy.ts';
 export * from './invariant.ts';
 export * from './launch-problem.ts';
 export * from './limits.ts';

@@ -100,3 +100,13 @@ export const describeStuck = ({ stuckPids }: Pick<ProcessEnded, 'stuckPids'>): s
   stuckPids === undefined
     ? ''
     : `; ${stuckPids.length === 1 ? 'process' : 'processes'} ${stuckPids.join(', ')} cannot be killed (uninterruptible sleep: check storage)`;
+
+/** A message for the log. */
+export interface Report {
+  readonly type: 'report';
+  readonly level: 'error' | 'warn' | 'info' | 'debug';
+  /** A stable event name on which scripts rely: `node.lost`, `dc.elected`, `resource.failed`, … */
+  readonly event: string;
+  readonly text: string;
+  readonly fields: Readonly<Record<string, unknown>>;
+}

@@ -20,13 +20,7 @@ export type {
   SavedRecord,
   StateRecord,
 } from './context/contract.ts';
-export type { QuorumPolicy } from './context/quorum-policy.ts';
-export {
-  type CarrierEffect,
-  type CarrierInput,
-  GroupCarrier,
-  type OutgoingDatagram,
-} from './corosync/group-carrier.ts';
+export * from './corosync/group-carrier.ts';
 export type { GroupMember, ProcessGroupEvent } from './corosync/process-group.ts';
 export { createEngine } from './engine.ts';
 export { arbiterKey } from './keys/arbiter-key.ts';
@@ -35,20 +29,7 @@ export type { KeyEffect, KeyInput, KeyStatus } from './keys/key-contract.ts';
 export type { KeyRing, Rotation } from './keys/key-ring.ts';
 export { KeyRotation } from './keys/key-rotation.ts';
 export { laggardHoldMs } from './membership/flap-damping.ts';
-export { majorityPolicy } from './quorum/majority-policy.ts';
-export {
-  EngineRecording,
-  lengthOf,
-  openedSeal,
-  randomDrawsText,
-  recorded,
-  type RecordedInput,
-  type RecordingStart,
-  replayed,
-  ReplayedRandom,
-  trimmed,
-  withoutKeys,
-} from './recording.ts';
+export * from './recording.ts';
 export { type Address, lineageOf, type View, type ViewTag } from './view/view.ts';
 export { cryptoSeal } from './wire/aes-gcm-seal.ts';
 export { ArbiterChannel, arbiterId, arbiterMessageBytesMax, type DatagramRefusal } from './wire/arbiter-channel.ts';
@@ -63,5 +44,5 @@ export {
   windowEntries,
 } from './wire/limits.ts';
 export { canWait, headerBytes, deferrablePrefix, tagBytes } from './wire/packet.ts';
-export { type ClusterKey, identitySeal, type Seal } from './wire/seal.ts';
+export type { ClusterKey, Seal } from './wire/seal.ts';
 export { checksWitness } from './context/engine-context.ts';

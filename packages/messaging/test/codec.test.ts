@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { decodeFrames } from '../src/wire/decode.ts';
 import { encodeFrame } from '../src/wire/encode.ts';
 import type { Frame } from '../src/wire/frames.ts';
-import { identitySeal } from '../src/wire/seal.ts';
 import { cryptoSeal } from '../src/wire/aes-gcm-seal.ts';
 import { readHeader, writeHeader } from '../src/wire/packet.ts';
 import { oneOfEach } from './harness/frames.ts';
 import { aKey } from './harness/cluster.ts';
+import { identitySeal } from './harness/identity-seal.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 

@@ -1,8 +1,8 @@
 /** Which datagrams are accepted, and at what cost: keys, replays, earlier incarnations and protocol versions. */
 import { describe, expect, test } from 'vitest';
-import { identitySeal } from '../src/wire/seal.ts';
 import { cryptoSeal } from '../src/wire/aes-gcm-seal.ts';
 import { aKey, aLink, type Cluster } from './harness/cluster.ts';
+import { identitySeal } from './harness/identity-seal.ts';
 import { PuppetTheatre } from './harness/puppets.ts';
 import { changesSince, membersAt, settledCluster } from './harness/settled.ts';
 

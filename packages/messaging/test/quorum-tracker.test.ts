@@ -1,8 +1,7 @@
 /** Messaging's part of quorum: the lease, persistence, base changes and the device's grant. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId, QuorumMemory } from '@systole/kernel';
-import { majorityPolicy } from '../src/quorum/majority-policy.ts';
-import type { Decision, QuorumPolicy } from '../src/context/quorum-policy.ts';
+import type { NodeId, QuorumDecision, QuorumMemory, QuorumPolicy } from '@systole/kernel';
+import { majorityPolicy } from './harness/majority-policy.ts';
 import { PuppetTheatre } from './harness/puppets.ts';
 import { changesSince, membersAt, settledCluster } from './harness/settled.ts';
 
@@ -12,7 +11,7 @@ function growingPolicy(nodes: readonly NodeId[]): QuorumPolicy {
   const next = (memory: QuorumMemory): QuorumMemory['base'] => ({ ...memory.base, revision: memory.base.revision + 1 });
   return {
     ...majority,
-    decide: (input): Decision => {
+    decide: (input): QuorumDecision => {
       const decision = majority.decide(input);
       const base =
         input.memory.base.revision > decision.memory.base.revision ? input.memory.base : decision.memory.base;

@@ -1,11 +1,10 @@
 /** Membership and quorum with slow, hung and failed disks, and the time limit of a membership change. */
 import { describe, expect, test } from 'vitest';
-import type { Instant } from '@systole/kernel';
+import type { Instant, QuorumPolicy } from '@systole/kernel';
 import type { EngineStatus } from '../src/context/contract.ts';
-import type { QuorumPolicy } from '../src/context/quorum-policy.ts';
-import { majorityPolicy } from '../src/quorum/majority-policy.ts';
 import { reservedViews } from '../src/quorum/saved-record.ts';
 import type { Cluster } from './harness/cluster.ts';
+import { majorityPolicy } from './harness/majority-policy.ts';
 import { PuppetTheatre } from './harness/puppets.ts';
 import { membersAt, settledCluster } from './harness/settled.ts';
 

@@ -2,14 +2,9 @@
  * One cluster member, assembled from its parts, without sockets, disks, processes or clocks. Both the daemon and the
  * simulator run it.
  */
-export {
-  ArbiterConnection,
-  type ArbiterConnectionEffect,
-  type ArbiterConnectionOptions,
-} from './quorum/arbiter-connection.ts';
+export * from './quorum/arbiter-connection.ts';
 export * from './context/contract.ts';
 export type * from './context/node-start.ts';
-export type { LockspaceReport } from './routing/locks-router.ts';
 export { allNames, checkVoters, messagingSetup } from './messaging/messaging-setup.ts';
 export { type Part, partCharactersMax, readClusterQuery } from './routing/cluster-query.ts';
 export { restored } from './storage/durable-cib.ts';
@@ -19,16 +14,7 @@ export { replay } from './messaging/replay.ts';
 export { editSettings } from './network/settings-edits.ts';
 export { type Announcement, isNewer } from './network/settings-replica.ts';
 export { createNode, ClusterNode } from './node.ts';
-export {
-  type DiskAnswer,
-  type DiskRequest,
-  type HttpAnswer,
-  type HttpRequest,
-  WitnessConnection,
-  witnessReleaseMs,
-  type WitnessConnectionEffect,
-  type WitnessCore,
-} from './quorum/witness-connection.ts';
+export * from './quorum/witness-connection.ts';
 export { firstCibRecord, type KnownAtStart } from './storage/known-at-start.ts';
 export { readCib, writeCib } from './storage/cib-text.ts';
 export { fencingFormat, membershipFormat, refuseLater } from './storage/format.ts';
@@ -44,15 +30,7 @@ export {
   temporarySuffix,
 } from './storage/record-files.ts';
 export { recover } from './storage/recover.ts';
-export {
-  decodeRecord,
-  encodeRecord,
-  encodeSlot,
-  newestRecord,
-  readSlots,
-  slotBytes,
-  type SlotsRead,
-} from './storage/records.ts';
+export { encodeRecord, encodeSlot, readSlots, slotBytes, type SlotsRead } from './storage/records.ts';
 export { type AddressTable, NameCache, type NameProblem } from './names/name-cache.ts';
 export * from './routing/started-configurations.ts';
 export { FlightRecorder } from './messaging/flight-recorder.ts';

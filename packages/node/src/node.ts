@@ -10,7 +10,7 @@
  * nothing acts on stale state.
  */
 import { selfHealingGroup } from '@systole/pe';
-import type { AlertsOptions } from '@systole/alerts/context';
+import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
 import { type Cib, emptyCib } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import {
@@ -37,7 +37,6 @@ import {
 } from '@systole/messaging';
 import { Fencer, type FencingAssessment, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
 import { Alerts } from '@systole/alerts/alerts';
-import type { AlertResult } from '@systole/alerts/context';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
 import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
 import { ChangeGate } from './routing/change-gate.ts';
@@ -358,11 +357,6 @@ export class ClusterNode {
     return this.#alerts.results;
   }
 
-  /** The remote nodes whose connections this node holds. */
-  get heldRemotes(): readonly string[] {
-    return this.#links.held;
-  }
-
   /** The DLM lockspaces and what each is waiting for. */
   lockspaces(now: Instant): readonly LockspaceReport[] {
     return this.#locks.report(now);
@@ -371,11 +365,6 @@ export class ClusterNode {
   /** Whether the DC has nothing to do, and no restart, move or relocation is about to continue. */
   get isClusterIdle(): boolean {
     return this.#crm.state.isSettled && !this.#operations.hasWork;
-  }
-
-  /** Whether the local resource manager has nothing queued or in flight. */
-  get isLocallyIdle(): boolean {
-    return this.#lrm.isIdle();
   }
 
   /** The quorum settings in effect. */

@@ -15,7 +15,6 @@ export {
   isToBeStopped,
   type Node,
   type PrimitiveInstance,
-  rank,
   topOf,
 } from './observe/cluster-state.ts';
 export { operationTimeoutMs } from './configuration/operations.ts';
@@ -30,11 +29,11 @@ export { executorMeta, type Transition, type TransitionAction, transitionDigest 
 export { readClusterState } from './observe/read-cluster-state.ts';
 export { isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
 export { observedRows, servicesIn } from './report/observed-rows.ts';
-export { resourceRows, type ResourceStatusRow } from './report/status-rows.ts';
+export { resourceRows } from './report/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
-export { contributionText, formatLacking } from './explain/contribution-text.ts';
+export { contributionText } from './explain/contribution-text.ts';
 export { scoreRows } from './explain/scores.ts';
 export { activeElsewhereAttribute } from './constraints/locations.ts';

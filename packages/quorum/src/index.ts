@@ -14,6 +14,7 @@ export {
 export { type ArbiterEffect, ArbiterServer, GRANT_LEASE_MS, type GrantRecord } from './arbiter/server.ts';
 export { initialBase, isTwoNodeMode, votersWithVotes } from './base/base.ts';
 export { decodeChange, encodeChange } from './base/change-codec.ts';
+export type { DeviceVerdict } from './base/device.ts';
 export { desiredBase } from './base/change.ts';
 export type { Newest } from './base/newest-on.ts';
 export { memoryAfterForce, memoryAfterProceed, memoryAtStart } from './base/memory.ts';
@@ -31,7 +32,7 @@ export { settingsChangeProblem } from './base/settings-change.ts';
 export { sameView, viewKey } from './base/view-name.ts';
 export { decide, enoughVotes } from './decision/decide.ts';
 export { plannedVotesProblem } from './decision/planned-votes.ts';
-export { type Policy, type QuorumDecision, quorumPolicy } from './decision/policy.ts';
+export { quorumPolicy } from './decision/policy.ts';
 export { decodeTicketMessage, encodeTicketMessage, type TicketMessage } from './tickets/messages.ts';
 export {
   type SiteEffect,
@@ -42,9 +43,9 @@ export {
   type TicketCommand,
 } from './tickets/site.ts';
 export { type TicketLease, TicketVoter } from './tickets/voter.ts';
-export type { WitnessVerdict, WitnessView } from './witness/claim.ts';
+export type { WitnessView } from './witness/claim.ts';
 export { type DiskEffect, type DiskInput, DiskWitness } from './witness/disk.ts';
-export { checkNewWitness, type HttpCheck } from './witness/http-check.ts';
+export { checkNewWitness } from './witness/http-check.ts';
 export { type HttpEffect, type HttpInput, HttpWitness } from './witness/http.ts';
 export {
   AREA_BYTES,

@@ -1,13 +1,13 @@
 /** Model-checks the quorum invariants for a few nodes, and checks that broken policies are caught. */
 import { describe, expect, test } from 'vitest';
-import type { QuorumMemory } from '@systole/kernel';
-import { type Policy, quorumOptions, quorumPolicy, type QuorumSettings } from '../src/index.ts';
+import type { QuorumMemory, QuorumPolicy } from '@systole/kernel';
+import { quorumOptions, quorumPolicy, type QuorumSettings } from '../src/index.ts';
 import { explore } from './model.ts';
 
 /** Extra search depth. `SYSTOLE_MODEL_DEEPER=2 vitest run …` takes minutes and has the same results. */
 const deeper = Number(process.env['SYSTOLE_MODEL_DEEPER'] ?? 0);
 
-function policyOf(nodes: number, settings: Omit<QuorumSettings, 'voters'> = {}): Policy {
+function policyOf(nodes: number, settings: Omit<QuorumSettings, 'voters'> = {}): QuorumPolicy {
   const voters = Array.from({ length: nodes }, (_, index) => ({ node: index + 1, votes: 1 }));
   const checked = quorumOptions({ voters, ...settings });
   if (!checked.ok) throw new Error(checked.error.join('; '));
@@ -73,7 +73,7 @@ describe('in every history with a device that votes for any one view, no two par
 
   test('a device that votes twice is caught', () => {
     const policy = policyOf(4, { device: { kind: 'arbiter', algorithm: 'ffsplit' } });
-    const twice: Policy = {
+    const twice: QuorumPolicy = {
       ...policy,
       decide: (input) => policy.decide({ ...input, deviceGranted: true }),
       enough: (nodes, memory, _granted, decision) => policy.enough(nodes, memory, true, decision),
@@ -91,7 +91,7 @@ const withoutPending = ({ base, lineage, lastQuorateMembers, waiting, forced }: 
 });
 
 /** Each mutant removes one rule from the policy. */
-const mutants: Readonly<Record<string, (policy: Policy) => Policy>> = {
+const mutants: Readonly<Record<string, (policy: QuorumPolicy) => QuorumPolicy>> = {
   'the joint rule is off': (policy) => ({
     ...policy,
     enough: (nodes, memory, device) => policy.enough(nodes, withoutPending(memory), device, undefined),
@@ -180,9 +180,9 @@ describe('the model checker catches a policy with one rule removed', () => {
   test('a tie-breaker list that is resolved against the previous view', () => {
     const policy = policyOf(4, { autoTieBreaker: [1, 2, 3, 4] });
     const before = new Map<string, readonly number[]>();
-    const keyOf = ({ view }: Parameters<Policy['decide']>[0]): string =>
+    const keyOf = ({ view }: Parameters<QuorumPolicy['decide']>[0]): string =>
       `${view.tag.number} ${view.members.map(({ node }) => node).join()}`;
-    const broken: Policy = {
+    const broken: QuorumPolicy = {
       ...policy,
       decide: (input) => {
         const decision = policy.decide(input);

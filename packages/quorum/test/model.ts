@@ -7,8 +7,7 @@
  * The search is breadth-first over canonical states, so a violation comes with its shortest history. The policy is a
  * parameter, so that tests can verify that the checker catches broken ones.
  */
-import type { QuorumMemory, QuorumReport } from '@systole/kernel';
-import type { Policy, QuorumDecision } from '../src/index.ts';
+import type { QuorumDecision, QuorumMemory, QuorumPolicy, QuorumReport } from '@systole/kernel';
 
 interface ViewState {
   readonly number: number;
@@ -74,7 +73,7 @@ interface History {
   readonly before: History | undefined;
 }
 
-export function explore(policy: Policy, options: ModelOptions): ModelResult {
+export function explore(policy: QuorumPolicy, options: ModelOptions): ModelResult {
   const { nodes, depth, statesMax = Infinity, after: prefix = [] } = options;
   const next = (from: ModelState): Generator<ModelTransition> => steps(policy, from, options);
   const fresh: NodeState = { memory: policy.start(undefined), highest: 0, view: undefined };
@@ -112,7 +111,7 @@ interface ModelTransition {
 }
 
 /** Whether enough disks have the view's change, as judged by a member with `memory`. */
-function isDurable(policy: Policy, view: ViewState, memory: QuorumMemory, { slowDisks }: ModelOptions): boolean {
+function isDurable(policy: QuorumPolicy, view: ViewState, memory: QuorumMemory, { slowDisks }: ModelOptions): boolean {
   if (view.change === undefined || view.received.length === 0) return false;
   if (view.received.length === view.members.length || slowDisks === 'any') return true;
   const withChange = policy.changeReceived(view.change, memory, asView(view));
@@ -126,7 +125,7 @@ function afterRestart({ memory, saved }: NodeState): QuorumMemory {
   return { ...rest, base: saved.base, ...(saved.pending === undefined ? {} : { pending: saved.pending }) };
 }
 
-function* steps(policy: Policy, state: ModelState, options: ModelOptions): Generator<ModelTransition> {
+function* steps(policy: QuorumPolicy, state: ModelState, options: ModelOptions): Generator<ModelTransition> {
   const { restarts = true, chain = true, device: hasDevice = false, slowDisks } = options;
   const all = state.nodes.map((_, index) => index + 1);
   for (let mask = 1; mask < 2 ** all.length; mask += 1) {
@@ -177,7 +176,7 @@ function* steps(policy: Policy, state: ModelState, options: ModelOptions): Gener
   }
 }
 
-function form(policy: Policy, state: ModelState, members: readonly number[], isSlow: boolean): ModelState {
+function form(policy: QuorumPolicy, state: ModelState, members: readonly number[], isSlow: boolean): ModelState {
   const number = Math.max(...members.map((node) => at(state, node).highest)) + 1;
   const reports = members.map((node) => ({ node, memory: at(state, node).memory }));
   const bare = { tag: { number }, members: members.map((node) => ({ node })) };
@@ -199,7 +198,7 @@ function form(policy: Policy, state: ModelState, members: readonly number[], isS
 }
 
 /** Moves the vote to this view, after the previous holder's lease has expired. Both views decide again. */
-function grant(policy: Policy, state: ModelState, to: ViewState): ModelState {
+function grant(policy: QuorumPolicy, state: ModelState, to: ViewState): ModelState {
   let after = state;
   for (const view of new Set(state.nodes.map((node) => node.view))) {
     if (view !== undefined && (view === to || view.isGranted)) after = decideAgain(policy, after, view, view === to);
@@ -207,7 +206,7 @@ function grant(policy: Policy, state: ModelState, to: ViewState): ModelState {
   return after;
 }
 
-function decideAgain(policy: Policy, state: ModelState, view: ViewState, isGranted: boolean): ModelState {
+function decideAgain(policy: QuorumPolicy, state: ModelState, view: ViewState, isGranted: boolean): ModelState {
   const { reports } = view;
   const decisions = new Map(
     present(state, view).map((self) => {
@@ -226,7 +225,7 @@ function decideAgain(policy: Policy, state: ModelState, view: ViewState, isGrant
   return { ...state, nodes };
 }
 
-function checked(policy: Policy, action: string, state: ModelState, chain: boolean): ModelTransition {
+function checked(policy: QuorumPolicy, action: string, state: ModelState, chain: boolean): ModelTransition {
   const holding = new Set<ViewState>();
   for (const { view } of state.nodes) if (view !== undefined && holds(policy, state, view)) holding.add(view);
   if (holding.size > 1) {
@@ -251,7 +250,7 @@ function checked(policy: Policy, action: string, state: ModelState, chain: boole
 }
 
 /** Whether some member that is still in this view considers the remaining members a quorum. */
-function holds(policy: Policy, state: ModelState, view: ViewState): boolean {
+function holds(policy: QuorumPolicy, state: ModelState, view: ViewState): boolean {
   if (!view.decision.ok) return false;
   const here = present(state, view);
   return here.some((node) => policy.enough(here, at(state, node).memory, view.isGranted, view.decision));

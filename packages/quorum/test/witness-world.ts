@@ -1,7 +1,8 @@
 /** Simulates a shared disk and an HTTP object in virtual time, with delays, hung paths, torn writes and clock drift. */
 import { type Base, type NodeId, type Random, seededRandom } from '@systole/kernel';
+import type { DeviceVerdict } from '../src/base/device.ts';
 import type { DeviceOptions } from '../src/base/options.ts';
-import type { WitnessVerdict, WitnessView } from '../src/witness/claim.ts';
+import type { WitnessView } from '../src/witness/claim.ts';
 import { DISK_LEASE_MS, type DiskEffect, type DiskInput, DiskWitness } from '../src/witness/disk.ts';
 import { type HttpEffect, type HttpInput, HttpWitness } from '../src/witness/http.ts';
 import { SLOT_BYTES } from '../src/witness/slot.ts';
@@ -71,7 +72,7 @@ export class WitnessWorld {
   /** Reads succeed, but writes fail or ignore their conditions. */
   defect: 'readOnly' | 'unconditional' | undefined;
   readonly grants: Grant[] = [];
-  readonly verdicts: (WitnessVerdict & { readonly node: NodeId })[] = [];
+  readonly verdicts: (DeviceVerdict & { readonly node: NodeId })[] = [];
   readonly #clients = new Map<NodeId, Client>();
   #events: { readonly at: number; readonly run: () => void }[] = [];
   readonly #device: DeviceOptions;
@@ -200,7 +201,7 @@ export class WitnessWorld {
     this.#events.push({ at: this.now + there, run: arrive });
   }
 
-  #answer(id: NodeId, effect: Exclude<Effect, WitnessVerdict>): Input {
+  #answer(id: NodeId, effect: Exclude<Effect, DeviceVerdict>): Input {
     if (this.defect === 'readOnly' && (effect.type === 'write' || effect.type === 'put'))
       return { type: 'failed', problem: 'read-only' };
     switch (effect.type) {

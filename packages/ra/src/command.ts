@@ -2,10 +2,8 @@
  * Translates an operation into a command: path, arguments, environment and standard input. All differences between the
  * agent classes are in this file and in `exit-code.ts`.
  */
-import type { OperationContext } from './environment.ts';
-import { baseEnvironment, ocfEnvironment } from './environment.ts';
-import type { AgentPlaces, LocatedAgent } from './places.ts';
-import { driverPath, unitName } from './places.ts';
+import { baseEnvironment, ocfEnvironment, type OperationContext } from './environment.ts';
+import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
 
 export interface AgentCommand {
   readonly argv: readonly string[];

@@ -2,8 +2,7 @@
  * Defines where agents are installed. This module lists the candidate paths in order, and the caller checks which
  * exist.
  */
-import type { AgentName } from './agent-name.ts';
-import { checkAgentName, ourProvider } from './agent-name.ts';
+import { type AgentName, checkAgentName, ourProvider } from './agent-name.ts';
 
 export interface AgentPlaces {
   /** `OCF_ROOT`, under which agents find their shared shell functions. */

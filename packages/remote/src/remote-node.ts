@@ -13,11 +13,11 @@ import {
   later,
   type ProcessEnded,
   type ProcessGone,
+  type Report,
   type StartProcess,
   TimerTable,
   unreachable,
 } from '@systole/kernel';
-import type { Report } from '@systole/crm';
 import {
   failureOutputOf,
   type Hint,

@@ -14,7 +14,8 @@ import { ownPlaces } from '../../../test/support/executor.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
-import { checkFenceAgent, type FenceDevice } from '../src/index.ts';
+import type { FenceDevice } from '../src/index.ts';
+import { checkFenceAgent } from './compliance.ts';
 
 let directory = '';
 let server: Server;

@@ -1,5 +1,4 @@
 /** The fencer: uses the configured fence devices to stop a node from acting, and confirms the result. */
-export { checkFenceAgent, type FenceTrial } from './devices/compliance.ts';
 export * from './contract/contract.ts';
 export { targetOf } from './devices/orphaned-agents.ts';
 export * from './disk.ts';

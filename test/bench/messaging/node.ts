@@ -13,7 +13,6 @@ import {
   type Engine,
   type EngineEffect,
   type EngineInput,
-  majorityPolicy,
   protocolRange,
   type Service,
   timingProfiles,
@@ -22,6 +21,7 @@ import { Alarm, systemClock } from '../../../packages/linux/src/system/clock.ts'
 import { becomeRealtime } from '../../../packages/linux/src/native/realtime.ts';
 import { CorosyncLink } from '../../../packages/daemon/src/host/corosync/corosync-link.ts';
 import { Link, type Outgoing } from '../../../packages/daemon/src/host/messaging/udp.ts';
+import { majorityPolicy } from '../../../packages/messaging/test/harness/majority-policy.ts';
 
 const { positionals } = parseArgs({ allowPositionals: true });
 const [nodeText = '1', address = '127.0.0.1', over] = positionals;

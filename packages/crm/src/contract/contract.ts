@@ -5,7 +5,7 @@
  * devices or files: `crm-router.ts` in package `node` turns its effects into inputs for the subsystems that do.
  */
 import type { AgentName, Change, Cib, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
-import type { Epoch, ErrorCode, Instant, Random, StartTimer, StopTimer, TimerExpired } from '@systole/kernel';
+import type { Epoch, ErrorCode, Instant, Random, Report, StartTimer, StopTimer, TimerExpired } from '@systole/kernel';
 import type { Transition } from '@systole/pe';
 import type { AlertEvent } from './alert-event.ts';
 import type { Alerted, ControllerMessage, Position, Relayed } from './messages.ts';
@@ -314,15 +314,6 @@ export type RemoteCommand = Extract<
   CrmEffect,
   { type: 'execute' | 'cancel' | 'markFailed' | 'expectArrival' | 'forget' }
 >;
-
-export interface Report {
-  readonly type: 'report';
-  readonly level: 'error' | 'warn' | 'info' | 'debug';
-  /** A stable event name on which scripts rely: `node.lost`, `dc.elected`, `resource.failed`, … */
-  readonly event: string;
-  readonly text: string;
-  readonly fields: Readonly<Record<string, unknown>>;
-}
 
 /** Separates the configuration changes that may have been acknowledged from those that a membership change interrupted. */
 export interface LastCommit {

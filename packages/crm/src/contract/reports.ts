@@ -1,7 +1,7 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
 import { type Cib, formatVersion } from '@systole/cib';
-import { confirmedManually, describeOutcome } from '@systole/kernel';
-import type { DepartedMember, Report } from './contract.ts';
+import { confirmedManually, describeOutcome, type Report } from '@systole/kernel';
+import type { DepartedMember } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
 
 export const report = (

@@ -19,7 +19,7 @@ import {
   startCallsName,
   whyNotFenced,
 } from '@systole/cib';
-import type { Report } from '../contract/contract.ts';
+import type { Report } from '@systole/kernel';
 import { report } from '../contract/reports.ts';
 import { nodeState, targetIncarnation, withAttributes } from './node-state.ts';
 import { lastFailureId, type ResultOnNode, affectsState } from './operations.ts';

@@ -10,14 +10,17 @@ import {
   type AgentName,
   type Cib,
   failCountName,
+  formatScore,
   healingNotes,
+  INFINITY,
   lastFailureName,
+  operationDigest,
   type OperationRecord,
   type OperationResult,
+  parseScore,
   type ResourceHistory,
   resourceIdOf,
 } from '@systole/cib';
-import { formatScore, INFINITY, operationDigest, parseScore } from '@systole/cib';
 import { featureSet, keepsMigrationsOpen, knowsRetries } from '../contract/feature-set.ts';
 import { replicatedOption } from '../contract/replicated-options.ts';
 import type { TransitionAction } from '@systole/pe';

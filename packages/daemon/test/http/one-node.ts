@@ -1,4 +1,5 @@
 /** A one-node cluster in virtual time with the API on top. It makes real decisions but uses no sockets. */
+import { identitySeal } from '../../../messaging/test/harness/identity-seal.ts';
 import { createApp } from '../../src/http/app.ts';
 import { createConsoleApp } from '../../src/http/console-app.ts';
 import { SignIn } from '../../src/http/sessions/sign-in.ts';
@@ -16,7 +17,7 @@ import { answerTimelineQuestion, type TimelineAnswerTo } from '@systole/diagnost
 import { Client, type ConsoleCeiling } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import { epoch, fail, instant, type Instant, ok, seededRandom, SystoleError } from '@systole/kernel';
-import { identitySeal, timingProfiles } from '@systole/messaging';
+import { timingProfiles } from '@systole/messaging';
 import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import { Hono } from 'hono';

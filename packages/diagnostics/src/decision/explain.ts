@@ -2,15 +2,16 @@
 import { formatScore, INFINITY } from '@systole/cib';
 import { describeOutcome } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
-import type { Decision, PrimitiveInstance } from '@systole/pe';
 import {
   type ActionExplanation,
   type Change,
+  contributionText,
+  type Decision,
   explain,
   isPrimitive,
   isToBeStopped,
+  type PrimitiveInstance,
   topOf,
-  contributionText,
 } from '@systole/pe';
 import { checkReasons } from './explain-checks.ts';
 import { explainPromotion } from './explain-promotion.ts';

@@ -3,8 +3,7 @@
  * change a resource's definition can run programs as root on all nodes, so the console is limited to such changes
  * unless it has the `configure` permission.
  */
-import { isTemporary } from '@systole/cib';
-import type { AttributeSet, Configuration } from '@systole/cib';
+import { type AttributeSet, type Configuration, isTemporary } from '@systole/cib';
 import { fromConfiguration, type Item, keyOf } from '../items.ts';
 import { mapSets, type SetKind } from '../walk.ts';
 

@@ -75,10 +75,6 @@ export class ProcessRunner {
     this.#pathBefore = helpersDirectory === undefined ? '' : `${helpersDirectory}:`;
   }
 
-  get runningCount(): number {
-    return this.#running.size;
-  }
-
   /** The process id of a running agent. */
   pidOf(id: string): number | undefined {
     return this.#running.get(id)?.pid;

@@ -12,9 +12,8 @@
  *
  * The protocol is described in docs/design/protocol.md.
  */
-import type { Epoch, Instant, NodeId, QuorumMemory, Random } from '@systole/kernel';
+import type { Epoch, Instant, NodeId, QuorumDecision, QuorumMemory, QuorumPolicy, Random } from '@systole/kernel';
 import type { Configuration } from './configuration.ts';
-import type { Decision, QuorumPolicy } from './quorum-policy.ts';
 import type { Seal } from '../wire/seal.ts';
 import type { Address, View, ViewTag } from '../view/view.ts';
 import type { Service } from '../wire/frames.ts';
@@ -92,7 +91,7 @@ export type QuorumState = {
   /** A human-readable explanation. */
   readonly reason: string;
   /** The quorum decision behind this state. Absent while no view is active. */
-  readonly decision?: Decision;
+  readonly decision?: QuorumDecision;
   /** For `lost`: a restored cluster has replaced this one, so the node must stop its resources whatever the policy. */
   readonly isSuperseded?: true;
 };
@@ -360,7 +359,7 @@ export interface EngineStatus {
   readonly deviceLeaseMs: number;
   /** The view is quorate only with the device's vote. */
   readonly isDeviceNeeded: boolean;
-  /** See `Decision`. */
+  /** See `QuorumDecision`. */
   readonly learners?: readonly NodeId[];
   /** The nodes that have left gracefully and not restarted since. Absent if there are none, or no quorum device. */
   readonly departed?: readonly { readonly node: NodeId; readonly incarnation: number }[];

@@ -2,11 +2,10 @@
  * State shared by all components of an engine: the node's identity, the time of the current step, and the effect
  * buffer. The engine updates it once per step.
  */
-import { type NodeId, type Random, StepContext } from '@systole/kernel';
+import { type NodeId, type QuorumPolicy, type Random, StepContext } from '@systole/kernel';
 import { type Configuration, type DerivedTiming, derivedTiming } from './configuration.ts';
 import { newCounters } from './counters.ts';
 import { type Generation, savedGeneration } from './generation.ts';
-import type { QuorumPolicy } from './quorum-policy.ts';
 import type { Seal } from '../wire/seal.ts';
 import type { EngineEffect, EngineOptions } from './contract.ts';
 

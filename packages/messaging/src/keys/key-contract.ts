@@ -1,4 +1,5 @@
 /** Inputs and effects of the key rotation state machine. */
+import type { Report } from '@systole/kernel';
 import type { ClusterKey } from '../wire/seal.ts';
 import type { KeyMessage } from './key-messages.ts';
 import type { KeyRing, RingReport, Stage } from './key-ring.ts';
@@ -31,13 +32,7 @@ export type KeyEffect =
   /** Switch messaging to these keys. */
   | { readonly type: 'useKeys'; readonly keys: readonly ClusterKey[] }
   | { readonly type: 'answer'; readonly requestId: string; readonly answer: KeyAnswer }
-  | {
-      readonly type: 'report';
-      readonly level: 'info' | 'warn' | 'error';
-      readonly event: string;
-      readonly text: string;
-      readonly fields: Readonly<Record<string, unknown>>;
-    };
+  | Report;
 
 export type KeyAnswer =
   | { readonly ok: true; readonly value: { readonly to: number } }

@@ -8,8 +8,7 @@
  */
 import type { NodeId } from '@systole/kernel';
 import { entryHead, frameHead } from '../wire/codec-tables.ts';
-import type { EngineContext } from '../context/engine-context.ts';
-import { forever } from '../context/engine-context.ts';
+import { type EngineContext, forever } from '../context/engine-context.ts';
 import type { FragmentSizes } from './fragment-size.ts';
 import type { Entry, EntryKind, Service } from '../wire/frames.ts';
 import {

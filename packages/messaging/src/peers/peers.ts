@@ -61,7 +61,6 @@ export interface PeerLink {
   /** MTU probes are sent rapidly until this time, because data is being lost while heartbeats get through. */
   doubtedUntil: number;
   reduced: boolean;
-  reducedAt: number;
 }
 
 const newPeerLink = (): PeerLink => ({
@@ -84,7 +83,6 @@ const newPeerLink = (): PeerLink => ({
   probeSentAt: never,
   doubtedUntil: never,
   reduced: false,
-  reducedAt: never,
 });
 
 /** A longer run of missing heartbeats counts as an outage and is excluded from the loss rate. */

@@ -10,7 +10,7 @@
  * The memory is saved in the background. A node's vote counts, locally and at its peers, only while its saved record
  * covers the view (`saved-record.ts`).
  */
-import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
+import type { NodeId, QuorumDecision, QuorumMemory, QuorumReport } from '@systole/kernel';
 import {
   type EngineContext,
   forever,
@@ -20,7 +20,6 @@ import {
   waitsForVoters,
 } from '../context/engine-context.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
-import type { Decision } from '../context/quorum-policy.ts';
 import type { EngineInput, QuorumState, StateRecord } from '../context/contract.ts';
 import type { SavedRecordTracker } from './saved-record.ts';
 import type { View, ViewTag } from '../view/view.ts';
@@ -52,7 +51,7 @@ export class QuorumTracker {
   #reports: readonly QuorumReport[] = [];
   #view: View | undefined;
   #activeSince = never;
-  decision: Decision | undefined;
+  decision: QuorumDecision | undefined;
   /** Quorum has been uncertain for too long, and counts as lost until it is held again. */
   #hasTimedOut = false;
   #frozen = false;

@@ -384,7 +384,6 @@ export class Links {
         if (unanswered && !smallPacketsPassed(peer, link)) continue;
         if (unanswered && link.probesLost >= 3 && !link.reduced) {
           link.reduced = true;
-          link.reducedAt = now;
           this.#context.report('pathSwallowsLargePackets', { peer: peer.node, link: id, size, reducedTo: reducedMtu });
           continue;
         }

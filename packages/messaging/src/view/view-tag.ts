@@ -1,7 +1,6 @@
 /** View tags: an increasing number, and a hash that distinguishes attempts with the same number. */
 import type { NodeId } from '@systole/kernel';
-import type { Identity } from './view.ts';
-import type { ViewTag } from './view.ts';
+import type { Identity, ViewTag } from './view.ts';
 
 /** The tag that means "no view". */
 export const noView: ViewTag = { number: 0, hash: 0 };

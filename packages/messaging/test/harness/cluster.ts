@@ -2,20 +2,20 @@
  * Runs engines on a virtual network with seeded loss, duplication, delay, partitions, pauses, crashes and restarts.
  * Time is in whole milliseconds, and all events are in one queue, ordered by time and then insertion.
  */
-import { type Epoch, type Instant, type NodeId, type Random, seededRandom } from '@systole/kernel';
+import { type Epoch, type Instant, type NodeId, type QuorumPolicy, type Random, seededRandom } from '@systole/kernel';
 import type { Configuration, LinkConfiguration } from '../../src/context/configuration.ts';
 import { protocolRange, timingProfiles } from '../../src/context/configuration.ts';
 import { createEngine } from '../../src/engine.ts';
-import { majorityPolicy } from '../../src/quorum/majority-policy.ts';
 import { reservedViews } from '../../src/quorum/saved-record.ts';
-import type { QuorumPolicy } from '../../src/context/quorum-policy.ts';
 import { canWait } from '../../src/wire/packet.ts';
-import { type ClusterKey, identitySeal, type Seal } from '../../src/wire/seal.ts';
+import type { ClusterKey, Seal } from '../../src/wire/seal.ts';
 import type { Engine, EngineEffect, EngineInput, EngineOptions, StateRecord } from '../../src/context/contract.ts';
 import type { Service } from '../../src/wire/frames.ts';
 import type { View } from '../../src/view/view.ts';
 import type { Transmission } from '../../src/transport/outbox.ts';
+import { identitySeal } from './identity-seal.ts';
 import { LawBroken, Laws } from './laws.ts';
+import { majorityPolicy } from './majority-policy.ts';
 
 export type Filter = (
   from: NodeId,

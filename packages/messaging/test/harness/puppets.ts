@@ -8,13 +8,13 @@ import { encodeFrame } from '../../src/wire/encode.ts';
 import { type Configuration, protocolRange, timingProfiles } from '../../src/context/configuration.ts';
 import { createEngine } from '../../src/engine.ts';
 import type { Frame, HeartbeatFrame, InstallationFrame } from '../../src/wire/frames.ts';
-import { majorityPolicy } from '../../src/quorum/majority-policy.ts';
 import { headerBytes, prefixBytes, tagBytes, writeHeader, writePrefix } from '../../src/wire/packet.ts';
-import { identitySeal } from '../../src/wire/seal.ts';
 import type { Engine, EngineEffect, EngineInput } from '../../src/context/contract.ts';
 import type { Identity, ViewTag } from '../../src/view/view.ts';
 import { tagOf } from '../../src/view/view-tag.ts';
 import { aKey, aLink } from './cluster.ts';
+import { identitySeal } from './identity-seal.ts';
+import { majorityPolicy } from './majority-policy.ts';
 
 export interface Puppet {
   readonly node: NodeId;

@@ -3,8 +3,8 @@ import { decodeFrames } from '../../src/wire/decode.ts';
 import { encodeFrame } from '../../src/wire/encode.ts';
 import type { Frame } from '../../src/wire/frames.ts';
 import { headerBytes, prefixBytes, readHeader, tagBytes } from '../../src/wire/packet.ts';
-import { identitySeal } from '../../src/wire/seal.ts';
 import { aKey } from './cluster.ts';
+import { identitySeal } from './identity-seal.ts';
 
 const inside = headerBytes + prefixBytes;
 

@@ -9,8 +9,8 @@
 import type { QuorumSettings } from '@systole/quorum';
 import type { ConsoleNotice, HistoryTopic, NetworkChange, Override, SharedSettings, TakeoverOrder } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, Report, ScheduleOutcome } from '@systole/crm';
-import type { Epoch, KillProcess, ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
+import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, ScheduleOutcome } from '@systole/crm';
+import type { Epoch, KillProcess, ProcessEnded, ProcessGone, Report, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';

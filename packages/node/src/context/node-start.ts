@@ -4,14 +4,13 @@
  */
 import type { SharedSettings } from '@systole/api';
 import type { CrmEffect } from '@systole/crm';
-import type { Epoch, Instant, NodeId, Random } from '@systole/kernel';
+import type { Epoch, Instant, NodeId, QuorumPolicy, Random } from '@systole/kernel';
 import type { LrmEffect, SavedResource } from '@systole/lrm';
 import type {
   Configuration,
   EngineEffect,
   EngineInput,
   EngineStatus,
-  QuorumPolicy,
   Rotation,
   SavedRecord,
   Seal,

@@ -2,8 +2,8 @@
  * Runs messaging in the node's own thread, for the simulator and tests. The daemon uses a separate thread
  * (`daemon/src/host/messaging`).
  */
-import { type Instant, invariant } from '@systole/kernel';
-import { createEngine, type QuorumPolicy, type SavedRecord } from '@systole/messaging';
+import { type Instant, invariant, type QuorumPolicy } from '@systole/kernel';
+import { createEngine, type SavedRecord } from '@systole/messaging';
 import { quorumOptions, quorumPolicy } from '@systole/quorum';
 import type { MessagingPort, MessagingSetup, NodePorts } from '../context/node-start.ts';
 import { withDelayedSubmissions } from './delayed-submissions.ts';
@@ -35,9 +35,7 @@ export function localMessaging(
     },
     isQuorumHeldNow: () => true, // in a single thread, the last reported state is always current
   };
-  return {
-    ...(ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs)),
-  };
+  return ports.submitDelayMs === undefined ? port : withDelayedSubmissions(port, ports.submitDelayMs);
 }
 
 function policyOf({ quorum, names }: MessagingSetup): QuorumPolicy {

@@ -1,5 +1,5 @@
 /** Turns messaging's events into log messages for operators, each with a level. */
-import type { Report } from '@systole/crm';
+import type { Report } from '@systole/kernel';
 import { laggardHoldMs } from '@systole/messaging';
 
 type Fields = Readonly<Record<string, unknown>>;

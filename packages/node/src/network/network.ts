@@ -5,8 +5,7 @@
  */
 import type { NetworkChange, SharedSettings } from '@systole/api';
 import { type Cib, mayStillRun } from '@systole/cib';
-import type { Report } from '@systole/crm';
-import { type Instant, later, nodeIdOf, unreachable } from '@systole/kernel';
+import { type Instant, later, nodeIdOf, type Report, unreachable } from '@systole/kernel';
 import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
 import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { FencingEvent } from '@systole/stonith';

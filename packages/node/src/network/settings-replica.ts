@@ -9,7 +9,8 @@
  * Editing a file by hand does not raise its revision, so the edit stays on that node.
  */
 import type { SharedSettings } from '@systole/api';
-import { compareRanks, type Report } from '@systole/crm';
+import { compareRanks } from '@systole/crm';
+import type { Report } from '@systole/kernel';
 import type { Timing } from '@systole/messaging';
 import type { FileStep, NodeEffect, NodeInput, SettingsRevision } from '../context/contract.ts';
 

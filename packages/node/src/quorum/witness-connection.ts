@@ -5,26 +5,26 @@
 import { type Instant, instant } from '@systole/kernel';
 import { checksWitness, type EngineInput, type EngineStatus } from '@systole/messaging';
 import {
+  type DeviceVerdict,
   type DiskEffect,
   type DiskInput,
   type HttpEffect,
   type HttpInput,
   sameView,
   viewKey,
-  type WitnessVerdict,
   type WitnessView,
 } from '@systole/quorum';
 import { deviceView } from './device-view.ts';
 
 /** Requests to a witness disk or server, and their replies. */
-export type DiskRequest = Exclude<DiskEffect, WitnessVerdict>;
+export type DiskRequest = Exclude<DiskEffect, DeviceVerdict>;
 export type DiskAnswer = Exclude<DiskInput, WitnessView | { readonly type: 'tick' }>;
-export type HttpRequest = Exclude<HttpEffect, WitnessVerdict>;
+export type HttpRequest = Exclude<HttpEffect, DeviceVerdict>;
 export type HttpAnswer = Exclude<HttpInput, WitnessView | { readonly type: 'tick' }>;
 
 /** `DiskWitness` or `HttpWitness`. */
 export interface WitnessCore<Request, Answer> {
-  step(input: WitnessView | Answer | { readonly type: 'tick' }, now: number): readonly (Request | WitnessVerdict)[];
+  step(input: WitnessView | Answer | { readonly type: 'tick' }, now: number): readonly (Request | DeviceVerdict)[];
   wakeAt(): number | undefined;
   /** What the checks of the witness have found. */
   readonly problem: string | undefined;
@@ -36,11 +36,11 @@ export const witnessReleaseMs = 3000;
 export type WitnessConnectionEffect<Request> =
   | { readonly type: 'ask'; readonly request: Request }
   /** The reason for the witness's vote has changed. */
-  | { readonly type: 'told'; readonly vote: WitnessVerdict['vote']; readonly reason: string }
+  | { readonly type: 'told'; readonly vote: DeviceVerdict['vote']; readonly reason: string }
   /** An input for the engine. */
   | Extract<EngineInput, { type: 'deviceVerdict' }>;
 
-const isVerdict = (effect: object): effect is WitnessVerdict => 'type' in effect && effect.type === 'deviceVerdict';
+const isVerdict = (effect: object): effect is DeviceVerdict => 'type' in effect && effect.type === 'deviceVerdict';
 
 export class WitnessConnection<Request extends object, Answer> {
   readonly #core: WitnessCore<Request, Answer>;

@@ -3,8 +3,8 @@
  * timers, processes and the log. The parts of a node do not know each other; routers turn the effects of one into
  * inputs of another.
  */
-import type { CrmInput, Report } from '@systole/crm';
-import type { Instant, StartProcess } from '@systole/kernel';
+import type { CrmInput } from '@systole/crm';
+import type { Instant, Report, StartProcess } from '@systole/kernel';
 import type { LrmInput } from '@systole/lrm';
 import type { EngineInput, KeyInput } from '@systole/messaging';
 import type { StonithInput } from '@systole/stonith';

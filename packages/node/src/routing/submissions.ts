@@ -12,10 +12,10 @@
 import type { QueueUsage } from '@systole/kernel';
 import { type EngineInput, pendingBytes, pendingEntries } from '@systole/messaging';
 
-type Destination = 'crm' | 'stonith' | 'keys' | 'files' | 'gathering' | 'locks';
+const destinations = ['crm', 'stonith', 'keys', 'files', 'gathering', 'locks'] as const;
 
 export interface Envelope {
-  readonly to: Destination;
+  readonly to: (typeof destinations)[number];
   /** The addressee, if there is only one. All members still receive the message. */
   readonly node?: string;
   readonly message: unknown;
@@ -141,22 +141,11 @@ export class Submissions {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-const destinations: readonly unknown[] = [
-  'crm',
-  'stonith',
-  'keys',
-  'files',
-  'gathering',
-  'locks',
-] satisfies readonly Destination[];
-
-const isDestination = (to: unknown): to is Destination => destinations.includes(to);
-
 /** Returns undefined if the body is not a valid envelope. */
 export function readEnvelope(body: Uint8Array): Envelope | undefined {
   try {
     const envelope = JSON.parse(decoder.decode(body)) as Partial<Envelope> | null;
-    const isOne = envelope !== null && isDestination(envelope.to) && 'message' in envelope;
+    const isOne = envelope !== null && destinations.some((to) => to === envelope.to) && 'message' in envelope;
     return isOne ? (envelope as Envelope) : undefined;
   } catch {
     return undefined;

@@ -91,8 +91,9 @@ const isHopelessHere = (record: OperationRecord): boolean =>
   (verdictOf(record) === exit.unimplemented && record.intervalMs === 0);
 
 /** The ban that a failure causes for as long as its record exists. */
-export function banAfter({ response, record }: RecordedFailure, node: Node): Ban | undefined {
-  if (response === 'ignore' || (response === 'restart-container' && record.operation === 'stop')) return undefined;
+export function banAfter(failure: RecordedFailure, node: Node): Ban | undefined {
+  const { response, record } = failure;
+  if (isExcused(failure)) return undefined;
   if (response === 'stop') return { node: undefined, reason: 'it failed, and on-fail keeps it stopped' };
   if (verdictOf(record) === exit.notConfigured || record.status === execution.notAnywhere)
     return { node: undefined, reason: 'it failed with a fatal error that a restart on any node cannot fix' };
@@ -111,3 +112,7 @@ export function roleLimitAfter(
   if (response === 'stop' || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return 'Stopped';
   return record?.operation === 'promote' && response !== 'demote' ? 'Unpromoted' : undefined;
 }
+
+/** The operation counts as successful: the operator said so, or stopping the container will complete it. */
+export const isExcused = ({ response, record }: RecordedFailure): boolean =>
+  response === 'ignore' || (response === 'restart-container' && record.operation === 'stop');

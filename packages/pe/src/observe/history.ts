@@ -9,7 +9,7 @@ import {
   type RecordedFailure,
 } from './cluster-state.ts';
 import { type Expiry, expiryOf } from './expiry.ts';
-import { expiredFailure, isResolvedBy, judgeFailure, moreSevere } from './failure-policy.ts';
+import { expiredFailure, isExcused, isResolvedBy, judgeFailure, moreSevere } from './failure-policy.ts';
 import type { Observer } from './observer.ts';
 import {
   chronological,
@@ -129,10 +129,6 @@ function nextRole(role: InstanceRole, event: Event): InstanceRole {
         : roleOnFailure(role, event.failure);
   }
 }
-
-/** The operation counts as successful: the operator said so, or stopping the container will complete it. */
-export const isExcused = ({ response, record }: RecordedFailure): boolean =>
-  response === 'ignore' || (response === 'restart-container' && record.operation === 'stop');
 
 function roleOnSuccess(role: InstanceRole, record: OperationRecord, exitCode: number): InstanceRole {
   if (exitCode === exit.notRunning) return 'Stopped';

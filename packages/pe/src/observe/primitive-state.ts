@@ -15,8 +15,7 @@ import {
 } from './cluster-state.ts';
 import { expiryOf } from './expiry.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
-import { banAfter, isLasting, roleLimitAfter } from './failure-policy.ts';
-import { isExcused } from './history.ts';
+import { banAfter, isExcused, isLasting, roleLimitAfter } from './failure-policy.ts';
 import type { Observer } from './observer.ts';
 import { describesState, findsNothingInstalled, isProbe } from './records.ts';
 import { lockOf } from './shutdown-locks.ts';

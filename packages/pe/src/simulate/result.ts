@@ -3,8 +3,7 @@ import { formatScore } from '@systole/cib';
 import { scoreRows } from '../explain/scores.ts';
 import type { Decision } from '../schedule.ts';
 import type { StatusReport } from '../report/status-report.ts';
-import type { Change } from '../explain/summarize.ts';
-import { summarize } from '../explain/summarize.ts';
+import { type Change, summarize } from '../explain/summarize.ts';
 import type { TransitionAction } from '../graph/transition.ts';
 
 export interface SimulateResult {

@@ -4,9 +4,9 @@
  * `ffsplit` (fifty-fifty split) votes only for a view that already has half of the votes, so a cluster with a majority
  * works without the arbiter. `lastManStanding` votes for any partition, so one node and the arbiter are enough.
  */
-import { byCodeUnit, byNumber, inTurn, type NodeId } from '@systole/kernel';
+import { byCodeUnit, byNumber, inTurn } from '@systole/kernel';
 import { compareBase, nodeVotes, sumOfVotes } from '../base/base.ts';
-import type { TieBreaker } from '../base/options.ts';
+import { tieNode } from '../base/options.ts';
 import type { ArbiterReport } from './messages.ts';
 import { type ViewName, viewKey } from '../base/view-name.ts';
 
@@ -82,10 +82,4 @@ function hasTieNode(a: Candidate, b: Candidate): boolean {
   const all = [...mine, ...b.report.members].toSorted(byNumber);
   const node = tieNode(a.report.tieBreaker, all);
   return node !== undefined && mine.includes(node);
-}
-
-function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefined {
-  if (setting === 'lowest') return nodes[0];
-  if (setting === 'highest') return nodes.at(-1);
-  return setting.find((node) => nodes.includes(node));
 }

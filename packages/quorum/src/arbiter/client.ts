@@ -5,23 +5,14 @@
  * With several arbiters, a majority must grant the vote. A lease is measured from when the report was *sent*, so it
  * always expires here before it expires at the arbiter, however long the reply took.
  */
-import { type Base, byNumber, type NodeId } from '@systole/kernel';
+import { byNumber, type NodeId } from '@systole/kernel';
+import type { DeviceVerdict, ReportedView } from '../base/device.ts';
 import type { DeviceOptions } from '../base/options.ts';
 import type { ArbiterReport, ArbiterVerdict, Heuristics } from './messages.ts';
 import type { ViewName } from '../base/view-name.ts';
 
 export type ArbiterClientInput =
-  | {
-      readonly type: 'view';
-      readonly view: ViewName;
-      readonly members: readonly NodeId[];
-      readonly active: boolean;
-      readonly base: Base;
-      readonly lineage: number;
-      readonly storedOn: readonly NodeId[];
-      readonly acknowledgesAlone?: boolean;
-      readonly goesOnWithout?: boolean;
-    }
+  | ReportedView
   | { readonly type: 'heuristics'; readonly result: Heuristics }
   | { readonly type: 'verdict'; readonly arbiter: number; readonly verdict: ArbiterVerdict }
   | { readonly type: 'tick' };
@@ -30,17 +21,7 @@ type ArbiterClientEffect =
   /** Send a report to the arbiter with this index. */
   | { readonly type: 'report'; readonly arbiter: number; readonly report: ArbiterReport }
   /** The combined verdict on the current view. `leaseUntil` is on this node's monotonic clock. */
-  | {
-      readonly type: 'deviceVerdict';
-      readonly view: ViewName;
-      readonly vote: 'grant' | 'deny' | 'wait';
-      readonly leaseUntil: number;
-      readonly exclusiveAfterMs: number;
-      readonly reason: string;
-      readonly isNoted?: boolean;
-      readonly newestOn?: readonly NodeId[];
-      readonly mustExceed?: number;
-    };
+  | DeviceVerdict;
 
 const REPORT_INTERVAL_MS = 250;
 /** Number of reports whose send time is retained for matching replies: 8 seconds' worth. */
@@ -59,7 +40,7 @@ export class ArbiterClient {
     number,
     { readonly verdict: ArbiterVerdict; readonly until: number; readonly exclusiveAt: number }
   >();
-  #view: Extract<ArbiterClientInput, { type: 'view' }> | undefined;
+  #view: ReportedView | undefined;
   #heuristics: Heuristics = 'none';
   #number = 0;
   #reportAt = 0;
@@ -132,7 +113,7 @@ export class ArbiterClient {
     return [{ ...this.#together(view.view, now), ...(mustExceed === undefined ? {} : { mustExceed }) }];
   }
 
-  #together(view: ViewName, now: number): Extract<ArbiterClientEffect, { type: 'deviceVerdict' }> {
+  #together(view: ViewName, now: number): DeviceVerdict {
     const needed = Math.floor(this.#options.arbiters / 2) + 1;
     const answers = [...this.#answers.values()];
     const granted = answers

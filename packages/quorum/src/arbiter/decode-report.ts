@@ -5,7 +5,8 @@
 import { Ajv } from 'ajv';
 import { type TProperties, type TSchema, Type } from 'typebox';
 import { totalVotes } from '../base/base.ts';
-import { type ArbiterReport, NODE_ID_MAX, NODES_MAX, parseFields } from './messages.ts';
+import { parseFields } from '../base/json-fields.ts';
+import { type ArbiterReport, BYTES_MAX, NODE_ID_MAX, NODES_MAX } from './messages.ts';
 
 /** Unknown fields are removed and not rejected, because a newer member may add some. */
 const ajv = new Ajv({ removeAdditional: true });
@@ -40,7 +41,7 @@ const schema = object({
 
 /** Returns undefined unless the input is a complete and consistent report. */
 export function decodeReport(bytes: Uint8Array): ArbiterReport | undefined {
-  const report: unknown = parseFields(bytes);
+  const report: unknown = parseFields(bytes, BYTES_MAX);
   return ajv.validate<ArbiterReport>(schema, report) && isConsistent(report) ? report : undefined;
 }
 

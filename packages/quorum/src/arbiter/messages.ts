@@ -6,6 +6,7 @@
  * therefore holds one derived key per cluster and no cluster configuration.
  */
 import type { Base, NodeId } from '@systole/kernel';
+import { fieldsIn, isCount, parseFields } from '../base/json-fields.ts';
 import type { TieBreaker } from '../base/options.ts';
 import type { ViewName } from '../base/view-name.ts';
 
@@ -64,7 +65,7 @@ export interface ArbiterVerdict {
   readonly problem?: string;
 }
 
-const BYTES_MAX = 4096; // a report with 32 voters and members takes under 2000 bytes
+export const BYTES_MAX = 4096; // a report with 32 voters and members takes under 2000 bytes
 export const NODES_MAX = 64;
 export const NODE_ID_MAX = 65535;
 
@@ -73,7 +74,7 @@ export const encodeVerdict = (verdict: ArbiterVerdict): Uint8Array => new TextEn
 
 /** Validates without a schema, because the schema libraries would add megabytes to the messaging thread of every member. */
 export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
-  const given = parseFields(bytes);
+  const given = parseFields(bytes, BYTES_MAX);
   if (given === undefined) return undefined;
   const { number, vote, leaseMs, exclusiveAfterMs, grantNumber, reason, isNoted, mustExceed, problem } = given;
   const newestOn = given['newestOn'] === undefined ? undefined : nodesIn(given['newestOn']);
@@ -96,22 +97,6 @@ export function decodeVerdict(bytes: Uint8Array): ArbiterVerdict | undefined {
   };
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-/** Returns undefined unless the input is a JSON object of acceptable size. */
-export function parseFields(bytes: Uint8Array): Fields | undefined {
-  if (bytes.byteLength > BYTES_MAX) return undefined;
-  try {
-    return fieldsIn(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)));
-  } catch {
-    return undefined; // not UTF-8, or not JSON: the host counts it as malformed
-  }
-}
-
-const fieldsIn = (value: unknown): Fields | undefined =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : undefined;
-
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 const isNode = (value: unknown): value is NodeId => isCount(value) && value >= 1 && value <= NODE_ID_MAX;
 
 function viewIn(value: unknown): ViewName | undefined {

@@ -210,3 +210,10 @@ export function deviceVotesFor(voters: readonly Voter[], options: QuorumOptions)
   if (options.device.algorithm === 'ffsplit') return options.device.votes;
   return Math.max(1, Math.min(options.device.votes, sum - 1));
 }
+
+/** The node among `nodes`, in ascending order, whose partition wins a tie for a quorum device's vote. */
+export function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefined {
+  if (setting === 'lowest') return nodes[0];
+  if (setting === 'highest') return nodes.at(-1);
+  return setting.find((node) => nodes.includes(node));
+}

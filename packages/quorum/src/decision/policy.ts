@@ -3,16 +3,19 @@
  * arguments.
  *
  * Messaging carries the memories in promises and installations, saves them, maintains the lease and orders changes of
- * the base. This package makes the decisions. It satisfies messaging's `QuorumPolicy` structurally, so neither package
- * imports the other.
+ * the base. This package makes the decisions. Both implement their side of `QuorumPolicy`, so neither imports the other.
  */
 import {
   type Base,
   invariant,
   type NodeId,
   type PendingBase,
+  type QuorumChangeContext,
+  type QuorumDecision,
+  type QuorumDecisionInput,
   type QuorumMemory,
-  type QuorumReport,
+  type QuorumPolicy,
+  type QuorumView,
 } from '@systole/kernel';
 import { bindingPending, compareBase, isPendingFor, isTwoNodeMode, votersWithVotes, votesOf } from '../base/base.ts';
 import { desiredBase } from '../base/change.ts';
@@ -21,66 +24,7 @@ import { decide, enoughVotes, tally } from './decide.ts';
 import { adopt, forgetfulOf, isOld, memoryAtStart } from '../base/memory.ts';
 import type { QuorumOptions } from '../base/options.ts';
 
-/** The part of a membership view that quorum needs. */
-interface QuorumView {
-  readonly tag: { readonly number: number };
-  readonly members: readonly { readonly node: NodeId }[];
-}
-
-interface QuorumDecisionInput {
-  readonly view: QuorumView;
-  readonly self: NodeId;
-  /** One report per member, in view order, as carried by the installation. */
-  readonly reports: readonly QuorumReport[];
-  /** This node's current memory, which supersedes its own report. */
-  readonly memory: QuorumMemory;
-  readonly deviceGranted: boolean;
-  readonly newestOn?: readonly NodeId[];
-  readonly anyMemberEndsWait?: boolean;
-  readonly hidesLearners?: boolean;
-}
-
-export interface QuorumDecision {
-  readonly ok: boolean;
-  readonly reason: string;
-  readonly votes: number;
-  readonly needed: number;
-  readonly total: number;
-  /** This node's new memory. */
-  readonly memory: QuorumMemory;
-  /** False with `two_node`, where the other partition may hold quorum too. */
-  readonly exclusive: boolean;
-  /** The members that entered this view without their data, if an absent voter may know more than they do. */
-  readonly learners?: readonly NodeId[];
-  readonly pending?: PendingBase;
-}
-
-interface QuorumChangeContext {
-  readonly view: QuorumView;
-  readonly self: NodeId;
-  readonly memory: QuorumMemory;
-  readonly reports: readonly QuorumReport[];
-  readonly activeSince: number;
-  readonly left: readonly NodeId[];
-  readonly deviceGranted?: boolean;
-}
-
-export interface Policy {
-  start(saved: QuorumMemory | undefined): QuorumMemory;
-  decide(input: QuorumDecisionInput): QuorumDecision;
-  enough(
-    nodes: readonly NodeId[],
-    memory: QuorumMemory,
-    deviceGranted: boolean,
-    decision: QuorumDecision | undefined,
-  ): boolean;
-  votes(node: NodeId, memory: QuorumMemory): number;
-  proposeChange(context: QuorumChangeContext, now: number): Uint8Array | undefined;
-  changeReceived(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory;
-  changeDelivered(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory;
-}
-
-export function quorumPolicy(options: QuorumOptions): Policy {
+export function quorumPolicy(options: QuorumOptions): QuorumPolicy {
   return {
     start: (saved) => memoryAtStart(options, saved),
     decide: (input) => decideFor(input, options),

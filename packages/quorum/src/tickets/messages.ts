@@ -5,6 +5,7 @@
  * A *lease* is a voter's grant of one ticket to one site for a limited time, which each `ask` renews. Every new lease
  * has a higher `term`, so messages about earlier leases are ignored.
  */
+import { isCount, parseFields } from '../base/json-fields.ts';
 
 /** A site's request to acquire or renew a ticket. */
 export interface TicketRequest {
@@ -82,7 +83,7 @@ export const encodeTicketMessage = (message: TicketMessage): Uint8Array =>
 
 /** Returns undefined unless the input is a complete, valid message. */
 export function decodeTicketMessage(bytes: Uint8Array): TicketMessage | undefined {
-  const given = parsed(bytes);
+  const given = parseFields(bytes, bytesMax);
   if (given === undefined) return undefined;
   const { type, ticket, number, term } = given;
   if (!isName(ticket) || !isCount(number) || !isCount(term)) return undefined;
@@ -122,40 +123,5 @@ export function decodeTicketMessage(bytes: Uint8Array): TicketMessage | undefine
   };
 }
 
-type Fields = Readonly<
-  Partial<
-    Record<
-      | 'type'
-      | 'ticket'
-      | 'site'
-      | 'term'
-      | 'number'
-      | 'lengthMs'
-      | 'afterMs'
-      | 'isEntitled'
-      | 'pin'
-      | 'isPinned'
-      | 'isForced'
-      | 'to'
-      | 'isRevoked'
-      | 'vote'
-      | 'voter'
-      | 'leftMs',
-      unknown
-    >
-  >
->;
-
-function parsed(bytes: Uint8Array): Fields | undefined {
-  if (bytes.byteLength > bytesMax) return undefined;
-  try {
-    const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined; // not UTF-8, or not JSON: the host counts it as malformed
-  }
-}
-
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 const isTime = (value: unknown): value is number => isCount(value) && value <= timeMax;
 const isName = (value: unknown): value is string => typeof value === 'string' && value.length > 0 && value.length <= 64;

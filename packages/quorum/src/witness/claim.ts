@@ -1,5 +1,6 @@
 /** Inputs and verdicts common to all witnesses, and the rules for which views may claim a witness's vote. */
-import { type Base, byNumber, type NodeId } from '@systole/kernel';
+import { byNumber, type NodeId } from '@systole/kernel';
+import type { DeviceVerdict, ReportedView } from '../base/device.ts';
 import { sameView, type ViewName } from '../base/view-name.ts';
 import { nodeVotes, sumOfVotes } from '../base/base.ts';
 import {
@@ -10,29 +11,15 @@ import {
   newestWith,
   numberTooLow,
 } from '../base/newest-on.ts';
-import type { DeviceOptions, TieBreaker } from '../base/options.ts';
+import { type DeviceOptions, tieNode } from '../base/options.ts';
 
 /** The current view, as seen by one of its members. */
-export interface WitnessView {
-  readonly type: 'view';
-  readonly view: ViewName;
-  /** The members in view order. The first accesses the witness on behalf of all. */
-  readonly members: readonly NodeId[];
-  readonly active: boolean;
-  readonly base: Base;
-  /** The highest quorate view that any member of this view has been in. */
-  readonly lineage: number;
+export interface WitnessView extends ReportedView {
   /**
    * Whether the view is quorate only with the witness's vote. Otherwise it does not take the vote, so that a surviving
    * member never has to wait for a dead node's lease to expire.
    */
   readonly isNeeded: boolean;
-  /** The members that have stored the view's CIB. Empty until the view has had quorum. */
-  readonly storedOn: readonly NodeId[];
-  /** The view is about to acknowledge a change that only its members will have. */
-  readonly acknowledgesAlone?: boolean;
-  /** The operator has chosen to proceed without state that only absent nodes have. */
-  readonly goesOnWithout?: boolean;
   /** This node has left the cluster gracefully, and this was its last view. */
   readonly hasLeft?: boolean;
   /** The runs of other nodes that have left the cluster gracefully. */
@@ -45,24 +32,6 @@ export interface WitnessView {
 interface Holder {
   readonly node: NodeId;
   readonly incarnation: number;
-}
-
-export interface WitnessVerdict {
-  readonly type: 'deviceVerdict';
-  readonly view: ViewName;
-  readonly vote: 'grant' | 'deny' | 'wait';
-  /** When the lease expires, on this node's monotonic clock. */
-  readonly leaseUntil: number;
-  readonly exclusiveAfterMs: number;
-  readonly reason: string;
-  /** For `grant`: the witness records that only this view's members have the newest state. */
-  readonly isNoted?: boolean;
-  /** For `deny`: the only nodes that have the newest state. None of them is in this view. */
-  readonly newestOn?: readonly NodeId[];
-  /** For `wait`: the same members may proceed once they form a view with a number above this. */
-  readonly mustExceed?: number;
-  /** For `wait`: until when the vote is worth waiting for. Such a verdict changes nothing else. */
-  readonly expectedBy?: number;
 }
 
 /** When two halves race for the vote, the half with the tie-breaker node gets this head start. */
@@ -112,12 +81,6 @@ export function startAfterMs(view: WitnessView, device: DeviceOptions): number |
   return tie !== undefined && view.members.includes(tie) ? 0 : TIE_START_MS;
 }
 
-function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefined {
-  if (setting === 'lowest') return nodes[0];
-  if (setting === 'highest') return nodes.at(-1);
-  return setting.find((node) => nodes.includes(node));
-}
-
 /** Returns the note that a view must write even though it does not take the vote, if any. */
 export function newestWithout(before: Newest, view: WitnessView): Newest | undefined {
   const storing = { ...view, acknowledgesAlone: false };
@@ -126,7 +89,7 @@ export function newestWithout(before: Newest, view: WitnessView): Newest | undef
 }
 
 /** A verdict that carries only a vote and a reason. */
-export const verdictFor = ({ view }: WitnessView, vote: WitnessVerdict['vote'], reason: string): WitnessVerdict => ({
+export const verdictFor = ({ view }: WitnessView, vote: DeviceVerdict['vote'], reason: string): DeviceVerdict => ({
   type: 'deviceVerdict',
   view,
   vote,
@@ -136,13 +99,13 @@ export const verdictFor = ({ view }: WitnessView, vote: WitnessVerdict['vote'], 
 });
 
 /** The verdict for a view that may not have the newest state. */
-export function lacksNewest(view: WitnessView, noted: Newest): WitnessVerdict {
+export function lacksNewest(view: WitnessView, noted: Newest): DeviceVerdict {
   const newestOn = newestOutside(noted, view);
   return { ...verdictFor(view, 'deny', newestElsewhere(newestOn)), newestOn };
 }
 
 /** The verdict for a view whose number is not above that of an earlier holder of the vote. */
-export const renumbering = (view: WitnessView, mustExceed: number): WitnessVerdict => ({
+export const renumbering = (view: WitnessView, mustExceed: number): DeviceVerdict => ({
   ...verdictFor(view, 'wait', numberTooLow(mustExceed)),
   mustExceed,
 });

@@ -29,6 +29,7 @@
  * See Gafni and Lamport, "Disk Paxos" (2003).
  */
 import type { NodeId } from '@systole/kernel';
+import type { DeviceVerdict } from '../base/device.ts';
 import type { DeviceOptions } from '../base/options.ts';
 import {
   hasMoreToNote,
@@ -53,7 +54,6 @@ import {
   renumbering,
   startAfterMs,
   verdictFor,
-  type WitnessVerdict,
   type WitnessView,
 } from './claim.ts';
 import { decodeNote, decodeSlot, decodeViewCopy, encodeSlot, type NewestNote, type Slot } from './slot.ts';
@@ -80,7 +80,7 @@ export type DiskEffect =
   | { readonly type: 'readAll' }
   /** Write this node's slot. */
   | { readonly type: 'write'; readonly bytes: Uint8Array }
-  | WitnessVerdict;
+  | DeviceVerdict;
 
 interface DiskWitnessOptions {
   readonly self: NodeId;

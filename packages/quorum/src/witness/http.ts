@@ -15,6 +15,7 @@
  * `http-check.ts` periodically.
  */
 import type { NodeId } from '@systole/kernel';
+import type { DeviceVerdict } from '../base/device.ts';
 import type { DeviceOptions } from '../base/options.ts';
 import {
   hasMoreToNote,
@@ -39,7 +40,6 @@ import {
   renumbering,
   startAfterMs,
   verdictFor,
-  type WitnessVerdict,
   type WitnessView,
 } from './claim.ts';
 import {
@@ -74,7 +74,7 @@ const CLAIM_RETRY_MS = 100;
 const requesting = "requesting the witness's vote";
 
 export type HttpInput = WitnessView | HttpAnswer | { readonly type: 'tick' };
-export type HttpEffect = HttpRequest | WitnessVerdict;
+export type HttpEffect = HttpRequest | DeviceVerdict;
 
 /** A write that acquires or renews the lease. */
 interface Claim {

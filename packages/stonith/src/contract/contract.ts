@@ -10,6 +10,7 @@ import type {
   KillProcess,
   ProcessEnded,
   Random,
+  Report,
   StartProcess,
   StartTimer,
   StopTimer,
@@ -291,15 +292,6 @@ export interface RecordsChanged {
   readonly records: FencingRecords;
 }
 
-/** A log message about a power-on or about the trust in a device. */
-export interface FencerReport {
-  readonly type: 'report';
-  readonly level: 'info' | 'warn' | 'error';
-  readonly event: string;
-  readonly text: string;
-  readonly fields: Readonly<Record<string, unknown>>;
-}
-
 export interface DeviceTrusted {
   readonly type: 'deviceTrusted';
   readonly requestId: string;
@@ -374,7 +366,7 @@ export type StonithEffect =
   | FencedForPeer
   | FenceSelf
   | RecordsChanged
-  | FencerReport
+  | Report
   | DeviceTrusted
   | PoweredOff
   | StopSelf

@@ -2,9 +2,8 @@
  * Builds this machine's reply to a cluster query (`node/src/routing/cluster-query.ts`): its events, files for a support
  * report, policy engine inputs, or its profile. Replies are compressed, and truncated to fit into a message.
  */
-import { uptime } from 'node:os';
+import { hostname, release, uptime } from 'node:os';
 import { execFile } from 'node:child_process';
-import { hostname, release } from 'node:os';
 import { promisify } from 'node:util';
 import { zstdCompress } from 'node:zlib';
 import type {

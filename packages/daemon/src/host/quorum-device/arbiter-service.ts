@@ -17,10 +17,9 @@ import {
   GRANT_LEASE_MS,
   type GrantRecord,
 } from '@systole/quorum';
-import type { HostClock } from '@systole/linux/system/clock';
+import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import type { HostAndPort } from '../../configuration/address.ts';
 import type { RecordStore } from '../storage/record-store.ts';
-import { Alarm } from '@systole/linux/system/clock';
 
 interface ArbiterServiceOptions {
   readonly cluster: string;

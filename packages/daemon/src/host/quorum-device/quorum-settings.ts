@@ -5,41 +5,36 @@ import { addressOf, arbiterPort } from '../../configuration/address.ts';
 import type { HttpWitnessAddress } from './http-client.ts';
 import type { QuorumDeviceOptions } from './open-device.ts';
 import type { MessagingSetup, NodeConfiguration } from '@systole/node';
-import { defined, NodeIds } from '@systole/kernel';
+import { defined, nodeIdOf, NodeIds } from '@systole/kernel';
 
 export function quorumSettings({ quorum }: Pick<DaemonConfiguration, 'quorum'>): NodeConfiguration['quorum'] {
   const { votes, expected_votes, two_node, wait_for_all, last_man_standing, allow_downscale } = quorum;
-  const windowMs = quorum.last_man_standing_window;
-  const tie = quorum.auto_tie_breaker;
-  const tieBreaker = Array.isArray(tie) ? NodeIds.of(tie) : undefined;
-  const autoTieBreaker =
-    tieBreaker?.ok === true ? (tie as readonly string[]).map((name) => tieBreaker.value.id(name) ?? 0) : tie;
-  return {
-    ...defined({
-      votes,
-      expectedVotes: expected_votes,
-      twoNode: two_node,
-      waitForAll: wait_for_all,
-      autoTieBreaker: autoTieBreaker as 'lowest' | 'highest' | false | readonly number[] | undefined,
-      lastManStanding: last_man_standing,
-      lastManStandingWindowMs: windowMs,
-      allowDownscale: allow_downscale,
-    }),
-    ...(quorum.device === undefined ? {} : { device: deviceSettings(quorum.device) }),
-  };
+  return defined({
+    votes,
+    expectedVotes: expected_votes,
+    twoNode: two_node,
+    waitForAll: wait_for_all,
+    autoTieBreaker: withNodeIds(quorum.auto_tie_breaker) as TieBreaker | false | undefined,
+    lastManStanding: last_man_standing,
+    lastManStandingWindowMs: quorum.last_man_standing_window,
+    allowDownscale: allow_downscale,
+    device: quorum.device && deviceSettings(quorum.device),
+  });
 }
+
+/** Replaces a list of node names with their ids. An invalid list is left for validation to reject. */
+const withNodeIds = (rule: unknown): unknown =>
+  Array.isArray(rule) && NodeIds.of(rule).ok ? rule.map(nodeIdOf) : rule;
 
 type WrittenDevice = NonNullable<DaemonConfiguration['quorum']['device']>;
 
 function deviceSettings(written: WrittenDevice): DeviceSettings {
   const { algorithm, votes, tie_breaker } = written;
-  const list = Array.isArray(tie_breaker) ? NodeIds.of(tie_breaker) : undefined;
-  const tieBreaker = list?.ok === true ? list.value.names.map((name) => list.value.id(name) ?? 0) : tie_breaker;
   return {
     kind: written.disk !== undefined ? 'disk' : written.http !== undefined ? 'http' : 'arbiter',
     location: written.disk ?? written.http ?? (written.arbiter ?? []).toSorted().join(' '),
     algorithm: algorithm === 'last_man_standing' ? 'lastManStanding' : 'ffsplit',
-    ...defined({ votes, tieBreaker: tieBreaker as TieBreaker | undefined }),
+    ...defined({ votes, tieBreaker: withNodeIds(tie_breaker) as TieBreaker | undefined }),
   };
 }
 

@@ -11,8 +11,8 @@ import {
   SLOT_BYTES,
   slotOffset,
   SLOTS_MAX,
+  type WitnessHeader,
 } from '@systole/quorum';
-import type { WitnessHeader } from '@systole/quorum';
 import { decodeHeader as decodeMailboxHeader, headerBytesMax, slotsEnd } from '@systole/stonith/disk';
 import { DirectFile } from '../disk/direct-file.ts';
 

@@ -2,8 +2,7 @@
 import { consoleRoutes } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
 import { eventStream } from '../request/event-stream.ts';
-import type { App } from '../request/respond.ts';
-import { refuse } from '../request/respond.ts';
+import { type App, refuse } from '../request/respond.ts';
 import { StatusStream } from '../request/status-stream.ts';
 
 /** Maximum number of open streams. More than this indicates a program that leaks connections. */

@@ -2,8 +2,7 @@
  * The simplest quorum policy: a strict majority of a fixed base, without a device or options. Used in messaging's
  * tests, and as the reference implementation of the interface.
  */
-import type { Base, NodeId, QuorumMemory } from '@systole/kernel';
-import type { Decision, QuorumPolicy } from '../context/quorum-policy.ts';
+import type { Base, NodeId, QuorumDecision, QuorumMemory, QuorumPolicy } from '@systole/kernel';
 
 const isNewer = (a: Base, b: Base): boolean =>
   a.generation > b.generation || (a.generation === b.generation && a.revision > b.revision);
@@ -24,7 +23,7 @@ export function majorityPolicy(voters: readonly NodeId[]): QuorumPolicy {
     start: (saved): QuorumMemory =>
       saved ?? { base, lineage: 0, lastQuorateMembers: [], waiting: false, forced: false },
 
-    decide: ({ view, self, reports }): Decision => {
+    decide: ({ view, self, reports }): QuorumDecision => {
       const newest = reports.reduce((best, { memory }) => (isNewer(memory.base, best) ? memory.base : best), base);
       const members = view.members.map(({ node }) => node);
       const votes = votesOf(members, newest);

@@ -1,12 +1,9 @@
 /**
- * The compliance test for fence agents. It implements `systole ra test stonith:AGENT`, and our own tests run it on the
- * bundled agents.
+ * The compliance test for fence agents. The contract tests run it on the bundled agents.
  *
  * Fencing depends on one guarantee: an agent that reports success has done what was asked. The test switches a plug
  * off, on and off again, and checks the agent's `status` each time. It also switches a nonexistent plug, which must
  * never succeed. The switching is real, so the target must be a machine that may lose power.
- *
- * The caller supplies the function that runs commands, because this package starts no processes.
  */
 import type { ProcessEnded } from '@systole/kernel';
 import {
@@ -19,12 +16,12 @@ import {
   type LocatedAgent,
   parseDescription,
 } from '@systole/ra';
-import type { FenceDevice } from '../contract/contract.ts';
-import { causeOfFailure } from './agent-output.ts';
-import { agentInput } from './agent-input.ts';
-import { listedTargets, portOf } from './device.ts';
+import type { FenceDevice } from '../src/contract/contract.ts';
+import { causeOfFailure } from '../src/devices/agent-output.ts';
+import { agentInput } from '../src/devices/agent-input.ts';
+import { listedTargets, portOf } from '../src/devices/device.ts';
 
-export interface FenceTrial {
+interface FenceTrial {
   readonly device: FenceDevice;
   readonly located: LocatedAgent;
   readonly places: AgentPlaces;

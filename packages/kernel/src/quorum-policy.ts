@@ -9,11 +9,16 @@
  * The decision is computed from the reports in the installation frame, because every member receives identical copies
  * of those.
  */
-import type { Instant, NodeId, PendingBase, QuorumMemory, QuorumReport } from '@systole/kernel';
-import type { View } from '../view/view.ts';
+import type { NodeId, PendingBase, QuorumMemory, QuorumReport } from './quorum-memory.ts';
 
-interface DecisionInput {
-  readonly view: View;
+/** The part of a membership view that quorum needs. */
+export interface QuorumView {
+  readonly tag: { readonly number: number };
+  readonly members: readonly { readonly node: NodeId }[];
+}
+
+export interface QuorumDecisionInput {
+  readonly view: QuorumView;
   readonly self: NodeId;
   /** One report per member, in view order, as carried by the installation. */
   readonly reports: readonly QuorumReport[];
@@ -34,7 +39,7 @@ interface DecisionInput {
   readonly hidesLearners?: boolean;
 }
 
-export interface Decision {
+export interface QuorumDecision {
   /** Whether the view is quorate once active, disregarding the lease. */
   readonly ok: boolean;
   /** A human-readable explanation, such as `3 of 5 votes, 3 needed`. */
@@ -57,15 +62,15 @@ export interface Decision {
   readonly pending?: PendingBase;
 }
 
-interface ChangeContext {
-  readonly view: View;
+export interface QuorumChangeContext {
+  readonly view: QuorumView;
   readonly self: NodeId;
   readonly memory: QuorumMemory;
   readonly reports: readonly QuorumReport[];
-  readonly activeSince: Instant;
+  readonly activeSince: number;
   /** Nodes that left cleanly since the last view, for `allow_downscale`. */
   readonly left: readonly NodeId[];
-  readonly deviceGranted: boolean;
+  readonly deviceGranted?: boolean;
 }
 
 /** The quorum rules as pure functions. The `memory` argument is always this node's current memory. */
@@ -77,7 +82,7 @@ export interface QuorumPolicy {
   /**
    * Called when a view is activated and whenever the device's verdict changes. Returns the same result on all members.
    */
-  decide(input: DecisionInput): Decision;
+  decide(input: QuorumDecisionInput): QuorumDecision;
   /**
    * Whether `nodes` (in ascending order) have a quorum of both the current base and any pending base. Used for the
    * lease, for durable entries and for choosing merge targets. For the lease, `decision` adds its pending base and
@@ -87,7 +92,7 @@ export interface QuorumPolicy {
     nodes: readonly NodeId[],
     memory: QuorumMemory,
     deviceGranted: boolean,
-    decision: Decision | undefined,
+    decision: QuorumDecision | undefined,
   ): boolean;
   /** The node's votes in the current base; 0 if it is not a voter. */
   votes(node: NodeId, memory: QuorumMemory): number;
@@ -95,12 +100,12 @@ export interface QuorumPolicy {
    * Called once a second on the sequencer of an active, quorate view. Returns an encoded change of the base to propose,
    * if any.
    */
-  proposeChange(context: ChangeContext, now: Instant): Uint8Array | undefined;
+  proposeChange(context: QuorumChangeContext, now: number): Uint8Array | undefined;
   /**
    * Handles receipt of a proposed change. Returns the memory that must be saved before this node reports the entry as
    * stored.
    */
-  changeReceived(body: Uint8Array, memory: QuorumMemory, view: View): QuorumMemory;
+  changeReceived(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory;
   /** Handles a change that quorums of both the old and the new base have stored. Returns the new memory. */
-  changeDelivered(body: Uint8Array, memory: QuorumMemory, view: View): QuorumMemory;
+  changeDelivered(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory;
 }
