@@ -16,13 +16,15 @@ import {
   type RankingEvent,
   rankOfChange,
 } from '../../packages/crm/src/replication/ranking.ts';
-import { firstCibRecord, knownAtStart } from '../../packages/node/src/storage/known-at-start.ts';
+import { firstCibRecord, type knownAtStart } from '../../packages/node/src/storage/known-at-start.ts';
 import { mayKnowNewest, type Newest, newestWith } from '../../packages/quorum/src/base/newest-on.ts';
 import {
   type Generation,
-  generationOfView,
+  type generationOfView,
+  type memoryAmong,
   noGeneration,
   numberAfterForce,
+  savedGeneration,
   type standingOf,
   writeGeneration,
 } from '../../packages/messaging/src/context/generation.ts';
@@ -32,6 +34,9 @@ export interface Rules {
   readonly policy: QuorumPolicy;
   readonly rankingAfter: typeof rankingAfter;
   readonly standingOf: typeof standingOf;
+  readonly generationOfView: typeof generationOfView;
+  readonly memoryAmong: typeof memoryAmong;
+  readonly knownAtStart: typeof knownAtStart;
 }
 
 interface Node {
@@ -44,8 +49,8 @@ interface Node {
   generation: Generation;
   /** The node has yielded to a restored cluster, until it restarts. */
   hasYielded: boolean;
-  savedMemory: QuorumMemory | undefined;
-  savedCib: { readonly rank: Rank; readonly changes: readonly number[] } | undefined;
+  savedMemory: { readonly quorum: QuorumMemory; readonly generation: number } | undefined;
+  savedCib: { readonly rank: Rank; readonly generation?: number; readonly changes: readonly number[] } | undefined;
 }
 
 /** A view that holds quorum. */
@@ -137,6 +142,8 @@ export class Cluster {
       (view) => view.isSettled && view.members.every((id) => view.present.includes(id) && members.includes(id)),
     );
     this.#leave(members);
+    const generations = members.map((id) => this.#node(id).generation);
+    for (const id of members) this.#node(id).memory = this.#rules.memoryAmong(generations, this.#node(id).memory);
     const {
       learners = [],
       memory: { base },
@@ -155,7 +162,7 @@ export class Cluster {
     }
     const decisions = this.#decide(members, number, isGranted);
     const { ok, exclusive } = decisions[0] as QuorumDecision;
-    const generation = ok ? this.#adoptGeneration(members) : noGeneration;
+    const generation = this.#adoptGeneration(members, ok);
     for (const [index, id] of members.entries()) {
       Object.assign(this.#node(id), { memory: decisions[index]?.memory, highest: number });
       this.#rank(id, { type: 'view', view: number, members: members.map(String) });
@@ -183,8 +190,8 @@ export class Cluster {
   change(view: View, storedOn: readonly number[]): void {
     const { state } = this;
     const change = (state.changeCount += 1);
-    for (const node of storedOn.map((id) => this.#node(id)))
-      node.savedCib = { rank: rankOfChange(node.ranking), changes: [...node.changes, change] };
+    for (const id of storedOn)
+      this.#saveCib(id, rankOfChange(this.#node(id).ranking), [...this.#node(id).changes, change]);
     const needsDevice = !this.#isEnough(storedOn, false);
     if (needsDevice && storedOn.length < view.members.length) return this.#leave(view.members);
     if (needsDevice) this.#note(view, storedOn, true);
@@ -207,11 +214,13 @@ export class Cluster {
   restart(id: number): void {
     this.#leave([id]);
     const node = this.#node(id);
-    const { savedCib, savedMemory: quorum, highest: highestNumber } = node;
-    const known = knownAtStart({
-      cib: savedCib ? { type: 'present', content: { ...firstCibRecord, ...savedCib.rank } } : { type: 'missing' },
-      membership: quorum
-        ? { type: 'present', content: { incarnation: 0, highestNumber, quorum } }
+    const { savedCib, savedMemory, highest: highestNumber } = node;
+    const known = this.#rules.knownAtStart({
+      cib: savedCib
+        ? { type: 'present', content: { ...firstCibRecord, ...savedCib, ...savedCib.rank } }
+        : { type: 'missing' },
+      membership: savedMemory
+        ? { type: 'present', content: { incarnation: 0, highestNumber, ...savedMemory } }
         : { type: 'missing' },
       wasMember: true,
     });
@@ -222,7 +231,8 @@ export class Cluster {
     node.changes = savedCib?.changes ?? [];
     node.hasLostCib = known.hasLostCib === true;
     node.hasYielded = false;
-    if (quorum === undefined) node.generation = { number: noGeneration, isRestored: false };
+    const isRestored = savedMemory !== undefined && node.generation.isRestored;
+    node.generation = { ...savedGeneration(known.membership), isRestored };
   }
 
   lose(id: number, records: readonly ('savedCib' | 'savedMemory')[]): void {
@@ -284,13 +294,15 @@ export class Cluster {
     return this.state.views.some(({ present }) => present.includes(id));
   }
 
-  #adoptGeneration(members: readonly number[]): number {
+  #adoptGeneration(members: readonly number[], isQuorate: boolean): number {
     const { state } = this;
     const startedAt = 1000 * (state.generation + 1);
-    const number = generationOfView(
+    const number = this.#rules.generationOfView(
       members.map((id) => ({ incarnation: startedAt, ...this.#node(id).generation })),
       members.map((node) => ({ node, memory: this.#node(node).memory })),
+      isQuorate,
     );
+    if (number === noGeneration) return number;
     for (const id of members) this.#node(id).generation = { number, isRestored: false };
     if (number > state.generation) [state.generation, state.promised] = [number, []];
     return number;
@@ -328,7 +340,8 @@ export class Cluster {
       const { hasForgotten: _ended, ...intact } = node.memory;
       if (isQuorate) node.memory = { ...(unsavedCib.includes(id) ? node.memory : intact), waiting: false };
     }
-    for (const id of members) if (!unsavedMemory.includes(id)) this.#node(id).savedMemory = this.#node(id).memory;
+    for (const node of members.filter((id) => !unsavedMemory.includes(id)).map((id) => this.#node(id)))
+      node.savedMemory = { quorum: node.memory, generation: node.generation.number };
     return reached.filter((id) => !unsavedCib.includes(id) && !unsavedMemory.includes(id));
   }
 
@@ -374,9 +387,10 @@ export class Cluster {
     this.state.promised = this.state.promised.filter((change) => isKept(change));
   }
 
-  #saveCib(id: number): void {
+  #saveCib(id: number, rank = this.#node(id).ranking.rank, changes = this.#node(id).changes): void {
     const node = this.#node(id);
-    node.savedCib = { rank: node.ranking.rank, changes: node.changes };
+    const { number: generation } = node.generation;
+    node.savedCib = { rank, changes, ...(rank.lineage === 0 || generation === noGeneration ? {} : { generation }) };
   }
 
   #rank(id: number, event: RankingEvent): void {

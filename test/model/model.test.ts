@@ -1,7 +1,6 @@
 /** Searches every short history of small clusters. */
 import { describe, expect, test } from 'vitest';
 import { isFullRun } from '../support/tier.ts';
-import { Cluster } from './cluster.ts';
 import { rulesFor } from './rules.ts';
 import { search } from './search.ts';
 
@@ -27,21 +26,3 @@ describe(
     });
   },
 );
-
-// The rank does not include the generation. The deep search of two nodes with a device fails until this is fixed.
-test.for([
-  ['its own', ['savedMemory']],
-  ["another old machine's", ['savedMemory', 'savedCib']],
-] as const)('known defect: a node without a generation brings %s CIB into a restored cluster', ([, lost]) => {
-  const rules = rulesFor(3, 'majority');
-  const cluster = new Cluster(rules, Cluster.formed(rules, [1, 2, 3]));
-  cluster.restore([1]);
-  for (const view of cluster.state.views.filter(({ members }) => members.length === 1)) cluster.change(view, [1]);
-  cluster.overhear(2);
-  cluster.form([2, 3]);
-  cluster.lose(2, lost);
-  if (lost.length > 1) cluster.form([2, 3]);
-  expect(cluster.violation).toBeUndefined();
-  cluster.form([1, 2]);
-  expect(cluster.violation).toBe('an acknowledged change was lost');
-});

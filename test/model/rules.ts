@@ -1,7 +1,8 @@
 /** The production rules for each kind of cluster. */
 import { quorumOptions, quorumPolicy, type QuorumSettings } from '@systole/quorum';
 import { rankingAfter } from '../../packages/crm/src/replication/ranking.ts';
-import { standingOf } from '../../packages/messaging/src/context/generation.ts';
+import { generationOfView, memoryAmong, standingOf } from '../../packages/messaging/src/context/generation.ts';
+import { knownAtStart } from '../../packages/node/src/storage/known-at-start.ts';
 import type { Rules } from './cluster.ts';
 
 const quorums = {
@@ -14,5 +15,6 @@ export function rulesFor(nodes: number, quorum: keyof typeof quorums): Rules {
   const voters = Array.from({ length: nodes }, (_, index) => ({ node: index + 1, votes: 1 }));
   const checked = quorumOptions({ voters, ...quorums[quorum] });
   if (!checked.ok) throw new Error(checked.error.join('; '));
-  return { policy: quorumPolicy(checked.value.options), rankingAfter, standingOf };
+  const policy = quorumPolicy(checked.value.options);
+  return { policy, rankingAfter, standingOf, generationOfView, memoryAmong, knownAtStart };
 }

@@ -1,6 +1,6 @@
 /** A cluster is backed up, stopped from one node, and restored on empty machines. A new node joins with a single-use token. */
 import { chown, cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { tryRun } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
@@ -62,14 +62,19 @@ describe('a two-node cluster', skipIf(notHere), () => {
     await lab.systole('n1', 'configure', 'property', 'batch-limit=7');
     await lab.systole('n2', '--wait=30', 'cluster', 'stop');
     await lab.daemon('n2').ended;
-    await rm(directoryOf('n2'), { recursive: true });
-    await cp(directoryOf('old'), directoryOf('n2'), { recursive: true });
-    lab.restartDaemon('n2');
     const reports = (node: string, code: string) => async () =>
       (await lab.trySystole(node, ['--json', 'status'])).stdout.includes(`"${code}"`);
-    await lab.until('the old n2 knows why it is kept out', reports('n2', 'node.superseded'), 30_000);
-    await lab.until('n1 names the old machine', reports('n1', 'peer.superseded'), 30_000);
-    expect(await lab.systole('n1', 'configure', 'show')).toContain('batch-limit=7');
+    for (const hasMembershipRecord of [true, false]) {
+      await rm(directoryOf('n2'), { recursive: true });
+      const filter = (path: string) => hasMembershipRecord || !basename(path).startsWith('membership');
+      await cp(directoryOf('old'), directoryOf('n2'), { recursive: true, filter });
+      lab.restartDaemon('n2');
+      await lab.until('the old n2 knows why it is kept out', reports('n2', 'node.superseded'), 30_000);
+      await lab.until('n1 names the old machine', reports('n1', 'peer.superseded'), 30_000);
+      expect(await lab.systole('n1', 'configure', 'show')).toContain('batch-limit=7');
+      await lab.systole('n2', '--wait=30', 'cluster', 'stop');
+      await lab.daemon('n2').ended;
+    }
 
     await lab.addMachine('n3');
     await lab.systole('n1', 'cluster', 'token', '--single-use'); // replaced by the next one

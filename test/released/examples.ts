@@ -450,6 +450,7 @@ export const records: Records = {
     replica,
     entries: [{ term: 6, view: 7, sequence: 8, message: controller.readmit }],
     lastCommit: { epoch: 3, members: ['n1', 'n2'] },
+    generation: 1_800_000_000,
   },
   membership: {
     generation: 1_800_000_000,

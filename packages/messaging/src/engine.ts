@@ -333,19 +333,16 @@ class MessagingEngine implements Engine {
     return peerAddresses.length === 0 ? record : { ...record, peerAddresses };
   }
 
-  /** Takes the generation of the current view, if it is quorate and this node has none. Returns whether it did. */
+  /** Takes the generation of the active view, if this node has none. Returns whether it did. */
   #learnGeneration({ lineage }: QuorumMemory): boolean {
-    const { generation, self } = this.#context;
-    if (generation.number !== noGeneration) return false;
+    if (this.#context.generation.number !== noGeneration || !this.#membership.active) return false;
     const { tag, members } = this.#membership.view;
-    if (lineage === 0 || lineage !== tag.number) return false;
-    const announced = members.map(({ node, incarnation }) => ({
-      incarnation,
-      ...(node === self ? generation : (this.#peers.get(node)?.generation ?? generation)),
-    }));
-    const number = generationOfView(announced, this.#quorum.reports);
-    if (number !== noGeneration) this.#context.generation = { number, isRestored: false };
-    return number !== noGeneration;
+    const announced = members.map(({ node, incarnation }) => ({ incarnation, ...this.#peers.generationOf(node) }));
+    const number = generationOfView(announced, this.#quorum.reports, lineage > 0 && lineage === tag.number);
+    if (number === noGeneration) return false;
+    this.#context.generation = { number, isRestored: false };
+    this.#context.emit({ type: 'generation', number });
+    return true;
   }
 
   #saved(token: number): void {

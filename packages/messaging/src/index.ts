@@ -11,6 +11,7 @@ export {
   type Timing,
   timingProfiles,
 } from './context/configuration.ts';
+export { noGeneration, savedGeneration } from './context/generation.ts';
 export type {
   Departure,
   Engine,

@@ -2,7 +2,7 @@
 import type { Instant } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import type { Cluster } from './harness/cluster.ts';
-import { changesSince, settledCluster } from './harness/settled.ts';
+import { changesSince, membersAt, settledCluster } from './harness/settled.ts';
 
 const statuses = (cluster: Cluster) => cluster.up.map(({ engine }) => engine?.status(cluster.now as Instant));
 
@@ -57,4 +57,22 @@ test('old machines yield in singleton views, which deliver messages, and resume 
   for (const { id } of old.up) old.crash(id);
   old.startAll().run(5000);
   expect(old.up.map(({ quorum }) => quorum)).toEqual(['held', 'held', 'held']);
+});
+
+test('an empty node that has met an old machine without quorum stays out of the restored cluster', () => {
+  const cluster = settledCluster({ nodes: 5 });
+  for (const machine of cluster.up) {
+    cluster.crash(machine.id);
+    if (machine.id <= 3) machine.saved = machine.saved && { ...machine.saved, generation: 2 };
+  }
+  cluster.machine(5).saved = undefined;
+  for (const id of [4, 5]) cluster.start(id);
+  cluster.run(5000);
+  expect(membersAt(cluster, 5)).toEqual([4, 5]);
+
+  for (const id of [4, 5]) cluster.crash(id);
+  for (const id of [1, 2, 3, 5]) cluster.start(id);
+  cluster.run(5000);
+  expect(membersAt(cluster, 1)).toEqual([1, 2, 3]);
+  expect(membersAt(cluster, 5)).toEqual([5]);
 });

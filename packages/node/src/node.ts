@@ -32,6 +32,7 @@ import {
   messageBytesCeiling,
   pendingBytes,
   pendingEntries,
+  savedGeneration,
   windowBytes,
   windowEntries,
 } from '@systole/messaging';
@@ -230,6 +231,7 @@ export class ClusterNode {
     this.#cleanDepartures = new CleanDepartures(self);
     this.#persistence = new Persistence(this.#crm, this.#context);
     this.#persistence.requireFormat(format);
+    this.#persistence.joinGeneration(savedGeneration(saved.membership).number);
     const isTwoNode = (configuration.quorum.twoNode ?? false) !== false;
     this.#fencerRouter = new FencerRouter(
       {

@@ -222,6 +222,8 @@ export type EngineEffect =
   /** All members have installed the view, so messages can be submitted. */
   | { readonly type: 'viewActive'; readonly view: ViewTag }
   | { readonly type: 'quorum'; readonly state: QuorumState }
+  /** This node has joined its first generation (`generation.ts`). */
+  | { readonly type: 'generation'; readonly number: number }
   /** The submission queue has room again after a `queueFull` rejection. */
   | { readonly type: 'drained' }
   /**

@@ -5,11 +5,12 @@
  * that those nodes cannot have reached.
  *
  * After a restore, the old view numbers and votes are unknown. Every datagram therefore names its sender's *generation*,
- * and nodes of different generations never share a view. A node without history has no generation, and takes that of its
- * first quorate view. A new one starts only if no member of that view has any history, so restoring one node of a running
- * cluster changes nothing.
+ * and nodes of different generations never share a view. Members exchange their state even without quorum, so a node
+ * without a generation joins that of the first member that has one, as a learner. State therefore never passes from one
+ * generation to another. A new one starts only in a quorate view in which no member has any history, so restoring one
+ * node of a running cluster changes nothing.
  */
-import type { QuorumReport } from '@systole/kernel';
+import type { QuorumMemory, QuorumReport } from '@systole/kernel';
 import type { Member } from '../view/view.ts';
 import type { Prefix } from '../wire/packet.ts';
 import type { SavedRecord } from './contract.ts';
@@ -54,19 +55,26 @@ export const readGeneration = ({ generation, flags }: Announcement): Generation 
 });
 
 /**
- * The generation of a quorate view, from what its members have announced and promised. A new one is numbered by the time
- * at which the last member started, on which all agree. It stays unknown if all members have lost their records.
+ * The generation of a view, from what its members have announced and promised. A new one is numbered by the time at
+ * which the last member started, on which all agree. It stays unknown if all members have lost their records.
  */
 export function generationOfView(
   members: readonly (Pick<Member, 'incarnation'> & Generation)[],
   reports: readonly QuorumReport[],
+  isQuorate: boolean,
 ): number {
   const known = Math.max(...members.map(({ number }) => number));
-  if (known !== noGeneration || reports.some(({ memory }) => memory.lineage > 0)) return known;
+  if (known !== noGeneration || !isQuorate || reports.some(({ memory }) => memory.lineage > 0)) return known;
   if (members.some(({ isRestored }) => isRestored))
     return Math.max(firstGeneration + 1, ...members.map(({ incarnation }) => Math.floor(incarnation / 1000)));
   return reports.some(({ memory }) => memory.hasForgotten === true) ? noGeneration : firstGeneration;
 }
+
+/** The memory that a node promises to a view. It is a learner until its first quorum, unless the cluster is new. */
+export const memoryAmong = (members: readonly Generation[], memory: QuorumMemory): QuorumMemory =>
+  memory.lineage === 0 && members.some(({ number }) => number !== noGeneration)
+    ? { ...memory, hasForgotten: true }
+    : memory;
 
 /**
  * How a node of generation `own` treats a sender. It yields only to a later generation that has quorum, and into which

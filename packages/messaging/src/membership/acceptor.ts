@@ -14,6 +14,7 @@ import { OwnPromises } from './own-promises.ts';
 import { rangesMax } from '../wire/limits.ts';
 import type { ProposalCheck } from './proposal-check.ts';
 import { AcceptedAttempt } from './accepted-attempt.ts';
+import { memoryAmong } from '../context/generation.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { CurrentView } from './current-view.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
@@ -118,6 +119,8 @@ export class Acceptor {
     this.acceptedAttempt = this.#newAcceptedAttempt(tag, from, fromIncarnation);
     this.#currentView.order.frozen = true;
     this.#quorum.freeze();
+    const generations = members.map(({ node }) => this.#peers.generationOf(node));
+    this.#quorum.memory = memoryAmong(generations, this.#quorum.memory);
     this.#promise(tag, from);
   }
 

@@ -248,6 +248,11 @@ export class Peers {
     return this.#byNode.get(node);
   }
 
+  /** The generation that a peer has last announced, or else this node's own. */
+  generationOf(node: NodeId): Generation {
+    return (this.get(node) ?? this.#context).generation;
+  }
+
   /**
    * The adaptive heartbeat timeout for a peer. It starts at `suspect`, and is raised if the peer has announced pauses
    * (which tend to recur), or if loss on its best link would otherwise cause a false suspicion with a probability above

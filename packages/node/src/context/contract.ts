@@ -220,6 +220,8 @@ export interface CibRecord extends Rank {
   readonly entries: readonly StoredEntry[];
   /** Absent in records of earlier releases. */
   readonly lastCommit?: LastCommit;
+  /** A copy of the membership record's generation. Absent in records of earlier releases. */
+  readonly generation?: number;
 }
 
 /** Quorum settings, with votes by node name. */

@@ -133,6 +133,9 @@ export class MessagingRouter {
       case 'quorum':
         this.#quorumChanged(effect);
         break;
+      case 'generation':
+        persistence.joinGeneration(effect.number);
+        break;
       case 'heard':
         this.#heard = effect.nodes.map(nameOf);
         enqueue({ for: 'network', input: { type: 'heard', nodes: this.#heard } });

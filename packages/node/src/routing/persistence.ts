@@ -63,6 +63,11 @@ export class Persistence {
     this.#cib.format = format;
   }
 
+  /** Sets the generation of future saves, so that the CIB stays in it even if the membership record is lost. */
+  joinGeneration(number: number): void {
+    this.#cib.generation = number;
+  }
+
   viewEnded(): void {
     this.#cib.viewEnded();
   }

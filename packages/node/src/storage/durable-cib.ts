@@ -15,7 +15,7 @@ import {
   type Rank,
   rankIn,
 } from '@systole/crm';
-import type { EngineEffect, EngineInput } from '@systole/messaging';
+import { type EngineEffect, type EngineInput, noGeneration } from '@systole/messaging';
 import { type CibFormat, cibFormat, type CibRecord, type NodeEffect, type StoredEntry } from '../context/contract.ts';
 
 type StoreDurable = Extract<EngineEffect, { type: 'storeDurable' }>;
@@ -35,6 +35,7 @@ export class DurableCib {
   readonly #unwritten = new Map<number, StoreDurable>();
   /** The format of the records written. Only releases that support it can read them. */
   format: CibFormat = cibFormat;
+  generation = noGeneration;
 
   constructor(nextToken: () => number, emit: (effect: NodeEffect) => void, source: CibSource) {
     this.#source = source;
@@ -113,6 +114,7 @@ export class DurableCib {
     const record: CibRecord = {
       format: this.format,
       ...rank,
+      ...(rank.lineage === 0 || this.generation === noGeneration ? {} : { generation: this.generation }),
       replica: { cib: withoutVoid(replica.cib), records: replica.state.records },
       entries: this.#entries,
       ...(lastCommit === undefined ? {} : { lastCommit }),

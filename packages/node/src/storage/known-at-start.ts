@@ -5,7 +5,7 @@
  * newest CIB (`packages/quorum/src/decision/decide.ts`) until it has a CIB again.
  */
 import { type CibEpochs, compareEpochs, emptyCib } from '@systole/cib';
-import type { StateRecord } from '@systole/messaging';
+import { noGeneration, savedGeneration, type StateRecord } from '@systole/messaging';
 import { cibFormat, type CibRecord } from '../context/contract.ts';
 import type { SavedNode } from '../context/node-start.ts';
 import { rankOf, restored } from './durable-cib.ts';
@@ -53,6 +53,8 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
   ];
   // Later views must have higher numbers, even if only the CIB still records the last one.
   const highestNumber = Math.max(memory?.highestNumber ?? 0, stored === undefined ? 0 : rankOf(stored).lineage);
+  // The CIB must stay in its generation even if the membership record is lost, or was not written in time.
+  const generation = savedGeneration(memory).number === noGeneration ? stored?.generation : undefined;
   return {
     ...(memory === undefined && !hasForgotten && !isRestored
       ? {}
@@ -61,6 +63,7 @@ export function knownAtStart(found: FoundRecords): KnownAtStart {
             incarnation: 0,
             ...memory,
             highestNumber,
+            ...(generation === undefined ? {} : { generation }),
             ...(hasForgotten ? { hasForgotten: true as const } : {}),
             ...(isRestored ? { isRestored: true as const } : {}),
           },

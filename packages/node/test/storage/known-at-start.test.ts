@@ -50,6 +50,14 @@ describe('a node that starts', () => {
     expect(withEntry.membership?.highestNumber).toBe(9);
   });
 
+  test('without its membership record stays in the generation of its CIB', () => {
+    const content = { ...cib.content, generation: 1 };
+    expect(knownAtStart({ ...all, cib: { type: 'present', content }, membership: missing }).membership).toMatchObject({
+      generation: 1,
+      hasForgotten: true,
+    });
+  });
+
   test('keeps the previous record as a last resort', () => {
     const found = { ...all, cib: { type: 'damaged', previous: cib.content } } as const;
     expect(knownAtStart(found)).toMatchObject({ cib: cib.content, hasLostCib: true });

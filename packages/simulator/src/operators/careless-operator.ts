@@ -212,6 +212,7 @@ export class CarelessOperator {
       const machine = machines.get(id);
       const isOld = command.old.includes(id);
       if (!isOld) machine.disk.reinstall({ settings: joinedFile(machine, settings), memberNote: restoredNote });
+      else if (command.isDamaged === true) machine.disk.lose('membership', 'gone');
       events.after(isOld ? command.oldAfterMs : 1, () => machines.switchOn(id));
     }
     for (; ; yield* sleep(events, POLL_MS)) {

@@ -119,7 +119,8 @@ function commandFor(seed: number, settings: ClusterSettings, round: number, inde
   if (round === 0 && index === 0 && share(seed, 'restore') < RESTORE_SHARE) {
     const count = between(0, founders - 1, seed, 'oldMachines');
     const old = Array.from({ length: count }, (_, each) => ((node + each) % founders) + 1);
-    return { type: 'restore', old, oldAfterMs: pick([0, 1500, 4000, 4000], seed, 'oldAfter') };
+    const oldAfterMs = pick([0, 1500, 4000, 4000], seed, 'oldAfter');
+    return { type: 'restore', old, oldAfterMs, isDamaged: share(seed, 'isOldDamaged') < 0.25 };
   }
   if (share(seed, 'isEveryday', name) < EVERYDAY_SHARE) return everydayCommand(seed, settings, node, name);
   const kind = pick(

@@ -97,7 +97,13 @@ export type CarelessCommand =
   | { readonly type: 'renameCluster' }
   | { readonly type: 'heartbeat'; readonly heartbeatMs: number }
   /** All machines are lost, and are rebuilt from a backup. The `old` ones are instead powered on again as they were. */
-  | { readonly type: 'restore'; readonly old: readonly number[]; readonly oldAfterMs: number };
+  | {
+      readonly type: 'restore';
+      readonly old: readonly number[];
+      readonly oldAfterMs: number;
+      /** The old machines have lost their membership records, but not their CIBs. */
+      readonly isDamaged?: boolean;
+    };
 
 export const procedureKinds = [
   'add',

@@ -79,7 +79,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   procedure: Type.Object({ kind: oneOf(...procedureKinds), node, killedAfter: Type.Optional(whole) }),
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
-  restore: Type.Object({ old: nodes, oldAfterMs: ms }),
+  restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: Type.Optional(Type.Boolean()) }),
   reboot: Type.Object({
     node,
     updateMs: ms,
