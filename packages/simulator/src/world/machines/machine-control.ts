@@ -195,6 +195,7 @@ export class MachineControl {
       this.reset(machine.id, 'watchdog timeout');
       return;
     }
-    events.after(WATCH_EVERY_MS, () => this.#watch(machine, boots, feeds ? events.now : fedAt));
+    const lastFedAt = feeds ? events.now : fedAt;
+    events.after(WATCH_EVERY_MS, () => this.#watch(machine, boots, lastFedAt));
   }
 }
