@@ -6,7 +6,8 @@
  * - In an idle cluster, a command that is not about resources also stops nothing, except on the node that it takes out of
  *   service. Once the commands have ended, every service that ran before runs again.
  */
-import { resourceIdOf } from '@systole/cib';
+import { type NodeState, resourceIdOf } from '@systole/cib';
+import { areAllShuttingDown } from '@systole/crm';
 import type { Fault } from '../plan/fault.ts';
 import type { Law, TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
@@ -32,6 +33,8 @@ const isAnyCommand = (fault: Fault): boolean =>
 const REACTION_MS = 3000;
 const WITNESS_LEASE_MS = 20_000;
 const announcesOutage = /The other nodes would|is the only online node/;
+
+const isMember = ({ inCluster }: NodeState): boolean => inCluster === 'true';
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
   Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1))
@@ -87,6 +90,9 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
       if (announcesOutage.test(event.text)) disturbances.push(world.now);
       unclean.add(/^(\S+) will be fenced/.exec(event.text)?.[1] ?? '');
     }
+    // `cluster stop --all` takes effect once the resources have stopped, which can be long after later commands.
+    if (event.type === 'cib' && event.cib.status.nodes.some(isMember) && areAllShuttingDown(event.cib))
+      checked?.quorate.clear();
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
     if (event.type === 'fault' && isCommand(event.fault) && checked === undefined) {
       const quorate = lastReports.all.filter(({ quorum }) => quorum === 'held').map(({ machine }) => machine);
