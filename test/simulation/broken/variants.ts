@@ -855,4 +855,13 @@ export const variants: readonly Variant[] = [
     took: 1,
     scenario: 'S41-52000074.json',
   },
+  {
+    name: 'a node without its membership record forgets its generation',
+    file: 'node/src/storage/known-at-start.ts',
+    find: 'stored?.generation',
+    replace: 'undefined',
+    seeds: 1,
+    took: 1,
+    scenario: 'S81-lost-membership-record.json',
+  },
 ];
