@@ -70,30 +70,13 @@ function asIfReachable(cib: Cib, remote: string): Cib {
       score: INFINITY / 2,
       rules: [],
     }));
-  return withConstraints(cleared, [...preferences, ...stayInPlace(cib, remote)]);
+  return withConstraints(cleared, preferences);
 }
 
 export function withConstraints(cib: Cib, added: readonly Location[]): Cib {
   if (added.length === 0) return cib;
   const { configuration } = cib;
   return { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...added] } };
-}
-
-/** The connection counts towards the load of the member that retries it. A score of 1 keeps that from rebalancing services. */
-function stayInPlace({ configuration, status }: Cib, remote: string): readonly Location[] {
-  const ids = new Set(uncloned(configuration));
-  return status.nodes.flatMap(({ id, name: node = id, history }) =>
-    history
-      .filter((entry) => ids.has(entry.id) && entry.id !== remote && mayRun(entry))
-      .map(({ id: resource }): Location => ({
-        kind: 'location',
-        id: `fencing-grace-${remote}-keeps-${resource}-on-${node}`,
-        resource,
-        node,
-        score: 1,
-        rules: [],
-      })),
-  );
 }
 
 const uncloned = ({ resources }: Configuration): readonly string[] =>

@@ -17,6 +17,8 @@ interface Slot {
   isAvailable: boolean;
   /** The number of primitives placed on the node. */
   load: number;
+  /** How many of them are connections to remote nodes. */
+  connections: number;
   readonly free: Map<string, number>;
 }
 
@@ -34,6 +36,8 @@ export class Board {
   /** By `instance.index`: whether its scores include those of its dependents. */
   readonly hasHeardDependents: boolean[];
   readonly slots: readonly Slot[];
+  /** The number of connections to remote nodes that may fail over between members. */
+  readonly movableConnections: number;
   readonly collectives = new Map<Instance, Standing>();
   readonly tolerated = new Map<Link, Set<Node>>();
   readonly promotionScores = new Map<Instance, Score>();
@@ -49,12 +53,14 @@ export class Board {
       !options.isFencingEnabled || (options.isLive && kind === 'remote' ? status?.inCluster : status) !== undefined;
     this.#lacksFencing = options.isFencingEnabled && !options.hasFencing;
     this.#loss = loss;
+    this.movableConnections = options.isLive ? nodes.filter(({ kind }) => kind === 'remote').length : 0;
     this.places = instances.map(() => undefined);
     this.hasHeardDependents = instances.map(() => false);
     this.slots = nodes.map((node) => ({
       node,
       isAvailable: node.isOnline && !node.isUnclean && hasReported(node) && this.#accepts(node),
       load: 0,
+      connections: 0,
       free: new Map(node.utilization),
     }));
   }
@@ -113,6 +119,7 @@ export class Board {
     if (node === undefined) return;
     const slot = this.slot(node);
     slot.load += count;
+    if (instance.connectedNode?.kind === 'remote') slot.connections += count;
     for (const [name, amount] of instance.utilization) {
       const free = slot.free.get(name);
       if (free !== undefined) slot.free.set(name, free - count * amount);

@@ -82,14 +82,34 @@ function compareCapacity(board: Board, a: Node, b: Node): number {
 }
 
 /** Orders nodes with equal scores according to `placement-strategy`. */
-export function compareEquals({ state, board }: Context, a: Node, b: Node, current: Node | undefined): number {
+export function compareEquals(
+  { state, board }: Context,
+  a: Node,
+  b: Node,
+  current: Node | undefined,
+  excessLoad = board.slot(a).load - board.slot(b).load,
+): number {
   const strategy = state.options.placementStrategy;
   const byName = a.name < b.name ? -1 : 1;
   if (strategy === 'minimal') return byName;
   return (
     (strategy === 'balanced' ? compareCapacity(board, a, b) : 0) ||
-    board.slot(a).load - board.slot(b).load ||
+    excessLoad ||
     Number(b === current) - Number(a === current) ||
     byName
   );
+}
+
+/**
+ * Whether the current node would win against each tied node if that node held all remote connections. Connections
+ * count as load and fail over on any delay, so their location must never be the reason to move a running resource.
+ */
+export function staysDespiteConnections(context: Context, current: Node, tied: readonly Node[]): boolean {
+  const { board } = context;
+  if (board.movableConnections === 0) return false;
+  const ownLoad = (node: Node): number => board.slot(node).load - board.slot(node).connections;
+  return tied.every((other) => {
+    const excessLoad = ownLoad(current) - ownLoad(other) - (other.kind === 'member' ? board.movableConnections : 0);
+    return other === current || compareEquals(context, current, other, current, excessLoad) < 0;
+  });
 }

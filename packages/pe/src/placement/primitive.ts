@@ -8,7 +8,7 @@ import {
 } from '../observe/cluster-state.ts';
 
 import type { Board } from './board.ts';
-import { compareEquals, type Fit, fitCapacity } from './capacity.ts';
+import { compareEquals, type Fit, fitCapacity, staysDespiteConnections } from './capacity.ts';
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
 import { affectsNodes, isMandatory, type Link } from './links.ts';
@@ -86,7 +86,8 @@ export function chooseNode(context: Context, instance: PrimitiveInstance, { scor
   if (tied.length <= 1) return tied[0];
   // Without any positive score, spreading the load matters more than staying. Unique instances exist to be spread.
   const prefersToStay =
-    (top > 0 || (context.isHealing && instance.isSelfHealing)) &&
+    current !== undefined &&
+    (top > 0 || (context.isHealing && instance.isSelfHealing) || staysDespiteConnections(context, current, tied)) &&
     !(instance.isUnique && cloneOf(instance) !== undefined);
   const favourites = [
     instance.isConnection ? instance.migration?.target : undefined,

@@ -12,6 +12,25 @@ describe('a remote node', () => {
     expect(next(running(script).inject({ nodesFailed: ['n1'] })).changes).toEqual(['reboot n1', 'start r1 n2']);
   });
 
+  test.for([1, 2, 3, 4, 5, 6])('moves none of %i resources without stickiness when its connection moves', (count) => {
+    const services = Array.from({ length: count }, (_, index) => `primitive s${index} ocf:test:s meta resource-stickiness=0`);
+    const cluster = running([connection, ...services].join('\n'));
+    expect(next(cluster.configure('location moved r1 inf: n2')).changes).toEqual([
+      'migrate_from r1 n2',
+      'migrate_to r1 n1',
+      'stop r1 n1',
+    ]);
+  });
+
+  test('does not prevent rebalancing that is due wherever its connection is', () => {
+    const services = Array.from({ length: 8 }, (_, index) => `primitive s${index} ocf:test:s meta resource-stickiness=0`);
+    const cluster = running([connection, ...services].join('\n'))
+      .setAttribute('n3', 'standby', 'on')
+      .settle();
+    const { changes } = next(cluster.setAttribute('n3', 'standby', 'off'));
+    expect(changes).toContainEqual(expect.stringMatching(/^start s\d n3$/));
+  });
+
   test('is not fenced while no member can try to connect', () => {
     const cluster = running(script).setAttribute('n2', 'standby', 'on').setAttribute('n3', 'standby', 'on');
     expect(next(cluster.inject({ nodesFailed: ['n1'] })).changes).toEqual(['reboot n1']);

@@ -9,7 +9,7 @@ import { type Cib, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../plan/settings.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
-import { isGuestMachine, isRemoteMachine } from '../world/machines/machine-names.ts';
+import { isRemoteMachine } from '../world/machines/machine-names.ts';
 import type { Law } from './law.ts';
 
 const id = 'S26';
@@ -90,8 +90,6 @@ function fitsIntoGrace(fault: Fault, settings: ClusterSettings): boolean {
 function pauseRestartsNothing(settings: ClusterSettings): Law {
   let state: 'starting' | 'settled' | 'paused' | 'disturbed' = 'starting';
   let hasService = false;
-  /** A connection counts as load, so resources without stickiness are rebalanced when it moves to another member. */
-  let mayRebalance = false;
   return {
     id,
     statement: 'a pause within the grace period stops, restarts and fences nothing',
@@ -106,8 +104,6 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
         if (hasService && effect?.type === 'report' && effect.event === 'cluster.settled') state = 'settled';
       }
       if (state !== 'paused') return undefined;
-      if (event.type === 'termAccepted') mayRebalance = settings.resources.some(({ stickiness }) => stickiness === 0);
-      if (mayRebalance && !(event.type === 'power' && !isGuestMachine(event.machine))) return undefined;
       if (event.type === 'service')
         return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after a pause within the grace period`;
       return event.type === 'power' && !event.isOn
