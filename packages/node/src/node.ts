@@ -546,6 +546,7 @@ export class ClusterNode {
       case 'hint':
         this.#work.push({ for: 'lrm', input });
         break;
+      case 'remoteAccepted':
       case 'remoteOpened':
       case 'remoteReceived':
       case 'remoteClosed':

@@ -20,11 +20,14 @@ export interface Hold {
   link: number | undefined;
   phase: 'dialling' | 'greeting' | 'held' | 'waiting';
   dialledAt: Instant;
+  /** Whether the machine has accepted the current link's TCP connection. */
+  isAccepted: boolean;
   /** In the phase `waiting`, when to connect again. */
   dialAt: Instant;
   /** When the link stopped working. Undefined while it works. */
   failingSince: Instant | undefined;
   heardAt: Instant;
+  /** On the host's clock, because the node does not excuse this member's stalls. */
   pingedAt: Instant;
   /** The executor's incarnation from its first `welcome`. Undefined until the first connection succeeds. */
   incarnation: number | undefined;
@@ -50,6 +53,7 @@ export const newHold = (asked: HoldRequest, now: Instant): Hold => ({
   phase: 'waiting',
   dialAt: now,
   dialledAt: now,
+  isAccepted: false,
   failingSince: now,
   heardAt: now,
   pingedAt: now,

@@ -1,10 +1,10 @@
 /** Timeouts and intervals of a member's links to remote nodes. */
-import { silenceMs } from './protocol.ts';
+import { busyTimeoutMs, silenceMs } from './protocol.ts';
 
 /** How long to retry before reporting the node as unreachable from this member. */
 export const connectTimeoutMs = 3000;
-/** The longer timeout for refused connections: the machine is up, and its executor is probably restarting. */
-export const refusedTimeoutMs = 10_000;
+/** A machine that has accepted or refused the TCP connection is not dead, so its executor gets more time. */
+export const reachTimeoutMs = (isMachineUp: boolean): number => (isMachineUp ? busyTimeoutMs : connectTimeoutMs);
 /** How long the link to a guest may be down before the guest is restarted. */
 export const guestTimeoutMinMs = 10_000;
 /** A failing start is reported this long before the operation's own timeout. */
@@ -16,3 +16,5 @@ export const refusedRetryMs = 1000;
 export const refusedMaxMs = silenceMs + 3000;
 export const probeIntervalMs = 10_000;
 export const tickMs = 250;
+/** A longer gap between two steps is a stall of this member. The excess counts toward no timeout. */
+export const stepGapMaxMs = 2 * tickMs;

@@ -13,6 +13,8 @@ export const remoteProtocol = 1;
 /** A link is considered dead after this long without a message. */
 export const silenceMs = 5000;
 export const pingEveryMs = 1000;
+/** How long either end waits for a peer whose machine is up, but whose process is busy or restarting. */
+export const busyTimeoutMs = 10_000;
 
 /** An operation result that a remote node reports. */
 export type OperationReport = Exclude<Relayed['message'], { type: 'join' | 'refused' }>;

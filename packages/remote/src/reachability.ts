@@ -8,13 +8,15 @@
 import { type Cib, configuredRemotes, failCountName, type RemoteAddress } from '@systole/cib';
 import { holderOf, transientAttributes } from '@systole/crm';
 import { elapsed, type Instant, later, type StepContext } from '@systole/kernel';
-import { probeIntervalMs, connectTimeoutMs, refusedRetryMs, refusedTimeoutMs } from './link-timing.ts';
+import { probeIntervalMs, reachTimeoutMs, refusedRetryMs } from './link-timing.ts';
 import type { LinksEffect, LinksParts } from './links-contract.ts';
-import { checkFromRemote, remoteProtocol } from './protocol.ts';
+import { busyTimeoutMs, checkFromRemote, remoteProtocol } from './protocol.ts';
 
 interface Probe {
   readonly node: string;
   readonly since: Instant;
+  /** Whether the machine has accepted the TCP connection. */
+  isAccepted: boolean;
 }
 
 export interface ReachabilityParts extends LinksParts {
@@ -31,8 +33,8 @@ export class Reachability {
   readonly #probes = new Map<number, Probe>();
   /** When each suspect node is probed next. */
   readonly #probeAt = new Map<string, Instant>();
-  /** Since when a suspect node has refused connections, which means that its machine is up but its executor is not. */
-  readonly #refusedSince = new Map<string, Instant>();
+  /** Since when the probes of a suspect node have failed although its machine is up. */
+  readonly #failingSince = new Map<string, Instant>();
   /** Cache for one CIB: its remote nodes, and those of them that are suspect. */
   #cache:
     | {
@@ -58,6 +60,18 @@ export class Reachability {
     this.#report(node, false, reason);
   }
 
+  /** Reports that the node has responded. Probes that are still waiting are cancelled, so that they cannot contradict it. */
+  reached(node: string): void {
+    for (const [link, probe] of this.#probes) if (probe.node === node) this.#close(link);
+    this.#failingSince.delete(node);
+    this.#report(node, true, '');
+  }
+
+  accepted(link: number): void {
+    const probe = this.#probes.get(link);
+    if (probe !== undefined) probe.isAccepted = true;
+  }
+
   /** @returns Whether the link belongs to a probe. The same applies to `received` and `closed`. */
   opened(link: number): boolean {
     const probe = this.#probes.get(link);
@@ -70,10 +84,10 @@ export class Reachability {
   received(link: number, raw: unknown): boolean {
     const probe = this.#probes.get(link);
     if (probe === undefined) return false;
-    this.#probes.delete(link);
-    this.#context.emit({ type: 'closeRemote', link });
+    this.#close(link);
     const checked = checkFromRemote(raw);
-    this.#report(probe.node, checked.ok && checked.value.type === 'held', checked.ok ? 'it answers' : checked.error);
+    if (checked.ok && checked.value.type === 'held') this.reached(probe.node);
+    else this.#report(probe.node, false, checked.ok ? `unexpected reply: ${checked.value.type}` : checked.error);
     return true;
   }
 
@@ -82,9 +96,9 @@ export class Reachability {
     if (probe === undefined) return false;
     this.#probes.delete(link);
     const { now } = this.#context;
-    const since = this.#refusedSince.get(probe.node) ?? now;
-    if (isRefused && elapsed(since, now) < refusedTimeoutMs) {
-      this.#refusedSince.set(probe.node, since);
+    const since = this.#failingSince.get(probe.node) ?? probe.since;
+    if ((isRefused || probe.isAccepted) && elapsed(since, now) < busyTimeoutMs) {
+      this.#failingSince.set(probe.node, since);
       this.#probeAt.set(probe.node, later(now, refusedRetryMs));
     } else this.#report(probe.node, false, reason);
     return true;
@@ -93,12 +107,16 @@ export class Reachability {
   /** Times out probes that got no reply, and starts those that are due. */
   poll(now: Instant): void {
     for (const [link, probe] of this.#probes) {
-      if (elapsed(probe.since, now) < connectTimeoutMs) continue;
-      this.#probes.delete(link);
-      this.#context.emit({ type: 'closeRemote', link });
+      if (elapsed(probe.since, now) < reachTimeoutMs(probe.isAccepted)) continue;
+      this.#close(link);
       this.#report(probe.node, false, 'it does not answer');
     }
     this.#startDueProbes(now);
+  }
+
+  #close(link: number): void {
+    this.#probes.delete(link);
+    this.#context.emit({ type: 'closeRemote', link });
   }
 
   #report(node: string, isReached: boolean, reason: string): void {
@@ -110,7 +128,7 @@ export class Reachability {
     for (const node of this.#probeAt.keys()) {
       if (suspects.has(node)) continue;
       this.#probeAt.delete(node);
-      this.#refusedSince.delete(node);
+      this.#failingSince.delete(node);
     }
     if (!this.#parts.mayHold()) return;
     for (const [node, address] of suspects) {
@@ -121,7 +139,7 @@ export class Reachability {
       }
       this.#probeAt.set(node, later(now, probeIntervalMs));
       const link = this.#parts.nextLink();
-      this.#probes.set(link, { node, since: now });
+      this.#probes.set(link, { node, since: now, isAccepted: false });
       this.#context.emit({ type: 'dialRemote', link, node, ...address });
     }
   }

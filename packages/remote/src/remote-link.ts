@@ -1,6 +1,8 @@
 /** The network I/O that a member's host performs for its links to remote nodes. Messages are JSON. */
 
 export type RemoteLinkInput =
+  /** The machine has accepted the TCP connection, which its kernel does however busy the executor is. */
+  | { readonly type: 'remoteAccepted'; readonly link: number }
   | { readonly type: 'remoteOpened'; readonly link: number }
   | { readonly type: 'remoteReceived'; readonly link: number; readonly message: unknown }
   /**
@@ -11,7 +13,7 @@ export type RemoteLinkInput =
   | { readonly type: 'said'; readonly node: string; readonly id: string; readonly answer: unknown };
 
 export type RemoteLinkEffect =
-  /** Opens a link. Reply with `remoteOpened` or `remoteClosed`. */
+  /** Opens a link, without a timeout. Reply with `remoteAccepted` and `remoteOpened`, or with `remoteClosed`. */
   | {
       readonly type: 'dialRemote';
       readonly link: number;

@@ -5,6 +5,9 @@
  * A lost link does not mean a lost node. The link is retried for 3 s. After that the connection is reported as stopped and
  * unreachable from this member, so the policy engine starts it on another member and leaves the node's services running. The
  * node is fenced only if no member can reach it (`reachability.ts`). Guest nodes follow different rules (`guest-link.ts`).
+ *
+ * Being busy is not a failure. A machine that responds at the TCP level is retried for 10 s, and all timeouts run on a clock
+ * that stops while this member is stalled.
  */
 import { remoteAddress, replicaAddress } from '@systole/cib';
 import type { CrmInput, RemoteCommand } from '@systole/crm';
@@ -26,7 +29,8 @@ import {
   connectTimeoutMs,
   refusedRetryMs,
   refusedMaxMs,
-  refusedTimeoutMs,
+  reachTimeoutMs,
+  stepGapMaxMs,
   tickMs,
 } from './link-timing.ts';
 import type { LinksEffect, LinksInput, LinksParts } from './links-contract.ts';
@@ -55,9 +59,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   readonly #reachability: Reachability;
   #links = 0;
   #isAwake = false;
+  /** The host's time at the last step. `#context.now` lags behind it by this member's stalls. */
+  #hostNow: Instant;
 
   constructor(parts: LinksParts, now: Instant) {
     this.#parts = parts;
+    this.#hostNow = now;
     this.#context = new StepContext<LinksEffect>(now);
     this.#reachability = new Reachability(
       { ...parts, isHeld: (node) => this.#holds.has(node), nextLink: () => this.#nextLink() },
@@ -71,7 +78,8 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   }
 
   step(input: LinksInput, now: Instant): readonly LinksEffect[] {
-    const effects = this.#context.begin(now);
+    const effects = this.#context.begin(later(this.#context.now, Math.min(elapsed(this.#hostNow, now), stepGapMaxMs)));
+    this.#hostNow = now;
     switch (input.type) {
       case 'askConnection':
         this.#asked(input);
@@ -89,6 +97,12 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
           if (input.node === undefined ? !isGuest(hold) : input.node === hold.node)
             this.#lost(hold, true, input.reason);
         break;
+      case 'remoteAccepted': {
+        const hold = this.#holdOf(input.link);
+        if (hold === undefined) this.#reachability.accepted(input.link);
+        else hold.isAccepted = true;
+        break;
+      }
       case 'remoteOpened':
         if (!this.#reachability.opened(input.link)) this.#opened(input.link);
         break;
@@ -273,6 +287,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
   #dial(hold: Hold): void {
     hold.link = this.#nextLink();
     hold.phase = 'dialling';
+    hold.isAccepted = false;
     hold.dialledAt = this.#context.now;
     this.#context.emit({ type: 'dialRemote', link: hold.link, node: hold.node, ...hold.address });
   }
@@ -356,8 +371,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       this.#context.emit({ type: 'toCrm', input: { type: 'remoteTold', node, term, ...report } });
     if (hold.incarnation === undefined) {
       hold.incarnation = incarnation;
-      if (!isGuest(hold))
-        this.#context.emit({ type: 'toCrm', input: { type: 'remoteReached', node, isReached: true, reason: '' } });
+      if (!isGuest(hold)) this.#reachability.reached(node);
       // Send this before the start's result, so that the cluster knows what runs on the node by the time it counts as
       // connected.
       forward({ number, message: { type: 'join', incarnation, history, attributes }, missed: untold });
@@ -424,7 +438,7 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     hold.problem = reason;
     this.#wait(hold, redialMs);
     if (isGuest(hold)) return; // a guest's timeout is checked in #hasGuestFailed
-    if (elapsed(hold.failingSince, now) >= (isRefused ? refusedTimeoutMs : connectTimeoutMs))
+    if (elapsed(hold.failingSince, now) >= reachTimeoutMs(isRefused || hold.isAccepted))
       this.#lost(hold, false, reason);
   }
 
@@ -488,14 +502,14 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
       if (hold.dialAt <= now) this.#dial(hold);
       return;
     }
-    if (hold.phase === 'held' && elapsed(hold.pingedAt, now) >= pingEveryMs) {
-      hold.pingedAt = now;
+    if (hold.phase === 'held' && elapsed(hold.pingedAt, this.#hostNow) >= pingEveryMs) {
+      hold.pingedAt = this.#hostNow;
       this.#send(hold, { type: 'ping' });
     }
     const isTooLong =
       hold.phase === 'held'
         ? elapsed(hold.heardAt, now) >= silenceMs
-        : elapsed(hold.dialledAt, now) >= connectTimeoutMs;
+        : elapsed(hold.dialledAt, now) >= reachTimeoutMs(hold.isAccepted);
     if (!isTooLong) return;
     if (hold.link !== undefined) this.#context.emit({ type: 'closeRemote', link: hold.link });
     this.#broken(hold, hold.phase === 'held' ? 'it has stopped responding' : 'it does not answer');

@@ -30,6 +30,7 @@ import {
   type WatchResource,
 } from '@systole/lrm';
 import {
+  busyTimeoutMs,
   checkFromMember,
   type FromMember,
   type FromRemote,
@@ -93,9 +94,6 @@ export interface RemoteStart {
 
 /** Maximum number of unacknowledged reports. Results of recurring monitors are dropped first. */
 export const unacknowledgedMax = 10_000;
-
-/** A new connection must send its first message within this time. */
-const greetingMs = 3000;
 
 export class RemoteNode {
   readonly #start: RemoteStart;
@@ -169,7 +167,7 @@ export class RemoteNode {
         break;
       case 'connected': {
         const { link } = input;
-        this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () =>
+        this.#timers.start(`greeting/${link}`, later(this.#now, busyTimeoutMs), () =>
           this.#close(link, 'no greeting received'),
         );
         break;
@@ -292,7 +290,7 @@ export class RemoteNode {
 
   /** Replies with the current holder to a probe or a refused member, and closes the link shortly afterwards. */
   #refuse(link: number): void {
-    this.#timers.start(`greeting/${link}`, later(this.#now, greetingMs), () =>
+    this.#timers.start(`greeting/${link}`, later(this.#now, busyTimeoutMs), () =>
       this.#close(link, 'the request has been answered'),
     );
     this.#send(link, this.#held());

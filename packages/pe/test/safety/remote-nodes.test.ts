@@ -13,7 +13,10 @@ describe('a remote node', () => {
   });
 
   test.for([1, 2, 3, 4, 5, 6])('moves none of %i resources without stickiness when its connection moves', (count) => {
-    const services = Array.from({ length: count }, (_, index) => `primitive s${index} ocf:test:s meta resource-stickiness=0`);
+    const services = Array.from(
+      { length: count },
+      (_, index) => `primitive s${index} ocf:test:s meta resource-stickiness=0`,
+    );
     const cluster = running([connection, ...services].join('\n'));
     expect(next(cluster.configure('location moved r1 inf: n2')).changes).toEqual([
       'migrate_from r1 n2',
@@ -23,7 +26,10 @@ describe('a remote node', () => {
   });
 
   test('does not prevent rebalancing that is due wherever its connection is', () => {
-    const services = Array.from({ length: 8 }, (_, index) => `primitive s${index} ocf:test:s meta resource-stickiness=0`);
+    const services = Array.from(
+      { length: 8 },
+      (_, index) => `primitive s${index} ocf:test:s meta resource-stickiness=0`,
+    );
     const cluster = running([connection, ...services].join('\n'))
       .setAttribute('n3', 'standby', 'on')
       .settle();

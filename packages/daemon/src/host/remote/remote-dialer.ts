@@ -10,14 +10,15 @@ import { keyLines, primaryFirst } from '../../configuration/key-file.ts';
 import { connectToReplica, replicaProblem } from '../replica/replica-socket.ts';
 import { handshakeProblem, identityOf, readFrames, sendFrame, tlsOptions } from './remote-tls.ts';
 
-/** Timeout for the first reply on a new link. */
-const dialMs = 3000;
+/** Timeout of a check that an operator requests. The node times its own links. */
+const checkTimeoutMs = 3000;
 
 interface Link {
   readonly socket: Socket;
   readonly node: string;
   /** Whether the peer has authenticated with its key, and so is sent new keys. Bundle replicas have no key. */
   hasKey: boolean;
+  hasReplied?: true;
 }
 
 type Dial = Extract<RemoteLinkEffect, { type: 'dialRemote' }>;
@@ -61,7 +62,10 @@ export class RemoteDialer {
       const link = this.#links.get(effect.link);
       if (link !== undefined) sendFrame(link.socket, effect.message);
     } else {
-      this.#links.get(effect.link)?.socket.end();
+      const link = this.#links.get(effect.link);
+      // A graceful close would wait for a peer that may never respond.
+      if (link?.hasReplied === true) link.socket.end();
+      else link?.socket.destroy();
       this.#links.delete(effect.link);
     }
   }
@@ -71,13 +75,17 @@ export class RemoteDialer {
     const began = performance.now();
     this.#probeCount += 1;
     const link = -this.#probeCount;
+    let timeout: NodeJS.Timeout | undefined;
     const answer = await new Promise<RemoteLinkInput>((resolve) => {
+      const reason = `${isReplicaAddress({ server, port }) ? `the executor in ${node}` : `${server}:${port}`} does not answer`;
+      timeout = setTimeout(() => resolve({ type: 'remoteClosed', link, reason }), checkTimeoutMs);
       this.#dial({ type: 'dialRemote', link, node, server, port }, (input) => {
         if (input.type === 'remoteOpened')
           this.do({ type: 'sendRemote', link, message: { type: 'look', protocol: remoteProtocol, node } });
-        else resolve(input);
+        else if (input.type !== 'remoteAccepted') resolve(input);
       });
     });
+    clearTimeout(timeout);
     this.do({ type: 'closeRemote', link });
     const durationMs = Math.round(performance.now() - began);
     if (answer.type !== 'remoteReceived')
@@ -98,22 +106,21 @@ export class RemoteDialer {
 
   #dialReplica({ link, node }: Dial, give: Give): void {
     const socket = connectToReplica(this.#replicaSockets, node);
-    const over = this.#follow(link, { socket, node, hasKey: false }, `the executor in ${node}`, give);
+    const over = this.#follow(link, { socket, node, hasKey: false }, give);
     socket.on('connect', () => give({ type: 'remoteOpened', link }));
     socket.on('error', (error) => over(replicaProblem(error)));
   }
 
   /** Forwards a link's messages and its closure to the node. @returns A function that closes the link. */
-  #follow(link: number, held: Link, where: string, give: Give): (reason: string, isRefused?: boolean) => void {
+  #follow(link: number, held: Link, give: Give): (reason: string, isRefused?: boolean) => void {
     const { socket } = held;
     this.#links.set(link, held);
     const over = (reason: string, isRefused = false): void => {
-      clearTimeout(timeout);
       socket.destroy();
       if (this.#links.delete(link)) give({ type: 'remoteClosed', link, reason, isRefused });
     };
-    const timeout = setTimeout(() => over(`${where} does not answer`), dialMs);
-    socket.once('data', () => clearTimeout(timeout));
+    socket.once('connect', () => give({ type: 'remoteAccepted', link }));
+    socket.once('data', () => (held.hasReplied = true));
     readFrames(socket, (message) => give({ type: 'remoteReceived', link, message }), over);
     socket.on('close', () => over('the link was closed'));
     return over;
@@ -134,7 +141,7 @@ export class RemoteDialer {
       pskCallback: () => ({ psk: secret, identity: identityOf(this.#cluster, node, id) }),
     });
     const held: Link = { socket, node, hasKey: false };
-    const over = this.#follow(link, held, where, give);
+    const over = this.#follow(link, held, give);
     socket.setNoDelay(true);
     socket.on('secureConnect', () => {
       held.hasKey = true;

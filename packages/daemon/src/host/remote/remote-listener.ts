@@ -1,6 +1,7 @@
 /** The TCP port on which a remote node accepts connections from members that have its key. */
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { ClusterKey } from '@systole/messaging';
+import { busyTimeoutMs } from '@systole/remote/protocol';
 import { keyLines, writeKeyRing } from '../../configuration/key-file.ts';
 import type { Logger } from '@systole/linux/system/log';
 import type { Executor } from './executor.ts';
@@ -37,7 +38,7 @@ export async function listenForMembers(
   };
   const pskCallback = (_socket: TLSSocket, identity: string): Uint8Array | null =>
     keys.find(({ id }) => identityOf(cluster, node, id) === identity)?.key ?? null;
-  const server = createServer({ ...tlsOptions, handshakeTimeout: 3000, pskCallback }, (socket) =>
+  const server = createServer({ ...tlsOptions, handshakeTimeout: busyTimeoutMs, pskCallback }, (socket) =>
     executor.accept(socket, intercept),
   );
   server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
@@ -45,6 +46,7 @@ export async function listenForMembers(
       { event: 'link.refused', from: socket.remoteAddress, code: error.code },
       'TLS handshake failed: the peer may have a different key',
     );
+    socket.destroy(); // Node.js keeps it open after a handshake timeout, and it counts toward maxConnections
   });
   server.maxConnections = 256;
   await new Promise<void>((resolve, reject) => {

@@ -14,7 +14,7 @@ import { replaceUnflushed } from '@systole/linux/system/replace-file';
 import type { Logger } from '@systole/linux/system/log';
 
 const recordName = 'remote';
-/** Well within the 3 s that a member waits for its welcome. */
+/** Well within the time that a member waits for its welcome. */
 const diskWaitMs = 500;
 
 interface TermRecordParts {

@@ -1,6 +1,7 @@
 /** Connects a member's dialer to a remote node's executor over real local sockets. */
+import { once } from 'node:events';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { createServer as createTls, type Server, type TLSSocket } from 'node:tls';
 import { remoteKey } from '@systole/messaging';
 import { afterEach, expect, test } from 'vitest';
@@ -47,6 +48,22 @@ test('a node with the correct key is reachable and reports its holder', async ()
   const port = await remote('r1');
 
   expect(await dialer().probe({ node: 'r1', server: '127.0.0.1', port })).toMatchObject({ holder: 'n2', heardMs: 7 });
+});
+
+test('a busy executor is reported as accepted before the TLS handshake, and its socket is closed on request', async () => {
+  const silent = createServer();
+  const port = await portOf(silent as unknown as Server);
+  const first = Promise.withResolvers<object>();
+  const one = new RemoteDialer('web', [cluster], '/nowhere', first.resolve);
+  closing.push(() => one.close());
+  const connection = once(silent, 'connection');
+
+  one.do({ type: 'dialRemote', link: 1, node: 'r1', server: '127.0.0.1', port });
+
+  expect(await first.promise).toEqual({ type: 'remoteAccepted', link: 1 });
+  const [socket] = (await connection) as [Socket];
+  one.do({ type: 'closeRemote', link: 1 });
+  await once(socket.resume(), 'close');
 });
 
 test('errors include a remedy', async () => {

@@ -175,7 +175,10 @@ export class RemoteExecutors {
       running.links.set(number, { stream, term: '' });
       this.#ofMembers.set(key, stream);
       const own = number;
-      to.whenAwake(() => this.#give(to, running, { type: 'connected', link: own }));
+      to.whenAwake(() => {
+        give({ type: 'remoteAccepted', link }); // a pause stops the kernel too
+        this.#give(to, running, { type: 'connected', link: own });
+      });
       give({ type: 'remoteOpened', link });
     });
   }
